@@ -1,5 +1,5 @@
 /** Fills a folder with the programs of hivemind and all they need. */
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { thirdPartyLicenses } from './licenses.ts'
 
@@ -8,8 +8,7 @@ const MODULES = join(ROOT, 'node_modules')
 
 /** Our packages that run from files of their own; all others are in the bundles of the first three. */
 const OURS = [
-  'cli', 'agent', 'db', 'base', 'role', 'role-certificates', 'role-dns', 'role-fleet', 'role-floating-ip', 'role-host',
-  'role-hypervisor', 'role-nginx', 'role-package-server', 'role-ssh-proxy'
+  'cli', 'agent', 'db', 'base', 'role', ...readdirSync(join(ROOT, 'packages')).filter(name => name.startsWith('role-'))
 ]
 /** What the bundles do not contain: native code, colours for terminals, and what is provided to roles. */
 const LIBRARIES = ['acme-client', 'classic-level', 'croner', 'koffi', 'nodemailer', 'pino-pretty', 'zod']
