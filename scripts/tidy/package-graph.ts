@@ -15,12 +15,13 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   wire: ['base', 'raft', 'swim', 'control', 'feed', 'kernel'],
   wal: ['base'],
   db: ['base'],
+  system: ['base'],
   net: ['base'],
   role: ['base'],
   api: ['base'],
-  agent: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wire', 'wal', 'db', 'net', 'role', 'api'],
+  agent: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wire', 'wal', 'db', 'net', 'system', 'role', 'api'],
   // The command line starts the agent as a program and never imports it.
-  cli: ['base', 'api'],
+  cli: ['base', 'system', 'api'],
   // Simulations run the real log on a simulated disk, and measure encoded messages.
   sim: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wal', 'wire'],
   ui: ['api']
@@ -36,8 +37,8 @@ export const MAY_DEPEND_ON: Readonly<Record<string, readonly string[]>> = {
   ]
 }
 
-/** Roles only use the SDK. */
-const ROLE_MAY_IMPORT: readonly string[] = ['role']
+/** Roles use the SDK, and what the shipped ones share. */
+const ROLE_MAY_IMPORT: readonly string[] = ['role', 'system']
 
 export const allowedImports = (packageName: string): readonly string[] | undefined =>
   packageName.startsWith('role-') ? ROLE_MAY_IMPORT : MAY_IMPORT[packageName]

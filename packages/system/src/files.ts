@@ -1,0 +1,76 @@
+/** Replaces small files atomically: a reader finds the old content or the new one, never a part. */
+import { closeSync, fsyncSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { open, rename, rm, writeFile } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+
+export interface ReplaceOptions {
+  /** By default only its owner can read the file. */
+  readonly mode?: number
+  /**
+   * By default the new content is on the disk when the call ends. Without that it does not wait for the disk, and the
+   * file may be old or empty after a power cut: for what is rebuilt then, or means nothing after a reboot.
+   */
+  readonly durable?: boolean
+  /** Where the content is written first; by default `PATH.new`. Writers that do not take turns need one each. */
+  readonly temporary?: string
+}
+
+type Content = string | Uint8Array
+
+export function replaceFileSync (
+  path: string, content: Content, { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions = {}
+): void {
+  rmSync(temporary, { force: true }) // What a crash has left would keep its mode.
+  try {
+    writeFileSync(temporary, content, { mode, flag: 'wx', flush: durable })
+    renameSync(temporary, path)
+  } catch (error) {
+    rmSync(temporary, { force: true })
+    throw error
+  }
+  if (durable) syncDirectory(dirname(path))
+}
+
+/** The last call for each path that has not ended. */
+const replacing = new Map<string, Promise<void>>()
+
+/** Like `replaceFileSync`, without blocking the event loop. Calls for one path take effect in their order. */
+export async function replaceFile (path: string, content: Content, options: ReplaceOptions = {}): Promise<void> {
+  const key = resolve(path)
+  const write = async (): Promise<void> => await replace(key, content, options)
+  const written = replacing.get(key)?.then(write, write) ?? write()
+  replacing.set(key, written)
+  try { await written } finally { if (replacing.get(key) === written) replacing.delete(key) }
+}
+
+async function replace (
+  path: string, content: Content, { mode = 0o600, durable = true, temporary = `${path}.new` }: ReplaceOptions
+): Promise<void> {
+  await rm(temporary, { force: true })
+  try {
+    await writeFile(temporary, content, { mode, flag: 'wx', flush: durable })
+    await rename(temporary, path)
+  } catch (error) {
+    await rm(temporary, { force: true })
+    throw error
+  }
+  if (!durable) return
+  const directory = await open(dirname(path), 'r')
+  try { await directory.sync() } finally { await directory.close() }
+}
+
+/** Put the names in a directory on the disk: a file that was created or renamed is not there before (fsync(2)). */
+export function syncDirectory (path: string): void {
+  const directory = openSync(path, 'r')
+  try { fsyncSync(directory) } finally { closeSync(directory) }
+}
+
+/** @returns null when the file does not exist. @throws when it cannot be read */
+export function readIfAny (path: string): string | null {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
+    throw error
+  }
+}

@@ -1,0 +1,14 @@
+/**
+ * The one way to replace a file, run a program, identify a process and probe a port or URL.
+ *
+ * The modules of Node for programs and connections are loaded when they are first used: each costs the command line
+ * milliseconds at its start, and the agent memory.
+ */
+export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
+export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory } from './files.ts'
+export { type Probe, type ProbeOptions, type ProbeResult, parseProbe, runProbe } from './probe.ts'
+export {
+  commandLineOf, environmentOf, identityOf, isAlive, type ProcessIdentity, type ProcessStat, processIds, sendSignal,
+  statOf
+} from './processes.ts'
+export { findProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync } from './programs.ts'

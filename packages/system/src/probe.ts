@@ -1,0 +1,106 @@
+/** Probes: one HTTP request, TCP connection or run of a program that shows whether something works. */
+import { parseHostPort, parsePort } from '@hivemind/base'
+import { sendSignal } from './processes.ts'
+
+type HttpProbe = { readonly type: 'http', readonly url: string }
+type TcpProbe = { readonly type: 'tcp', readonly host: string, readonly port: number }
+type ScriptProbe = { readonly type: 'script', readonly argv: readonly string[] }
+export type Probe = HttpProbe | TcpProbe | ScriptProbe
+
+export interface ProbeOptions {
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal
+  /** Which HTTP answers pass; by default 200 to 299. Redirects are not followed. */
+  readonly accepts?: (status: number) => boolean
+}
+
+/** `reason` is one short line of ASCII. */
+export interface ProbeResult { readonly ok: boolean, readonly reason: string }
+
+const REASON_MAX = 160
+/** Output that a program wrote last may be read after its exit. */
+const LAST_OUTPUT_MS = 50
+
+/**
+ * Parse an HTTP URL, `tcp:HOST:PORT`, `tcp://HOST:PORT`, or `tcp:PORT` for 127.0.0.1.
+ *
+ * @throws {SyntaxError} whose message completes "it must be"
+ */
+export function parseProbe (text: string): HttpProbe | TcpProbe {
+  if (/^https?:$/.test(URL.parse(text)?.protocol ?? '')) return { type: 'http', url: text }
+  const [, at] = /^tcp:(?:\/\/)?([^/]*)(?:\/.*)?$/i.exec(text.trim()) ?? []
+  if (at === undefined) throw new SyntaxError(`an HTTP URL, tcp:PORT or tcp:HOST:PORT; found "${text.slice(0, 80)}"`)
+  const { host, port } = /^\d+$/.test(at) ? { host: '127.0.0.1', port: at } : parseHostPort(at)
+  return { type: 'tcp', host, port: parsePort(String(port), 1) }
+}
+
+/** Run a probe once. An error, the end of its time or an abort is a failed probe, never an exception. */
+export async function runProbe (
+  probe: Probe, { timeoutMs, signal, accepts = status => status >= 200 && status < 300 }: ProbeOptions
+): Promise<ProbeResult> {
+  const timeout = AbortSignal.timeout(timeoutMs)
+  const ending = signal === undefined ? timeout : AbortSignal.any([signal, timeout])
+  try {
+    ending.throwIfAborted()
+    const running = probe.type === 'http' ? request(probe, ending, accepts)
+      : probe.type === 'tcp' ? connect(probe, ending) : runScript(probe, ending)
+    return { ok: true, reason: oneLine(await Promise.race([running, rejectWhenAborted(ending)])) }
+  } catch (error) {
+    return { ok: false, reason: timeout.aborted ? `no answer in ${timeoutMs} ms` : oneLine(messageOf(error as Error)) }
+  }
+}
+
+const oneLine = (text: string): string => text.replace(/[^\x20-\x7e]+/g, ' ').trim().slice(0, REASON_MAX)
+
+/** A name with several addresses fails with an error for each, and no message. */
+const messageOf = (error: Error): string =>
+  error instanceof AggregateError ? error.errors.map(messageOf).join(', ') : error.message
+
+const rejectWhenAborted = (signal: AbortSignal): Promise<never> => new Promise((_, reject) => {
+  signal.addEventListener('abort', () => reject(new Error('it was aborted')), { once: true })
+})
+
+const request = ({ url }: HttpProbe, signal: AbortSignal, accepts: (status: number) => boolean): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const { get } = new URL(url).protocol === 'https:'
+      ? process.getBuiltinModule('node:https')
+      : process.getBuiltinModule('node:http')
+    get(url, { signal, agent: false, headers: { 'user-agent': 'hivemind' } }, response => {
+      const { statusCode = 0 } = response
+      response.destroy() // Only the status matters.
+      if (accepts(statusCode)) resolve(`HTTP ${statusCode}`)
+      else reject(new Error(`HTTP ${statusCode}`))
+    }).on('error', reject)
+  })
+
+const connect = ({ host, port }: TcpProbe, signal: AbortSignal): Promise<string> => new Promise((resolve, reject) => {
+  const socket = process.getBuiltinModule('node:net').connect({ host, port, signal })
+  socket.on('error', reject).on('connect', () => {
+    socket.destroy()
+    resolve(`connected to ${host}:${port}`)
+  })
+})
+
+const runScript = ({ argv: [program = '', ...args] }: ScriptProbe, signal: AbortSignal): Promise<string> =>
+  new Promise((resolve, reject) => {
+    const { spawn } = process.getBuiltinModule('node:child_process')
+    // Its own process group, so that its child processes end with it.
+    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+    let output = ''
+    const append = (chunk: Buffer): void => { output = (output + chunk.toString('utf8')).slice(-REASON_MAX) }
+    child.stdout.on('data', append)
+    child.stderr.on('data', append)
+    const kill = (): void => {
+      sendSignal(-(child.pid ?? 0), 'SIGKILL')
+      for (const stream of [child.stdout, child.stderr]) stream.destroy()
+    }
+    signal.addEventListener('abort', kill, { once: true })
+    child.on('error', reject)
+    child.on('close', () => signal.removeEventListener('abort', kill))
+    // Its exit decides, not the end of its output: a process that it left behind may keep that open.
+    child.on('exit', (code, by) => setTimeout(() => {
+      const suffix = output.trim() === '' ? '' : `: ${output}`
+      if (code === 0) resolve(`it exited with 0${suffix}`)
+      else reject(new Error(`it ${by === null ? `exited with ${code}` : `was ended by ${by}`}${suffix}`))
+    }, LAST_OUTPUT_MS))
+  })

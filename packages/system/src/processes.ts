@@ -1,0 +1,74 @@
+/**
+ * What `/proc` says about processes (proc(5)), and signals to them.
+ *
+ * Pids are reused, so a process is identified by its pid, its start time and the boot of the node.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+
+/** `start` is the start time in clock ticks since boot. */
+export interface ProcessStat { readonly parent: number, readonly group: number, readonly start: string }
+export interface ProcessIdentity { readonly pid: number, readonly start: string, readonly boot: string }
+
+/** Empty when it cannot be read: a process may end at any time, or belong to another account. */
+function read (path: string): string {
+  try { return readFileSync(`/proc/${path}`, 'utf8') } catch { return '' }
+}
+
+/** @returns null when no such process runs; one that has exited and was not reaped does not */
+export function statOf (pid: number): ProcessStat | null {
+  const text = read(`${pid}/stat`)
+  // The name of the program is in parentheses and may contain anything.
+  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
+  const [state, parent, group] = fields
+  const start = fields[19]
+  if (start === undefined || state === 'Z' || state === 'X') return null
+  return { parent: Number(parent), group: Number(group), start }
+}
+
+/** Identity of a running process; null when there is none. Without `/proc` it is the pid alone. */
+export function identityOf (pid: number): ProcessIdentity | null {
+  const stat = statOf(pid)
+  if (stat !== null) return { pid, start: stat.start, boot: read('sys/kernel/random/boot_id').trim() }
+  return !existsSync('/proc/self/stat') && exists(pid) ? { pid, start: '', boot: '' } : null
+}
+
+function exists (pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch (error) { return (error as NodeJS.ErrnoException).code === 'EPERM' }
+}
+
+/** Whether that very process still runs. */
+export function isAlive ({ pid, start, boot }: ProcessIdentity): boolean {
+  const now = identityOf(pid)
+  return now !== null && now.start === start && now.boot === boot
+}
+
+/** All processes; none without `/proc`. */
+export const processIds = (): number[] =>
+  existsSync('/proc/self/stat') ? readdirSync('/proc').filter(name => /^\d+$/.test(name)).map(Number) : []
+
+const wordsOf = (text: string): string[] => text === '' ? [] : text.replace(/\0$/, '').split('\0')
+
+/** The program and its arguments; none when no such process runs. */
+export const commandLineOf = (pid: number): string[] => wordsOf(read(`${pid}/cmdline`))
+
+/** `NAME=value` for each variable that the process was started with; none when they cannot be read. */
+export const environmentOf = (pid: number): string[] => wordsOf(read(`${pid}/environ`))
+
+/**
+ * Signal a process, or with a negative number its group. That it has ended already is no failure.
+ *
+ * @returns why that failed, or an empty string
+ */
+export function sendSignal (pid: number, name: NodeJS.Signals): string {
+  // For kill(2), 0 is the group of the caller and -1 every process.
+  if (pid === 0 || pid === -1) return `cannot send ${name}: ${pid} is no process`
+  try {
+    process.kill(pid, name)
+    return ''
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    return code === 'ESRCH' ? '' : `cannot send ${name}: ${code}`
+  }
+}

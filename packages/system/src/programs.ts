@@ -1,0 +1,96 @@
+/** Runs a program to its end, without a shell, and returns what it has printed. */
+import { existsSync } from 'node:fs'
+import { basename, delimiter, join } from 'node:path'
+
+export interface RunOptions {
+  /** Its standard input; by default an empty one. */
+  readonly input?: string
+  /** It is killed after that time; by default never. */
+  readonly timeoutMs?: number
+  readonly cwd?: string
+  /** All its variables; by default ours. */
+  readonly env?: NodeJS.ProcessEnv
+  /** `latin1` keeps bytes that are no text. */
+  readonly encoding?: 'utf8' | 'latin1'
+}
+
+export interface ProgramOutput { readonly stdout: string, readonly stderr: string }
+
+/** A program that prints more is killed. */
+const OUTPUT_BYTES_MAX = 64 * 1_048_576
+const COMPLAINT_MAX = 400
+
+interface Ending extends ProgramOutput {
+  readonly exitCode: number | null
+  readonly signal: string | null
+  /** Why Node could not start it or has killed it, such as `ENOENT` or `ETIMEDOUT`. */
+  readonly code: string | null
+}
+
+/** A program did not exit with 0. The message is one line: its name, how it ended, and its last complaints. */
+export class ProgramError extends Error implements Ending {
+  readonly exitCode: number | null
+  readonly signal: string | null
+  readonly code: string | null
+  readonly stdout: string
+  readonly stderr: string
+
+  constructor (program: string, ending: Ending) {
+    const complaint = ending.stderr.trim().replace(/\s*\n\s*/g, '; ').slice(-COMPLAINT_MAX)
+    super(`${basename(program)} ${endingText(ending)}${complaint === '' ? '' : `: ${complaint}`}`)
+    this.exitCode = ending.exitCode
+    this.signal = ending.signal
+    this.code = ending.code
+    this.stdout = ending.stdout
+    this.stderr = ending.stderr
+  }
+}
+
+function endingText ({ exitCode, signal, code }: Ending): string {
+  if (code === 'ENOENT') return 'was not found (ENOENT)'
+  if (code === 'ETIMEDOUT') return 'did not end in time'
+  if (code === 'ENOBUFS' || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return 'printed too much'
+  if (code !== null) return `cannot be run (${code})`
+  return signal === null ? `exited with ${exitCode}` : `was ended by ${signal}`
+}
+
+const settingsOf = ({ timeoutMs = 0, cwd, env, encoding = 'utf8' }: RunOptions) =>
+  ({ timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_MAX, cwd, env, encoding }) as const
+
+/** @throws {ProgramError} unless it exits with 0; an `AbortError` when `signal` has ended it */
+export async function run (
+  program: string, args: readonly string[], options: RunOptions & { readonly signal?: AbortSignal | undefined } = {}
+): Promise<ProgramOutput> {
+  const { execFile } = process.getBuiltinModule('node:child_process')
+  return await new Promise((resolve, reject) => {
+    const child = execFile(
+      program,
+      args,
+      { ...settingsOf(options), signal: options.signal },
+      (error, stdout, stderr) => {
+        if (error === null) return resolve({ stdout, stderr })
+        if (error.name === 'AbortError') return reject(error)
+        const exitCode = typeof error.code === 'number' ? error.code : null
+        const code = typeof error.code === 'string' ? error.code : error.killed === true ? 'ETIMEDOUT' : null
+        reject(new ProgramError(program, { exitCode, signal: error.signal ?? null, code, stdout, stderr }))
+      }
+    )
+    child.stdin?.on('error', () => {}) // It has ended before it read all: its exit code says why.
+    child.stdin?.end(options.input)
+  })
+}
+
+/** Like `run`, and blocks the event loop. */
+export function runSync (program: string, args: readonly string[], options: RunOptions = {}): ProgramOutput {
+  const { spawnSync } = process.getBuiltinModule('node:child_process')
+  const result = spawnSync(program, args, { ...settingsOf(options), input: Buffer.from(options.input ?? '') })
+  const output = { stdout: result.stdout ?? '', stderr: result.stderr ?? '' }
+  const { code = null } = (result.error ?? {}) as NodeJS.ErrnoException
+  const failure = code === 'EPIPE' ? null : code
+  if (result.status === 0 && failure === null) return output
+  throw new ProgramError(program, { exitCode: result.status, signal: result.signal, code: failure, ...output })
+}
+
+/** @returns the path of a program in `PATH`; undefined if it is not installed */
+export const findProgram = (name: string, path = process.env['PATH'] ?? ''): string | undefined =>
+  path.split(delimiter).filter(directory => directory !== '').map(directory => join(directory, name)).find(existsSync)

@@ -1,0 +1,44 @@
+/** Replacing files. */
+import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { readIfAny, replaceFile, replaceFileSync } from '../src/index.ts'
+
+for (const replace of [replaceFile, replaceFileSync]) {
+  t.test(`${replace.name} leaves only the new content, for its owner`, async t => {
+    const directory = t.testdir({ file: 'old', 'file.new': 'left by a crash' })
+    await replace(join(directory, 'file'), 'new')
+    t.same(readdirSync(directory), ['file'])
+    t.equal(readIfAny(join(directory, 'file')), 'new')
+    t.equal(statSync(join(directory, 'file')).mode & 0o777, 0o600)
+  })
+
+  t.test(`${replace.name} does not write through a link`, async t => {
+    const directory = t.testdir({ other: 'kept' })
+    symlinkSync('other', join(directory, 'file.new'))
+    await replace(join(directory, 'file'), 'new', { durable: false })
+    t.equal(readFileSync(join(directory, 'other'), 'utf8'), 'kept')
+  })
+
+  t.test(`${replace.name} removes its temporary file when it fails`, async t => {
+    const directory = t.testdir({ file: {} })
+    await t.rejects(async () => await replace(join(directory, 'file'), 'new'), { code: 'EISDIR' })
+    t.same(readdirSync(directory), ['file'])
+  })
+}
+
+t.test('of several replacements at once the last one stays, also after one has failed', async t => {
+  const path = join(t.testdir(), 'file')
+  const failing = t.rejects(replaceFile(path, 'lost', { temporary: join(path, 'missing', 'file') }))
+  await Promise.all([failing, ...['x'.repeat(1_000_000), 'second', 'last'].map(text => replaceFile(path, text))])
+  t.equal(readIfAny(path), 'last')
+})
+
+t.test('a missing file is null, and an unreadable one an error', async t => {
+  const path = join(t.testdir(), 'file')
+  t.equal(readIfAny(path), null)
+  writeFileSync(`${path}-empty`, '')
+  t.equal(readIfAny(`${path}-empty`), '')
+  mkdirSync(path)
+  t.throws(() => readIfAny(path), { code: 'EISDIR' })
+})
