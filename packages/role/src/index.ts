@@ -4,10 +4,16 @@ export {
   parseSelector, parseSelector as selectorIn, parseSize, parseTable, type Selector, selects, type Table, type TableRow,
   type Tags, withPort
 } from '@hivemind/base'
-export type { ProposeAll, WriteResult } from './batch-writes.ts'
-export type { Broadcast, Receive } from './broadcasts.ts'
-export type { CommandInput } from './commands.ts'
-export type { ActionContext, Context } from './context.ts'
+export type { ProposeAll, WriteResult } from './context/batch-writes.ts'
+export type { Broadcast, Receive } from './context/broadcasts.ts'
+export type { ActionContext, Context } from './context/context.ts'
+export type { EventHistory, RoleEvent } from './context/event-history.ts'
+export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './context/membership.ts'
+export type { ProcessControl } from './context/program-control.ts'
+export type { NewResource, ResourceChange, Resources } from './context/resources.ts'
+export type { InstanceInput } from './context/serve.ts'
+export type { WriteOptions } from './context/writes.ts'
+export type { CommandInput } from './definition/commands.ts'
 export {
   type Action,
   type Ask,
@@ -18,19 +24,14 @@ export {
   type RoleDefinition,
   type Sample,
   type TrackingRoleDefinition
-} from './definition.ts'
-export type { EventHistory, RoleEvent } from './event-history.ts'
+} from './definition/definition.ts'
+export type { Manifest } from './definition/manifest.ts'
+export { portProblem } from './definition/port-problem.ts'
+export type { ProcessInput } from './definition/process-template.ts'
+export type { ProcessStatus, ProgramInput } from './definition/program.ts'
+export type { ReleaseReason } from './definition/release.ts'
 export { incomplete } from './incomplete.ts'
-export type { Manifest } from './manifest.ts'
-export type { JoinTokenOptions, Membership, NewJoinToken, RoleOnNode } from './membership.ts'
-export { type MissingFacts, missing } from './missing-facts.ts'
-export { portProblem } from './port-problem.ts'
-export type { ProcessInput } from './process-template.ts'
-export type { ProcessStatus, ProgramInput } from './program.ts'
-export type { ProcessControl } from './program-control.ts'
-export type { ReleaseReason } from './release.ts'
-export type { NewResource, ResourceChange, Resources } from './resources.ts'
-export type { InstanceInput } from './serve.ts'
+export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {
   addressesOf,
   availabilityOf,
@@ -41,8 +42,7 @@ export {
   SERVICES,
   type ServiceInstance,
   serviceAddresses
-} from './services.ts'
-export type * from './state.ts'
-export type { StateTracker } from './state-tracker.ts'
-export { type ChangedResource, type TrackedResources, trackResources } from './tracked-resources.ts'
-export type { WriteOptions } from './writes.ts'
+} from './state/services.ts'
+export type * from './state/state.ts'
+export type { StateTracker } from './state/state-tracker.ts'
+export { type ChangedResource, type TrackedResources, trackResources } from './state/tracked-resources.ts'

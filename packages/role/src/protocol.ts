@@ -5,10 +5,10 @@
  * index. An invalid message ends the process.
  */
 import * as z from 'zod'
-import { BATCH_MAX } from './batch-writes.ts'
-import { manifest } from './manifest.ts'
-import { processLimits } from './process-limits.ts'
-import { releaseReason } from './release.ts'
+import { BATCH_MAX } from './context/batch-writes.ts'
+import { manifest } from './definition/manifest.ts'
+import { processLimits } from './definition/process-limits.ts'
+import { releaseReason } from './definition/release.ts'
 
 /** Versions of this protocol that this release speaks. */
 export const PROTOCOL = { min: 1, max: 1 } as const
@@ -172,24 +172,24 @@ export const batchInput = z.object({ facts: z.array(fact).max(BATCH_MAX), cause:
 /** Parse a message. @returns null when it is invalid */
 export const readFromRole = (value: unknown): FromRole | null => fromRole.safeParse(value).data ?? null
 export const readFromAgent = (value: unknown): FromAgent | null => fromAgent.safeParse(value).data ?? null
-export type { ActionRequest, ActionRequest as Act, ActionResult, ActionResult as Acted } from './actions.ts'
-export type { StreamPage } from './ask-streams.ts'
-export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer } from './batch-writes.ts'
-// Earlier names, kept for code that was written with them.
-export { bootMs } from './boot-clock.ts'
-export { receiveAsk } from './broadcasts.ts'
-export type { CommandField, RoleCommand } from './commands.ts'
+export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer } from './context/batch-writes.ts'
+export { receiveAsk } from './context/broadcasts.ts'
+export { EVENTS_REQUEST, eventsRequest, type RoleEvent } from './context/event-history.ts'
+export { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from './context/membership.ts'
+export { REFRESH_REQUEST } from './context/refresh.ts'
+export type { ResourceQuery } from './context/resources.ts'
+export { type ServedInstance, serveRequest } from './context/serve.ts'
+export { SILENCE_REQUEST, silenceRequest } from './context/silence.ts'
+export type { CommandField, RoleCommand } from './definition/commands.ts'
+export { holdersCount, isCompatible, isCompatible as fits, type Manifest } from './definition/manifest.ts'
+export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './definition/process-limits.ts'
+export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './definition/program.ts'
+export type { ReleaseReason } from './definition/release.ts'
 export { errorOf as roleErrorOf, errorOf as refuseRole, errors as roleErrors } from './errors.ts'
-export { EVENTS_REQUEST, eventsRequest, type RoleEvent } from './event-history.ts'
-export { holdersCount, isCompatible, isCompatible as fits, type Manifest } from './manifest.ts'
-export { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from './membership.ts'
-export { NdjsonStream, NdjsonStream as Lines } from './ndjson.ts'
-export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './process-limits.ts'
-export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './program.ts'
-export { REFRESH_REQUEST } from './refresh.ts'
-export type { ReleaseReason } from './release.ts'
-export type { ResourceQuery } from './resources.ts'
-export { type ServedInstance, serveRequest } from './serve.ts'
-export { SERVICES } from './services.ts'
-export { SILENCE_REQUEST, silenceRequest } from './silence.ts'
-export type { FeedRow, MemberRow, ResourceRow } from './state.ts'
+export type { ActionRequest, ActionRequest as Act, ActionResult, ActionResult as Acted } from './runner/actions.ts'
+export type { StreamPage } from './runner/ask-streams.ts'
+// Earlier names, kept for code that was written with them.
+export { bootMs } from './runner/boot-clock.ts'
+export { NdjsonStream, NdjsonStream as Lines } from './runner/ndjson.ts'
+export { SERVICES } from './state/services.ts'
+export type { FeedRow, MemberRow, ResourceRow } from './state/state.ts'

@@ -1,4 +1,4 @@
 /** Provides the SDK and zod to all modules that are imported after this one: `node --import`. */
-import { provideSdk } from './module-loader.ts'
+import { provideSdk } from './runner/module-loader.ts'
 
 provideSdk()

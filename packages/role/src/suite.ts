@@ -2,10 +2,10 @@
  * The conformance suite for roles: `hivemind role test PATH`. Each check runs in its own harness, on each of the role's
  * samples.
  */
-import type { Role, Sample } from './definition.ts'
+import type { Role, Sample } from './definition/definition.ts'
 import { Harness } from './harness.ts'
 import { locatedMessage } from './source-location.ts'
-import type { RoleState } from './state.ts'
+import type { RoleState } from './state/state.ts'
 
 export interface Finding {
   readonly check: string

@@ -11,9 +11,9 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
 import { errorOf } from './errors.ts'
-import { loadRole, provideSdk } from './module-loader.ts'
-import { scaffold } from './scaffold.ts'
-import { packSdk, sdkFileName } from './sdk-package.ts'
+import { loadRole, provideSdk } from './runner/module-loader.ts'
+import { scaffold } from './scaffold/scaffold.ts'
+import { packSdk, sdkFileName } from './scaffold/sdk-package.ts'
 import { conform, type Finding } from './suite.ts'
 
 /** Time limit of one test file. */

@@ -1,11 +1,11 @@
 /** Streamed answers: they run as fast as they are read, and end with their caller or their role. */
 import t, { type Test } from 'tap'
 import { z } from 'zod'
-import { AskServer } from '../src/ask-server.ts'
 import { harness } from '../src/harness.ts'
 import { type Context, defineAsk, defineRole, type Role } from '../src/index.ts'
 import { END_STREAM, type FromAgent, type FromRole, NEXT_VALUES, type StreamPage } from '../src/protocol.ts'
-import { Runner } from '../src/runner.ts'
+import { AskServer } from '../src/runner/ask-server.ts'
+import { Runner } from '../src/runner/runner.ts'
 
 type Values = (context: Context<unknown>) => AsyncGenerator<unknown>
 const streaming = (values: Values): Role => defineRole({

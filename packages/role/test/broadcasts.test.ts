@@ -1,7 +1,7 @@
 /** Broadcasts of a role: it sends on declared topics only, and handles those that it receives. */
 import t from 'tap'
 import * as z from 'zod'
-import { defineRole, type RoleDefinition } from '../src/definition.ts'
+import { defineRole, type RoleDefinition } from '../src/definition/definition.ts'
 import { harness } from '../src/harness.ts'
 
 const define = (over: Partial<RoleDefinition<z.ZodObject, null>>) => defineRole({

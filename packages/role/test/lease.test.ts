@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import t from 'tap'
 
-const LEASE = new URL('../src/lease.ts', import.meta.url).href
-const CLOCK = new URL('../src/boot-clock.ts', import.meta.url).href
+const LEASE = new URL('../src/runner/lease.ts', import.meta.url).href
+const CLOCK = new URL('../src/runner/boot-clock.ts', import.meta.url).href
 
 /** Run code with a new `lease`, and return how the process ended. */
 async function run (code: string): Promise<string> {

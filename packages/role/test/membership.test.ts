@@ -1,7 +1,7 @@
 /** A role lets nodes join and removes nodes that are gone, as far as its manifest declares it. */
 import t from 'tap'
 import * as z from 'zod'
-import { defineRole, type RoleDefinition } from '../src/definition.ts'
+import { defineRole, type RoleDefinition } from '../src/definition/definition.ts'
 import { harness } from '../src/harness.ts'
 
 const define = (over: Partial<RoleDefinition<z.ZodObject, null>>) => defineRole({

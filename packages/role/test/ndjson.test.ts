@@ -2,7 +2,7 @@
 import { Duplex, PassThrough } from 'node:stream'
 import fc from 'fast-check'
 import t from 'tap'
-import { NdjsonStream } from '../src/ndjson.ts'
+import { NdjsonStream } from '../src/runner/ndjson.ts'
 
 interface Received { readonly values: unknown[], readonly broken: string[] }
 

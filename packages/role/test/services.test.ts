@@ -1,7 +1,7 @@
 /** What a role reads from feeds: the instances of a service that get traffic, and the nodes whose facts are missing. */
 import t from 'tap'
 import { instancesOf, missing } from '../src/index.ts'
-import type { FeedRow, MemberRow } from '../src/state.ts'
+import type { FeedRow, MemberRow } from '../src/state/state.ts'
 
 const member = (name: string, over: Partial<MemberRow> = {}): MemberRow =>
   ({ id: `M${name}`, name, addresses: [`10.0.0.${name.charCodeAt(0) - 96}:7946`], reachable: true, ...over })

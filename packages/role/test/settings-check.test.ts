@@ -1,8 +1,8 @@
 /** Settings that a node cannot use: refused while they are proposed, and later replaced by the last good ones. */
 import t from 'tap'
 import * as z from 'zod'
-import { type ConfigCheck, defineRole } from '../src/definition.ts'
-import { chooseSettings, waitUntilUsable } from '../src/settings-check.ts'
+import { type ConfigCheck, defineRole } from '../src/definition/definition.ts'
+import { chooseSettings, waitUntilUsable } from '../src/runner/settings-check.ts'
 
 const self = { id: '12D3KooWa', name: 'a' }
 const files = new Set(['old.key'])

@@ -1,7 +1,7 @@
 /** A role learns from the leader for how long another node has been silent. */
 import t from 'tap'
 import * as z from 'zod'
-import { defineRole } from '../src/definition.ts'
+import { defineRole } from '../src/definition/definition.ts'
 import { harness } from '../src/harness.ts'
 
 t.test('the silence of a node is known, unknown, or refused for something that is no node', async t => {

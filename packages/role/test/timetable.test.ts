@@ -1,12 +1,12 @@
 /** Work at intervals and at times of a cron expression, also after a pause. */
 import t, { type Test } from 'tap'
 import * as z from 'zod'
-import { defineRole } from '../src/definition.ts'
+import { defineRole } from '../src/definition/definition.ts'
+import { scheduleProblem, type TimedWork, timedWorkOf } from '../src/definition/timed-work.ts'
 import { harness } from '../src/harness.ts'
-import type { LastRuns } from '../src/last-runs.ts'
-import type { RunnerEvent } from '../src/runner-event.ts'
-import { scheduleProblem, type TimedWork, timedWorkOf } from '../src/timed-work.ts'
-import { Timetable } from '../src/timetable.ts'
+import type { LastRuns } from '../src/runner/last-runs.ts'
+import type { RunnerEvent } from '../src/runner/runner-event.ts'
+import { Timetable } from '../src/runner/timetable.ts'
 
 const HOUR = 3_600_000
 const EVERY_SECOND = '* * * * * *'

@@ -1,0 +1,63 @@
+/** `context.proposeAll`: many writes to the log in few requests. */
+import { HivemindError } from '@hivemind/base'
+import { errorFrom } from '../errors.ts'
+import type { LogPosition, RoleFact } from '../state/state.ts'
+import { causeText, type WriteOptions } from './writes.ts'
+
+/** What became of one write. */
+export type WriteResult =
+  | { readonly position: LogPosition, readonly error?: undefined }
+  | { readonly position?: undefined, readonly error: HivemindError }
+
+export type ProposeAll = (facts: readonly RoleFact[], options?: WriteOptions) => Promise<readonly WriteResult[]>
+
+/** Name of the request to the agent, with the writes of one batch. */
+export const BATCH_REQUEST = 'propose-all'
+export interface BatchInput { readonly facts: readonly RoleFact[], readonly cause: string }
+/** The answer of the agent: for each write its position, or the error. */
+export type BatchAnswer = ReadonlyArray<LogPosition | { readonly code: string, readonly message: string }>
+
+/** Writes in one request, and their JSON: well below the longest line of a role. */
+export const BATCH_MAX = 500
+const BATCH_CHARACTERS_MAX = 800_000
+
+function * batchesOf (facts: readonly RoleFact[]): Generator<readonly RoleFact[], void, void> {
+  let [batch, characters]: [RoleFact[], number] = [[], 0]
+  for (const fact of facts) {
+    const size = JSON.stringify(fact).length
+    if (batch.length === BATCH_MAX || (batch.length > 0 && characters + size > BATCH_CHARACTERS_MAX)) {
+      yield batch
+      ;[batch, characters] = [[], 0]
+    }
+    batch.push(fact)
+    characters += size
+  }
+  if (batch.length > 0) yield batch
+}
+
+/**
+ * When a later batch fails, its error is the result of all facts that are left: the earlier ones are written.
+ *
+ * @param cause - for writes that name none
+ * @throws when the first batch fails, or the role lost its work
+ */
+export const makeProposeAll = (
+  request: (name: string, input: unknown) => Promise<unknown>, signal: AbortSignal, cause: string
+): ProposeAll => async (facts, options = {}) => {
+  const results: WriteResult[] = []
+  for (const batch of batchesOf(facts)) {
+    signal.throwIfAborted()
+    const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
+    try {
+      results.push(...(await request(BATCH_REQUEST, input) as BatchAnswer).map(resultOf))
+    } catch (error) {
+      if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
+      return [...results, ...facts.slice(results.length).map(() => ({ error }))]
+    }
+  }
+  return results
+}
+
+const resultOf = (answer: BatchAnswer[number]): WriteResult => 'code' in answer
+  ? { error: new HivemindError(errorFrom(answer.code, answer.message)) }
+  : { position: answer }

@@ -1,0 +1,201 @@
+/** The context that a role's functions get. Everything in it ends with its signal. */
+import { HivemindError } from '@hivemind/base'
+import type { Role } from '../definition/definition.ts'
+import { errorOf } from '../errors.ts'
+import type { RunnerInput, RunnerNeeds } from '../runner/runner.ts'
+import type { Cluster, ResourceRow, Self } from '../state/state.ts'
+import { makeProposeAll, type ProposeAll } from './batch-writes.ts'
+import { type Broadcast, makeBroadcast } from './broadcasts.ts'
+import { type EventHistory, makeEventHistory } from './event-history.ts'
+import { type Membership, makeMembership } from './membership.ts'
+import { controlProgram, type ProcessControl } from './program-control.ts'
+import { makePublishing } from './publishing.ts'
+import { makeRefresh, type Refresh } from './refresh.ts'
+import { makeResources, type Resources } from './resources.ts'
+import { makeSecretWriter, type SecretWriter } from './secret-writes.ts'
+import { makeSecretReader, type SecretReader } from './secrets.ts'
+import type { InstanceInput } from './serve.ts'
+import { makeSilence, type Silence } from './silence.ts'
+import { makePropose, type Propose } from './writes.ts'
+
+/** What a role works with in `reconcile`. */
+export interface Context<Config, View = unknown> extends SecretReader, SecretWriter {
+  readonly self: Self
+  readonly cluster: Cluster
+  readonly config: Config
+  /** Fencing token: the log index that made this member a holder. Pass it to every system that the role changes. */
+  readonly fence: number
+  /** Log index of the state that the view was selected from. */
+  readonly index: number
+  /** The newest view. It contains what the role has written. */
+  readonly view: View
+  /**
+   * The view that `reconcile` succeeded with last, to find what has changed since; null at the first time under a
+   * fence, when everything must be compared with the outside world.
+   */
+  readonly before: View | null
+  /** Whether there is a newer view than the one that this call began with. `reconcile` will be called with it. */
+  readonly stale: boolean
+  /** Whether there is no quorum, so that nothing can be written. Always false for a role with `degraded: 'stop'`. */
+  readonly degraded: boolean
+  /** Aborted when this member loses the role, or the agent stops. Then release everything and return. */
+  readonly signal: AbortSignal
+  /** Write to the agent's log. */
+  readonly log: (
+    level: 'debug' | 'info' | 'warn' | 'error',
+    message: string,
+    fields?: Readonly<Record<string, unknown>>
+  ) => void
+  /** Set the status line in `hivemind role show`. */
+  readonly report: (text: string) => void
+  /**
+   * Confirm that this member still holds the role. It needs no network. Call it right before each call to an outside
+   * system that cannot check the fence.
+   *
+   * @param ms - how long the call takes at most: waits until the lease lasts so long. At most 1,500
+   * @throws {HivemindError} HIVE_ROLE_REVOKED when the member does not hold the role any more
+   */
+  readonly confirm: (ms?: number) => Promise<void>
+  /**
+   * Reconcile again at that time, also if the view has not changed. Each `reconcile` replaces the times of earlier
+   * ones; of several, the first counts.
+   *
+   * @param at - a Date, or milliseconds since 1970
+   */
+  readonly again: (at: Date | number) => void
+  /**
+   * Write to the log, under the fence. The manifest must declare it in `proposes`. It resolves when `view` contains the
+   * write.
+   *
+   * @throws {HivemindError} HIVE_ROLE_FENCED or HIVE_ROLE_REVOKED when another member holds the role;
+   *   HIVE_ROLE_UNDECLARED; HIVE_DEGRADED, HIVE_TIMEOUT; HIVE_ROLE_BEHIND when it was written, and the view does not
+   *   contain it within ten seconds; what the fact itself is refused with
+   */
+  readonly propose: Propose
+  /**
+   * Write many facts, each in an entry of its own, as `propose` does, but in one request for up to 500. One that is
+   * refused does not affect the others.
+   *
+   * @returns the position or the error of each
+   */
+  readonly proposeAll: ProposeAll
+  /**
+   * Resolves when `view` contains everything that was committed before the call. A node that was off starts with the
+   * state that it had: call this first if acting on an old one does harm.
+   *
+   * @throws {HivemindError} HIVE_TIMEOUT, HIVE_ROLE_BEHIND when there is no quorum to ask
+   */
+  readonly refresh: Refresh
+  /**
+   * How many milliseconds ago a node has called `refresh` last, at least, as the leader knows: what a node read before
+   * may be out of date. Null when the leader does not tell.
+   */
+  readonly silentMs: Silence
+  /** Read and write resources. */
+  readonly resources: Resources
+  /** Read the latest events that the role has written, from the log. */
+  readonly history: EventHistory
+  /** Let nodes join, and remove those that are gone. */
+  readonly membership: Membership
+  /**
+   * Publish facts of this node on a topic, as JSON values by key. They replace all earlier ones. They reach every role
+   * that watches the topic, even without a quorum.
+   *
+   * @throws {HivemindError} HIVE_ROLE_FACTS when they exceed the limits, or the topic is not in `publishes`
+   */
+  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
+  /**
+   * Publish the observed state of resources, as JSON by resource id. It replaces all earlier observations, and is shown
+   * beside the desired state of each resource. It has no history, and needs no quorum.
+   *
+   * @throws {HivemindError} HIVE_ROLE_FACTS when it exceeds the limits, or `observes` is empty
+   */
+  readonly observe: (seen: Readonly<Record<string, unknown>>) => void
+  /**
+   * Send a JSON value of at most 16 KiB to the roles of all nodes, this one included, that receive the topic. It needs
+   * no quorum, and may be lost: use it for hints, such as to purge a cache.
+   *
+   * @throws {HivemindError} HIVE_ROLE_MANIFEST when the topic is not in `broadcasts`; HIVE_API_TOO_LARGE; HIVE_BUSY
+   *   after too many. Then it was not sent
+   */
+  readonly broadcast: Broadcast
+  /**
+   * Control a program that the role declares in `processes` with `lifetime: 'role'`.
+   *
+   * @throws {HivemindError} HIVE_ROLE_PROCESS when there is none of that name
+   */
+  readonly process: (name: string) => ProcessControl
+  /**
+   * Offer a service on this node: its instance is in DNS, and others find it with `instancesOf`. Each call replaces the
+   * instance; null withdraws it. The manifest must declare `publishes: ['services']`.
+   *
+   * @throws {HivemindError} HIVE_ROLE_FACTS when it is invalid, or another role of this node offers that service
+   */
+  readonly serve: (service: string, instance: InstanceInput | null) => Promise<void>
+}
+
+/** What an action works with. */
+export interface ActionContext<Config, View = unknown> extends Context<Config, View> {
+  /** Id of the task. Label what the action creates with it, to find it again in a later attempt. */
+  readonly task: string
+  /** Number of the attempt, from 1. */
+  readonly attempt: number
+}
+
+/** Half a lease: after each renewal at least so much is left. */
+const CONFIRM_MS_MAX = 1_500
+
+/** What the runner provides for one call of the role's code. */
+export interface Call {
+  readonly input: RunnerInput
+  readonly signal: AbortSignal
+  readonly views: Pick<Context<unknown>, 'view' | 'before' | 'stale'>
+  readonly again: (atMs: number) => void
+  /** The cause of its writes, unless they name another one. */
+  readonly cause?: string
+}
+
+export function makeContext (
+  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
+): Context<unknown> {
+  const { self, cluster, config, lease, emit } = needs
+  const propose = makePropose((fact, cause) => needs.propose(fact, fence, cause), signal, cause)
+  const request = async (name: string, input: unknown): Promise<unknown> => await needs.request(name, input, fence)
+  const context: Context<unknown> = {
+    self, cluster, config, fence, index, degraded, signal, propose,
+    proposeAll: makeProposeAll(request, signal, cause),
+    refresh: makeRefresh(request, signal), silentMs: makeSilence(request, signal),
+    ...makeSecretReader(role.manifest, request), ...makeSecretWriter(role.manifest, signal, request),
+    get view () { return views.view },
+    get before () { return views.before },
+    get stale () { return views.stale },
+    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
+    history: makeEventHistory(role.manifest, request),
+    membership: makeMembership(role.manifest, signal, request),
+    broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
+      await request('broadcast', input)),
+    log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
+    report: text => { if (!signal.aborted) emit({ type: 'report', text: text.slice(0, 256) }) },
+    confirm: async (ms = 0) => await confirmLease(lease, ms, signal),
+    again (at) {
+      const atMs = Number(at)
+      if (Number.isNaN(atMs)) throw new RangeError(`again(${String(at)}): expected a Date, or milliseconds since 1970`)
+      if (!signal.aborted) again(atMs)
+    },
+    process: process => controlProgram(role, process, context, {
+      request: async input => await request('process', input),
+      runs: (program, pid) => lease.guard(program, pid),
+      restarted: () => { if (!signal.aborted) again(Date.now()) }
+    }),
+    ...makePublishing(role, needs, fence, signal)
+  }
+  return context
+}
+
+async function confirmLease (lease: RunnerNeeds['lease'], ms: number, signal: AbortSignal): Promise<void> {
+  if (!(ms >= 0 && ms <= CONFIRM_MS_MAX)) throw new RangeError(`confirm(${ms}): expected 0 to ${CONFIRM_MS_MAX} ms`)
+  await lease.waitFor(ms, signal)
+  signal.throwIfAborted()
+}
+
+export const roleError = (...args: Parameters<typeof errorOf>): HivemindError => new HivemindError(errorOf(...args))

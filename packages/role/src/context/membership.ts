@@ -1,0 +1,113 @@
+/** `context.membership`: lets new nodes join the cluster, and removes those that are gone. */
+import { HivemindError, NAMES, type Tags } from '@hivemind/base'
+import * as z from 'zod'
+import type { Manifest } from '../definition/manifest.ts'
+import { named } from '../definition/named.ts'
+import { errorFrom } from '../errors.ts'
+import type { MemberRow, RoleState } from '../state/state.ts'
+import { causeText, type WriteOptions } from './writes.ts'
+
+export interface JoinTokenOptions extends WriteOptions {
+  /** How long it is valid: by default 15 minutes, at most a day. */
+  readonly ttlMs?: number
+  /** Tags that the node gets. */
+  readonly tags?: Tags
+}
+
+export interface NewJoinToken {
+  /** For `hivemind join --token`. The cluster stores only a hash of it, so it cannot be read again. */
+  readonly token: string
+  /** Addresses of the voters, to join through: `host:port`. */
+  readonly peers: readonly string[]
+  /** Milliseconds since 1970. */
+  readonly expiresAt: number
+}
+
+/** A role that a node holds, and how it is there. */
+export interface RoleOnNode {
+  readonly role: string
+  /** As in `hivemind role show`: `ready`, `failing`, `waiting` and others; null when the node does not answer. */
+  readonly state: string | null
+  readonly problem: string
+}
+
+export interface Membership {
+  /**
+   * Create a token with which one node can join. A role that crashes before it has used one just creates another.
+   *
+   * The role must declare the event `token-created` in `proposes`, by its name.
+   *
+   * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_TOKEN_LIMIT when the cluster has too many
+   */
+  readonly createToken: (options?: JoinTokenOptions) => Promise<NewJoinToken>
+  /**
+   * Remove a node that does not exist any more. It may have been removed already. Its identity cannot return.
+   *
+   * The role must declare the event `member-removed` in `proposes`, by its name.
+   *
+   * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_MEMBER_REACHABLE while the node is not unreachable;
+   *   HIVE_MEMBER_IS_VOTER; HIVE_MEMBER_KEPT when the setting `members.failed` forbids it
+   */
+  readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: WriteOptions) => Promise<void>
+  /** Ask a node how its roles are: a new one is ready when all of them are. */
+  readonly rolesOf: (node: Pick<MemberRow, 'id'>) => Promise<readonly RoleOnNode[]>
+}
+
+/** Name of the request to the agent. */
+export const MEMBERSHIP_REQUEST = 'membership'
+
+const TTL_MS = 15 * 60_000
+const TTL_MS_MAX = 24 * 3_600_000
+const cause = z.string().max(128)
+
+export const membershipRequest = z.discriminatedUnion('event', [
+  z.strictObject({
+    event: z.literal('token-created'), cause, ttlMs: z.int().min(1_000).max(TTL_MS_MAX),
+    tags: z.record(z.string(), z.string())
+  }),
+  z.strictObject({
+    event: z.literal('member-removed'), cause, member: named(NAMES.reference), reason: z.string().max(512)
+  }),
+  z.strictObject({ event: z.null(), member: named(NAMES.reference) })
+])
+export type MembershipRequest = z.output<typeof membershipRequest>
+
+export function makeMembership (
+  { name: role, proposes }: Pick<Manifest, 'name' | 'proposes'>, signal: AbortSignal,
+  request: (name: string, input: unknown) => Promise<unknown>
+): Membership {
+  const send = async (input: MembershipRequest): Promise<unknown> => {
+    signal.throwIfAborted()
+    if (input.event === null || proposes.events.includes(input.event)) return await request(MEMBERSHIP_REQUEST, input)
+    const message = `role ${role} does not declare ${input.event} in "proposes.events"`
+    throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
+  }
+  return {
+    createToken: async ({ ttlMs = TTL_MS, tags = {}, cause } = {}) =>
+      await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' }) as NewJoinToken,
+    async removeNode ({ id }, reason, { cause } = {}) {
+      await send({ event: 'member-removed', member: id, reason: reason.slice(0, 512), cause: causeText(cause) ?? '' })
+    },
+    rolesOf: async ({ id }) => await send({ event: null, member: id }) as readonly RoleOnNode[]
+  }
+}
+
+/**
+ * The answer of a test harness, and the members that are left. Its tokens are no real ones, and nodes have no roles.
+ *
+ * @throws {HivemindError} HIVE_MEMBER_REACHABLE as an agent does
+ */
+export function answerMembership (
+  input: unknown, { self, members }: Pick<RoleState, 'self' | 'members'>
+): { readonly members: readonly MemberRow[], readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
+  const request = membershipRequest.parse(input)
+  if (request.event === null) return { members, answer: [] }
+  if (request.event === 'token-created') {
+    const peers = members.filter(({ id }) => id === self.id).flatMap(({ addresses }) => addresses)
+    return { members, answer: { token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
+  }
+  const found = members.find(({ id }) => id === request.member)
+  if (found?.reachable === true)
+    throw new HivemindError(errorFrom('HIVE_MEMBER_REACHABLE', `"${found.name}" is not unreachable`))
+  return { members: members.filter(member => member !== found), answer: null }
+}

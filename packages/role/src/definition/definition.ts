@@ -1,0 +1,296 @@
+/** `defineRole`: types a role as its author writes it, and turns it into the form that the runner uses. */
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import type { z } from 'zod'
+import { broadcastsOf, type Receive } from '../context/broadcasts.ts'
+import type { ActionContext, Context } from '../context/context.ts'
+import { errorOf } from '../errors.ts'
+import { LAST_RUN_KIND } from '../runner/last-runs.ts'
+import type { ResourceRow, RoleState, Self } from '../state/state.ts'
+import type { StateTracker } from '../state/state-tracker.ts'
+import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
+import { checkDefinition } from './definition-check.ts'
+import { describeIssue, type Manifest, type ManifestInput, readManifest } from './manifest.ts'
+import { limitsOf, type ProcessLimits } from './process-limits.ts'
+import type { ProcessInput } from './process-template.ts'
+import { type Program, type ProgramInput, separatePrograms } from './program.ts'
+import { type PublishedTopics, topicsOf } from './published-topics.ts'
+import { type Release, type ReleaseReason, releaseOf } from './release.ts'
+import { type Interval, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
+
+/** Where settings are checked, and for what. */
+export interface ConfigCheck<Config> {
+  readonly self: Self
+  /** Whether the role may run on this node. If not, files and addresses of this node do not matter. */
+  readonly runsHere: boolean
+  /** Settings with which the role works on this node now, so its ports are in use by itself; null when it does not. */
+  readonly present: Config | null
+}
+
+/** A request that the role answers on its node: `hivemind role ask`. */
+export interface Ask {
+  readonly input: z.ZodType
+  /** Whether it changes nothing, so that callers with read access may use it. */
+  readonly reads: boolean
+  /** Whether it is about the node that answers, so that no agent sends it to a node that the caller did not name. */
+  readonly local?: boolean
+  readonly answer: (input: never, context: Context<unknown>) => unknown
+}
+
+/**
+ * Define a request, typed by the schema of its input. An error that `answer` throws reaches the caller as
+ * HIVE_ROLE_DECLINED. If `answer` is an async generator, callers get each value as it comes.
+ */
+export const defineAsk = <Schema extends z.ZodType>(
+  input: Schema,
+  answer: (input: z.output<Schema>, context: Context<unknown>) => unknown,
+  { reads = false, local = false }: { readonly reads?: boolean, readonly local?: boolean } = {}
+): Ask => ({ input, reads, local, answer })
+
+/** An action that tasks can run: `hivemind task run ROLE ACTION`. */
+export interface Action<Config, Input extends z.ZodType<Readonly<Record<string, unknown>>>, View = unknown> {
+  readonly about?: string
+  readonly input: Input
+  /**
+   * Whether it can be run again after an interrupted attempt; true by default. Such an action must find out what is
+   * done, and do the rest. One that is not repeatable waits for `hivemind task retry`.
+   */
+  readonly repeatable?: boolean
+  /** @returns the result for the ledger: at most 1 KiB of JSON. @throws when the action failed */
+  run (input: z.output<Input>, context: ActionContext<Config, View>): unknown
+}
+
+type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>>>>>
+
+/** A state for `hivemind role test`. */
+export interface Sample {
+  readonly config?: Readonly<Record<string, unknown>>
+  readonly state: Partial<Omit<RoleState, 'self'>>
+}
+
+type KindSchema = NonNullable<ManifestInput['kinds']>[number]['schema']
+
+export interface RoleDefinition<
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs
+> extends Omit<ManifestInput, 'actions' | 'processes' | 'kinds' | 'publishes' | 'feedKiB'> {
+  /** Schema of its configuration. A field without a default must be set when the role is enabled. */
+  readonly config: Schema
+  /**
+   * Check settings beyond their schema: whether a key file can be read, or an address belongs to the node. It runs
+   * before they are written to the log, and again on each node that starts the role. A node that cannot use new
+   * settings keeps the last good ones. It must change nothing.
+   *
+   * @returns what is wrong and how to correct it, or null
+   */
+  readonly checkConfig?: (
+    config: z.output<Schema>, node: ConfigCheck<z.output<Schema>>
+  ) => Promise<string | null> | string | null
+  /** More settings for a cluster that enables the role for the first time. Others keep the defaults of the schema. */
+  readonly initialConfig?: (config: z.output<Schema>) => Readonly<Record<string, unknown>>
+  /**
+   * Check a resource before it is created or changed, if its kind is in `watches`. It must be quick and change nothing.
+   *
+   * @param view - the present view, to compare it with others
+   * @returns why the role could not use it, or null
+   */
+  readonly checkResource?: (resource: ResourceRow, view: NoInfer<View>, config: z.output<Schema>) => string | null
+  /** Select the part of the state that matters. It must be pure, and return JSON. */
+  readonly select: (state: RoleState, config: z.output<Schema>) => View
+  /**
+   * Make the managed system match the view. It is called with each new view, after a failure, and at every start, so it
+   * must be idempotent.
+   */
+  readonly reconcile: (view: View, context: Context<z.output<Schema>, NoInfer<View>>) => Promise<void> | void
+  /**
+   * Clean up when this node stops working for the role. It is called when `reconcile` and all actions have ended, or,
+   * if the process or the agent was down, in a process that is started for it. Writes are refused if another node holds
+   * the role, or none.
+   */
+  readonly release?: (
+    reason: ReleaseReason, context: Context<z.output<Schema>, NoInfer<View>>
+  ) => Promise<void> | void
+  /**
+   * Time limit of `release`, 5,000 by default and at most 20,000. Then its signal is aborted and the process killed.
+   */
+  readonly releaseMs?: number
+  /**
+   * Memory that its process may use, in MiB: 512 by default, at least 128. Half of it is for JavaScript objects. The
+   * process is killed when it uses more.
+   */
+  readonly memoryMiB?: number
+  /** How far its CPU priority is below that of the agent: a nice value from 0 to 19, 5 by default. */
+  readonly nice?: number
+  /** Readiness check, run after each `reconcile`. By default a role is ready after the first success. */
+  readonly ready?: (context: Context<z.output<Schema>, NoInfer<View>>) => Promise<boolean> | boolean
+  /** Health check, run every ten seconds. @returns a problem, or null */
+  readonly health?: (
+    context: Context<z.output<Schema>, NoInfer<View>>
+  ) => Promise<string | null> | string | null
+  /** Work at intervals, by name, such as statistics. */
+  readonly every?: Readonly<Record<string, Interval<z.output<Schema>, NoInfer<View>>>>
+  /** Work at times of the day, by name, such as a backup. */
+  readonly schedules?: Readonly<Record<string, Schedule<z.output<Schema>, NoInfer<View>>>>
+  /** Requests that it answers, by name: `hivemind role ask`. Answers are JSON. */
+  readonly asks?: Readonly<Record<string, Ask>>
+  /**
+   * Topics on which it publishes facts. Each node may publish 32 KiB and 256 facts on a topic, or up to 1,024 KiB and
+   * 8,192 facts if the topic declares it: `{ stats: { kiB: 1024 } }`.
+   */
+  readonly publishes?: PublishedTopics
+  /** Topics on which it sends broadcasts. */
+  readonly broadcasts?: readonly string[]
+  /**
+   * Handle broadcasts, by topic, in parallel with everything else. They may be lost, so use them for hints only.
+   */
+  readonly receives?: Readonly<Record<string, Receive<z.output<Schema>, NoInfer<View>>>>
+  /** Commands that it adds to the command line, by name: `hivemind ROLE NAME`. Each sends one of its asks. */
+  readonly commands?: Readonly<Record<string, CommandInput>>
+  /** Actions for tasks, by name. An action runs in parallel with `reconcile`. */
+  readonly actions?: { readonly [Name in keyof Actions]: Action<z.output<Schema>, Actions[Name], NoInfer<View>> }
+  /**
+   * Its processes by name: templates for `hivemind process add`, or with `lifetime: 'role'` programs that the role
+   * itself runs, with `context.process(name)`.
+   */
+  readonly processes?: Readonly<Record<string, ProcessInput | ProgramInput<z.output<Schema>>>>
+  /** Kinds of resources that it defines, each with its schema. `hivemind kind define --help` lists the keywords. */
+  readonly kinds?: Readonly<Record<string, KindSchema>>
+  /** States for `hivemind role test`; by default an empty one. */
+  readonly samples?: readonly Sample[]
+}
+
+/** A role with a large state: instead of `select`, a tracker gets the changes, so that each costs what it touches. */
+export interface TrackingRoleDefinition<
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Inputs
+> extends Omit<RoleDefinition<Schema, View, Actions>, 'select'> {
+  readonly track: (config: z.output<Schema>) => StateTracker<View>
+  readonly select?: undefined
+}
+
+/** A role as the runner uses it. It may come from another version of this package, so its fields must not change. */
+export interface Role {
+  readonly manifest: Manifest
+  readonly readConfig: (
+    raw: unknown
+  ) => { readonly config: Readonly<Record<string, unknown>> } | { readonly refusal: ErrorDetails }
+  /** Absent for roles whose settings need no check beyond their schema, and those of earlier releases. */
+  readonly checkConfig?: (config: unknown, node: ConfigCheck<unknown>) => Promise<string | null>
+  readonly initialConfig?: (config: unknown) => Readonly<Record<string, unknown>>
+  readonly checkResource?: (resource: ResourceRow, view: unknown, config: unknown) => string | null
+  readonly select: (state: RoleState, config: unknown) => unknown
+  /** Absent for roles that select their view from the whole state. */
+  readonly track?: (config: unknown) => StateTracker<unknown>
+  readonly reconcile: (view: unknown, context: Context<unknown>) => Promise<void>
+  readonly ready: (context: Context<unknown>) => Promise<boolean>
+  readonly health: ((context: Context<unknown>) => Promise<string | null>) | null
+  /** Absent for roles that clean up nothing, and those of earlier versions of this package. */
+  readonly release?: Release
+  /** Absent for roles of earlier versions of this package. */
+  readonly limits?: ProcessLimits
+  /** Absent for roles that do nothing at times, and those of earlier versions of this package. */
+  readonly timedWork?: readonly TimedWork[]
+  readonly asks: Readonly<Record<string, Ask>>
+  /** Topics on which it sends broadcasts. Absent in roles of earlier releases. */
+  readonly broadcasts?: readonly string[]
+  /** Absent for roles that run none. */
+  readonly programs?: Readonly<Record<string, Program>>
+  /** Absent for roles without commands. */
+  readonly commands?: readonly RoleCommand[]
+  /** Run an action. @throws {HivemindError} HIVE_ROLE_ACTION for an unknown action or invalid input */
+  readonly act: (action: string, input: unknown, context: ActionContext<unknown>) => Promise<unknown>
+  readonly samples: readonly Sample[]
+}
+
+/** Marks a role, even one that was defined with another copy of this package. */
+const MARK = 'hivemind-role/1'
+
+/**
+ * Define a role. The module must export the result.
+ *
+ * @throws {HivemindError} HIVE_ROLE_MANIFEST with the name of the invalid field
+ */
+export function defineRole<
+  Schema extends z.ZodType<Readonly<Record<string, unknown>>>, View, Actions extends Inputs = Record<never, never>
+> (
+  definition: RoleDefinition<Schema, View, Actions> | TrackingRoleDefinition<Schema, View, Actions>
+): Role & { readonly mark: typeof MARK } {
+  checkDefinition(definition)
+  const {
+    config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
+    commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
+    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, ...rest
+  } = { track: undefined, ...definition }
+  const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
+  const { templates, ...programs } = separatePrograms(processes, definition)
+  const manifest = readManifest({
+    ...withLastRuns(rest, schedules), ...topicsOf(publishes), actions: [...actionsByName].map(manifestAction),
+    processes: templates, kinds: Object.entries(kinds).map(([kind, schema]) => ({ kind, schema }))
+  })
+  if ('code' in manifest) throw new HivemindError(manifest)
+  type Config = z.output<Schema>
+  type Given = Context<Config, NoInfer<View>>
+  return {
+    mark: MARK, manifest, samples, commands: readCommands(commands, asks),
+    ...broadcastsOf(broadcasts, receives, asks),
+    readConfig (raw) {
+      const read = schema.safeParse(raw)
+      if (read.success) return { config: read.data }
+      return { refusal: errorOf('HIVE_ROLE_CONFIG', `${manifest.name}: ${describeIssue(read.error)}`) }
+    },
+    ...checksOf({ checkConfig, checkResource, initialConfig }),
+    select: (state, config) => select?.(state, config as Config) ?? null,
+    ...track === undefined ? {} : { track: (config: unknown) => track(config as Config) },
+    reconcile: async (view, context) => { await reconcile(view as View, context as Given) },
+    ready: async context => ready === undefined || await ready(context as Given),
+    health: health === undefined ? null : async context => await health(context as Given),
+    ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
+    ...programs,
+    act: async (name, input, context) => await runAction(actionsByName.get(name), name, input, context)
+  }
+}
+
+/** Schedules that catch up write when they ran last, unless each node remembers it for itself. */
+function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>> (
+  input: Input, schedules: Readonly<Record<string, { readonly catchUp?: boolean }>>
+): Input {
+  const { holders, proposes = {} } = input
+  if (holders === 'every' || !Object.values(schedules).some(({ catchUp }) => catchUp)) return input
+  return { ...input, proposes: { ...proposes, resources: [...proposes.resources ?? [], LAST_RUN_KIND] } }
+}
+
+type Checks = Pick<Role, 'checkConfig' | 'checkResource' | 'initialConfig'>
+
+/** The runner passes the settings and the view that the role made itself. */
+const checksOf = (
+  { checkConfig, checkResource, initialConfig }: Readonly<Record<keyof Checks, unknown>>
+): Checks => ({
+  ...checkConfig === undefined ? {} : {
+    checkConfig: async (config, node) => await (checkConfig as NonNullable<Checks['checkConfig']>)(config, node)
+  },
+  ...checkResource === undefined ? {} : { checkResource: checkResource as NonNullable<Checks['checkResource']> },
+  ...initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> }
+})
+
+type AnyAction = Action<never, z.ZodType<Readonly<Record<string, unknown>>>>
+
+type ManifestAction = Manifest['actions'][number]
+const manifestAction = ([name, { about = '', repeatable = true }]: readonly [string, AnyAction]): ManifestAction =>
+  ({ name, about, repeatable })
+
+async function runAction (
+  action: AnyAction | undefined, name: string, input: unknown, context: ActionContext<unknown>
+): Promise<unknown> {
+  if (action === undefined) throw new HivemindError(errorOf('HIVE_ROLE_ACTION', `there is no action "${name}"`))
+  const read = action.input.safeParse(input)
+  if (!read.success) throw new HivemindError(errorOf('HIVE_ROLE_ACTION', `${name}: ${describeIssue(read.error)}`))
+  return await action.run(read.data, context as ActionContext<never>)
+}
+
+/** Find the role that a module exports under any name. @returns HIVE_ROLE_LOAD when there is none, or several */
+export function roleIn (module: object, where: string): Role | ErrorDetails {
+  const found = [...new Set(Object.values(module))].filter(isRole)
+  const [role] = found
+  if (role !== undefined && found.length === 1) return role
+  return errorOf('HIVE_ROLE_LOAD', `${where} exports ${found.length} roles, expected one made by defineRole`)
+}
+
+const isRole = (value: unknown): value is Role =>
+  typeof value === 'object' && value !== null && (value as { readonly mark?: unknown }).mark === MARK

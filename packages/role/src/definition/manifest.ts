@@ -1,0 +1,100 @@
+/**
+ * The manifest: what a role declares about itself.
+ *
+ * The log checks it again (packages/control). The check here tells the author which field is invalid.
+ */
+import { type ErrorDetails, LIMITS, NAMES } from '@hivemind/base'
+import * as z from 'zod'
+import { errorOf } from '../errors.ts'
+import { named } from './named.ts'
+import { template } from './process-template.ts'
+
+const capability = named(NAMES.capability)
+const capabilities = z.array(capability).max(LIMITS.roleWordsMax).default([])
+const patternList = (form: RegExp) =>
+  z
+    .array(z.union([z.literal('*'), z.string().regex(form)]))
+    .max(LIMITS.roleWordsMax)
+    .default([])
+const topics = z
+  .array(named(NAMES.word))
+  .max(LIMITS.roleWordsMax)
+  .default([])
+
+export const manifest = z.strictObject({
+  name: named(NAMES.role),
+  version: z.string().regex(/^\d{1,9}\.\d{1,9}\.\d{1,9}(-[A-Za-z0-9.-]{1,32})?$/, 'expected a version such as 1.4.2'),
+  about: z.string().max(256).default(''),
+  performs: capabilities,
+  requires: capabilities,
+  bootstrapRequires: capabilities,
+  /** How many members hold the role at once. */
+  holders: z.union([z.literal('one'), z.literal('every'), z.int().min(1).max(100)]),
+  /** Whether it goes on working without a quorum. */
+  degraded: z.enum(['continue', 'stop']).default('stop'),
+  watches: z.strictObject({
+    members: z.boolean().default(false), resources: patternList(NAMES.word.pattern), feeds: topics
+  }).prefault({}),
+  /** Topics on which it publishes facts of its node. Only one role of a node may publish on a topic. */
+  publishes: topics,
+  /** Size of these topics for each node in KiB; set by `defineRole`. */
+  feedKiB: z.record(z.string(), z.int().min(1).max(LIMITS.feedKiBMax)).optional(),
+  /** Kinds of resources whose observed state it publishes. */
+  observes: patternList(NAMES.word.pattern),
+  proposes: z.strictObject({
+    events: patternList(NAMES.event.pattern),
+    resources: patternList(NAMES.word.pattern),
+    keys: patternList(NAMES.family.pattern)
+  }).prefault({}),
+  /** Secrets that it reads: names, or the beginning of some as `tls.*`. */
+  secrets: z
+    .array(z.union([named(NAMES.secret), z.string().regex(/^[a-z0-9][a-z0-9._-]{0,61}\*$/)]))
+    .max(LIMITS.roleWordsMax)
+    .default([]),
+  /** Actions for tasks; set by `defineRole`. */
+  actions: z.array(z.strictObject({
+    name: named(NAMES.role),
+    about: z.string().max(256),
+    /** Whether it may run again after an interrupted attempt. */
+    repeatable: z.boolean()
+  })).max(LIMITS.roleWordsMax).default([]),
+  /** Templates of its processes; set by `defineRole`. */
+  processes: z.array(template).max(LIMITS.templatesMax).default([]),
+  /** Kinds of resources that it defines; set by `defineRole`. The log checks the keywords of their schemas. */
+  kinds: z.array(z.strictObject({
+    kind: named(NAMES.word),
+    schema: z.record(z.string(), z.json()).refine(({ type }) => type === 'object', 'expected a schema of type object')
+  })).max(LIMITS.roleKindsMax).default([])
+})
+export type Manifest = z.output<typeof manifest>
+export type ManifestInput = z.input<typeof manifest>
+
+/** Parse a manifest. @returns HIVE_ROLE_MANIFEST with the name of the invalid field */
+export function readManifest (raw: unknown): Manifest | ErrorDetails {
+  const read = manifest.safeParse(raw)
+  return read.success ? read.data : errorOf('HIVE_ROLE_MANIFEST', describeIssue(read.error))
+}
+
+/** The first problem, with its path. */
+export function describeIssue (error: z.ZodError): string {
+  const [first] = error.issues
+  if (first === undefined) return 'it is invalid'
+  const path = first.path.map(String).join('.')
+  return `${path === '' ? 'it' : path}: ${first.message}`.slice(0, 500)
+}
+
+/** Number of holders as the log stores it: 0 for every member. */
+export const holdersCount = (holders: Manifest['holders']): number =>
+  holders === 'every' ? 0 : holders === 'one' ? 1 : holders
+
+/**
+ * Whether installed code may run a role that was enabled with another version: it needs the same major version (semver
+ * 2.0.0), and must not be older.
+ */
+export function isCompatible (found: string, enabled: string): boolean {
+  const [have, want] = [found, enabled].map(version => version.split('-')[0]?.split('.').map(Number) ?? [])
+  const [major = 0, minor = 0, patch = 0] = have ?? []
+  const [wantedMajor = 0, wantedMinor = 0, wantedPatch = 0] = want ?? []
+  if (major !== wantedMajor) return false
+  return minor !== wantedMinor ? minor > wantedMinor : patch >= wantedPatch
+}

@@ -1,0 +1,158 @@
+/**
+ * Programs that a role runs, such as nginx: how a role declares one, and the requests to the agent that control it.
+ *
+ * The agent is their parent, so a crash of the role's process does not stop them.
+ */
+import { HivemindError, LIMITS } from '@hivemind/base'
+import * as z from 'zod'
+import type { Context } from '../context/context.ts'
+import { errorOf } from '../errors.ts'
+import { describeIssue, type ManifestInput } from './manifest.ts'
+import { type ProcessInput, processName } from './process-template.ts'
+
+const text = z.string().max(4_096)
+const port = z.int().min(0).max(65_535)
+const STOP_MS_MAX = 20_000
+/** Programs of one role. */
+export const PROGRAMS_MAX = 16
+
+const stop = z.strictObject({
+  signal: z.enum(['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP']).default('SIGTERM'),
+  ms: z.int().min(0).max(STOP_MS_MAX).default(10_000)
+}).prefault({})
+/** Reasons of a release that a program can outlive. */
+const outlives = z.array(z.enum(['updating', 'stopping', 'degraded'])).default([])
+/** What does not depend on the settings of the role. */
+const lifecycle = z.strictObject({ outlives, stop })
+
+/** What the agent needs to run a program. */
+export const programSpec = z.strictObject({
+  command: z.array(text).min(1).max(LIMITS.roleWordsMax),
+  environment: z.record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,63}$/), text),
+  ports: z.record(processName, port.min(1)),
+  /** Port that accepts connections once it is ready; null for a program that is ready after running for a moment. */
+  readyPort: port.nullable(),
+  outlives,
+  stop
+})
+export type ProgramSpec = z.output<typeof programSpec>
+
+/** A request of a role about one of its programs. */
+export const programRequest = z.discriminatedUnion('action', [
+  z.strictObject({ action: z.literal('status'), name: processName }),
+  /** Resolves when it is ready. `declared`: names of all programs of this version; others are stopped first. */
+  z.strictObject({ action: z.literal('start'), name: processName, spec: programSpec, declared: z.array(processName) }),
+  z.strictObject({ action: z.enum(['restart', 'stop']), name: processName }),
+  z.strictObject({ action: z.literal('signal'), name: processName, signal: z.string().regex(/^SIG[A-Z0-9]{2,12}$/) }),
+  /** Resolves when another pid runs than that one, or after a while. */
+  z.strictObject({ action: z.literal('watch'), name: processName, pid: z.int().nullable() })
+])
+export type ProgramRequest = z.output<typeof programRequest>
+
+/** How a program is, as `context.process(name)` tells. */
+export interface ProcessStatus {
+  readonly state: 'STARTING' | 'ONLINE' | 'STOPPING' | 'OFFLINE' | 'FAILED'
+  readonly pid: number | null
+  readonly ports: Readonly<Record<string, number>>
+  /** Exits in a row, since it last ran for a minute. The agent starts it again after each, with backoff. */
+  readonly exits: number
+  /** Why it exited last, with its last line of output; empty if it never did. */
+  readonly lastExit: string
+}
+
+/** A program that a role runs while it works on a node. */
+export interface ProgramInput<Config> {
+  /** Tells it apart from templates for `hivemind process add`. */
+  readonly lifetime: 'role'
+  /**
+   * Program and arguments. It starts without a shell, in the directory and under the account of the role, and must stay
+   * in the foreground.
+   */
+  readonly command: readonly string[] | ((given: Given<Config>) => readonly string[])
+  readonly environment?: Readonly<Record<string, string>>
+  /** Its ports by name; 0 for any free one. It also gets them as environment variables such as `PORT_HTTP`. */
+  readonly ports?: Ports | ((config: Config) => Ports)
+  /**
+   * The name of a port that accepts connections once it is ready, or a function that returns true then. By default it
+   * is ready after running for half a second.
+   */
+  readonly ready?: string | ((context: Context<Config>) => Promise<boolean> | boolean)
+  /**
+   * It keeps running when the role is released for one of these reasons: `updating` the role, `stopping` the agent, or
+   * `degraded`. The next version of the role, or of the agent, continues with it. Not for a role with a lease, whose
+   * programs end with its process.
+   */
+  readonly outlives?: z.input<typeof outlives>
+  /** Signal that stops it, SIGTERM by default, and the time until it is killed, 10,000 ms by default. */
+  readonly stop?: z.input<typeof stop>
+}
+type Ports = Readonly<Record<string, number>>
+interface Given<Config> { readonly config: Config, readonly ports: Ports }
+
+/** A program as the runner uses it. */
+export interface Program {
+  readonly specOf: (config: unknown, ports: Ports) => ProgramSpec
+  /** Desired ports; 0 for any free one. */
+  readonly portsOf: (config: unknown) => Ports
+  readonly isReady: ((context: Context<unknown>) => Promise<boolean>) | null
+}
+
+type Declared<Config> = Readonly<Record<string, ProcessInput | ProgramInput<Config>>>
+
+interface Separated {
+  readonly templates: ReadonlyArray<ProcessInput & { readonly name: string }>
+  readonly programs?: Readonly<Record<string, Program>>
+}
+
+/**
+ * Separate the programs of a role from its templates for `hivemind process add`.
+ *
+ * @param role - one with a lease has no programs that go on without it
+ * @throws {HivemindError} HIVE_ROLE_MANIFEST
+ */
+export function separatePrograms<Config> (
+  processes: Declared<Config>, { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
+): Separated {
+  const hasLease = holders !== 'every' && degraded !== 'continue'
+  const templates: Array<ProcessInput & { readonly name: string }> = []
+  const programs: Record<string, Program> = {}
+  for (const [name, one] of Object.entries(processes)) {
+    if (!('lifetime' in one)) templates.push({ ...one, name })
+    else if (hasLease && (one.outlives ?? []).length > 0)
+      throw manifestError(name, 'outlives: expected none, since the role has a lease, and its programs end with it')
+    else programs[read(processName, name, name)] = programOf(name, one)
+  }
+  const count = Object.keys(programs).length
+  if (count > PROGRAMS_MAX)
+    throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `processes: ${count} programs, at most ${PROGRAMS_MAX}`))
+  return count === 0 ? { templates } : { templates, programs }
+}
+
+const manifestError = (name: string, problem: string): HivemindError =>
+  new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `processes.${name}.${problem}`))
+
+function read<Value> (schema: z.ZodType<Value>, name: string, value: unknown): Value {
+  const { data, error } = schema.safeParse(value)
+  if (error !== undefined) throw manifestError(name, describeIssue(error))
+  return data as Value
+}
+
+function programOf<Config> (
+  name: string, { command, environment = {}, ports = {}, ready, outlives, stop }: ProgramInput<Config>
+): Program {
+  const fixed = read(lifecycle, name, { outlives, stop })
+  const readyPortOf = (given: Ports): number | null => {
+    if (typeof ready !== 'string') return null
+    const port = given[ready]
+    if (port !== undefined) return port
+    throw manifestError(name, `ready: there is no port "${ready}", only ${Object.keys(given).join(', ') || 'none'}`)
+  }
+  return {
+    portsOf: config => typeof ports === 'function' ? ports(config as Config) : ports,
+    specOf: (config, given) => read(programSpec, name, {
+      command: typeof command === 'function' ? command({ config: config as Config, ports: given }) : command,
+      environment, ports: given, readyPort: readyPortOf(given), ...fixed
+    }),
+    isReady: typeof ready === 'function' ? async context => await ready(context as Context<Config>) : null
+  }
+}

@@ -1,0 +1,67 @@
+/** Remembers when schedules with `catchUp` ran last, so that a missed run can be made up for. */
+import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Context } from '../context/context.ts'
+import type { Manifest } from '../definition/manifest.ts'
+import type { ResourceRow } from '../state/state.ts'
+
+export interface LastRuns {
+  /** The time after which the schedule is due next; now when it is new. */
+  readonly read: (schedule: string, context: Context<unknown>) => Promise<number>
+  readonly write: (schedule: string, atMs: number, context: Context<unknown>) => Promise<void>
+}
+
+/** Kind of the resources that remember the last runs of a role with a limited number of holders. */
+export const LAST_RUN_KIND = 'role-schedule'
+
+/** @param directory - the role's own on this node, which is enough if every node holds the role */
+export const lastRunsOf = ({ name, holders }: Manifest, directory: string): LastRuns =>
+  holders === 'every' ? new LocalRuns(join(directory, '.last-runs.json')) : sharedRuns(name)
+
+/** A resource for each schedule: the next holder finds it. */
+const sharedRuns = (role: string): LastRuns => ({
+  async read (schedule, { resources }) {
+    const name = `${role}.${schedule}`
+    const row = await resources.find(LAST_RUN_KIND, name) ??
+      await resources.create(LAST_RUN_KIND, name, { definition: { lastRun: timeText(Date.now()) } })
+    return lastRunOf(row)
+  },
+  async write (schedule, atMs, { resources }) {
+    const row = await resources.find(LAST_RUN_KIND, `${role}.${schedule}`)
+    if (row !== null) await resources.change(row, present =>
+      lastRunOf(present) < atMs ? { definition: { lastRun: timeText(atMs) } } : null)
+  }
+})
+
+const timeText = (ms: number): string => new Date(ms).toISOString()
+
+const lastRunOf = ({ definition }: ResourceRow): number => {
+  const ms = Date.parse(String(definition['lastRun']))
+  return Number.isNaN(ms) ? Date.now() : ms
+}
+
+class LocalRuns implements LastRuns {
+  readonly #path: string
+
+  constructor (path: string) { this.#path = path }
+
+  async read (schedule: string): Promise<number> {
+    const known = this.#load()[schedule]
+    if (known !== undefined) return known
+    const now = Date.now()
+    await this.write(schedule, now)
+    return now
+  }
+
+  async write (schedule: string, atMs: number): Promise<void> {
+    writeFileSync(`${this.#path}.new`, JSON.stringify({ ...this.#load(), [schedule]: atMs }))
+    renameSync(`${this.#path}.new`, this.#path)
+  }
+
+  #load (): Record<string, number> {
+    try {
+      const runs = JSON.parse(readFileSync(this.#path, 'utf8')) as Record<string, unknown>
+      return Object.fromEntries(Object.entries(runs).filter((run): run is [string, number] => Number.isFinite(run[1])))
+    } catch { return {} }
+  }
+}

@@ -1,0 +1,300 @@
+/**
+ * Runs one role: follows the state, reconciles when the view changed, retries after a failure, and stops when the role
+ * is revoked. At most one `reconcile` runs at a time.
+ *
+ * The role process and the test harness use the same runner.
+ */
+import { HivemindError } from '@hivemind/base'
+import { namedAsks } from '../context/broadcasts.ts'
+import { type Context, makeContext, roleError } from '../context/context.ts'
+import type { Role } from '../definition/definition.ts'
+import { describeIssue } from '../definition/manifest.ts'
+import type { ReleaseReason } from '../definition/release.ts'
+import { locatedMessage, programmingErrorMessage, sourceLocation } from '../source-location.ts'
+import type { Cluster, LogPosition, ResourceRow, RoleFact, Self, StateChanges } from '../state/state.ts'
+import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
+import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
+import type { AskCaller } from './ask-server.ts'
+import type { LastRuns } from './last-runs.ts'
+import type { Lease } from './lease.ts'
+import type { RunnerEvent } from './runner-event.ts'
+import { Alarm } from './timers.ts'
+import { Timetable } from './timetable.ts'
+
+export interface RunnerNeeds {
+  readonly self: Self
+  readonly cluster: Cluster
+  readonly config: unknown
+  readonly lease: Pick<Lease, 'leftMs' | 'waitFor' | 'guard'>
+  /** Write to the log. @returns when `apply` and `update` were called with what was written */
+  readonly propose: (fact: RoleFact, fence: number, cause: string) => Promise<LogPosition>
+  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
+  readonly observe: (seen: Readonly<Record<string, unknown>>) => void
+  /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
+  readonly request: (name: string, input: unknown, fence: number) => Promise<unknown>
+  readonly emit: (said: RunnerEvent) => void
+  /** Absent where nothing runs at its times, but only when it is called. */
+  readonly lastRuns?: LastRuns
+  /** Backoff: the first retry comes after this time, each further one after twice as long, up to `retryMsMax`. */
+  readonly retryMs?: number
+  readonly retryMsMax?: number
+}
+
+/** Which state is complete, and the fence of the role. */
+export interface RunnerInput {
+  readonly index: number
+  readonly fence: number
+  readonly degraded: boolean
+}
+
+const RETRY_MS = 100
+const RETRY_MS_MAX = 10_000
+const HEALTH_MS = 10_000
+
+/** A view, in an object of its own: the same view after another one is a new object. */
+interface View { readonly value: unknown }
+interface Work { readonly input: RunnerInput, readonly view: View }
+interface CallOptions { readonly view?: View | null, readonly cause?: string }
+
+export class Runner {
+  readonly #role: Role
+  readonly #needs: RunnerNeeds
+  readonly #tracker: StateTracker<unknown>
+  /** The last input; null while the role is not held. */
+  #input: RunnerInput | null = null
+  /** The last input and view with which it worked, until `release` has cleaned up for good. */
+  #worked: Work | null = null
+  #view: View | null = null
+  /** The last view that was reconciled successfully under this fence. */
+  #before: View | null = null
+  /** The same, or null when the present view must be reconciled again. */
+  #reconciled: View | null = null
+  #reconciling: Promise<void> | null = null
+  #reconcilingSince = 0
+  readonly #timetable: Timetable
+  readonly #actions = new Set<Promise<ActionResult>>()
+  #abortController = new AbortController()
+  #tries = 0
+  #timer: NodeJS.Timeout | null = null
+  readonly #healthTimer: NodeJS.Timeout | null
+  /** Reconciles the present view again. */
+  readonly #alarm = new Alarm(() => this.again())
+
+  constructor (role: Role, needs: RunnerNeeds) {
+    this.#role = role
+    this.#needs = needs
+    this.#timetable = new Timetable(role.timedWork ?? [], needs)
+    this.#tracker = role.track?.(needs.config) ?? new SelectingTracker(state => role.select(state, needs.config))
+    this.#healthTimer = role.health === null ? null : setInterval(() => void this.#check(), HEALTH_MS).unref()
+  }
+
+  /** How long the present `reconcile` has been running; 0 for none. */
+  get reconcilingMs (): number { return this.#reconciling === null ? 0 : performance.now() - this.#reconcilingSince }
+
+  /** Take changes of the state, on which `update` then works. */
+  apply (changes: StateChanges): void { this.#tracker.apply(changes) }
+
+  /** Work on the present state. The first call grants the role. */
+  update (input: RunnerInput): void {
+    const isGranted = input.fence !== this.#input?.fence
+    if (isGranted && this.#input !== null) this.#abort()
+    this.#input = input
+    const { signal } = this.#abortController
+    if (isGranted) this.#timetable.start(() => this.#context(this.#input ?? input, signal), signal)
+    try {
+      const value = this.#tracker.view({ self: this.#needs.self, degraded: input.degraded })
+      if (this.#view === null || this.#view.value !== value) this.#view = { value }
+    } catch (error) {
+      return this.#handleFailure(error)
+    }
+    this.#reconcileIfNeeded()
+  }
+
+  /** Reconcile the present view again, also when that runs now. */
+  again (): void {
+    if (this.#view !== null) this.#view = { value: this.#view.value }
+    this.#reconcileIfNeeded()
+  }
+
+  /**
+   * Revoke the role: start nothing more, abort what runs, and let it clean up.
+   *
+   * Resolves when it has ended, which never happens when the role ignores its signal.
+   *
+   * @param reason - null to let nothing clean up
+   * @param after - the fence under which an earlier process has worked, which did not clean up
+   */
+  async revoke (reason: ReleaseReason | null = 'stopping', after?: number): Promise<void> {
+    if (after !== undefined) this.#worked ??= {
+      input: { index: 0, fence: after, degraded: false }, view: { value: viewIfAny(this.#tracker, this.#needs.self) }
+    }
+    this.#abort()
+    this.#input = null
+    this.#view = null
+    await Promise.all([...this.#actions, this.#timetable.ended])
+    while (this.#reconciling !== null) await this.#reconciling
+    if (reason !== null) await this.#release(reason)
+  }
+
+  /** After `degraded` it may be called again, with a reason that is final. */
+  async #release (reason: ReleaseReason): Promise<void> {
+    const worked = this.#worked
+    const { release } = this.#role
+    if (reason !== 'degraded') this.#worked = null
+    if (worked === null || release === undefined) return
+    const context = this.#context(worked.input, AbortSignal.timeout(release.timeoutMs), { view: worked.view })
+    try {
+      await release.run(reason, context)
+    } catch (error) {
+      context.log('error', `release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000))
+    }
+  }
+
+  /**
+   * Check a resource that somebody wants to write. A process that only checks has no fence, and selects its view here.
+   *
+   * @returns why the role could not use it; null when it can, or does not work yet; false when it checks none
+   */
+  checkResource (resource: ResourceRow): string | false | null {
+    const { checkResource } = this.#role
+    const { self, config } = this.#needs
+    if (checkResource === undefined) return false
+    if (this.#input === null) return checkResource(resource, this.#tracker.view({ self, degraded: false }), config)
+    return this.#reconciled === null ? null : checkResource(resource, this.#reconciled.value, config)
+  }
+
+  get commands (): NonNullable<Role['commands']> { return this.#role.commands ?? [] }
+  /** Aborted when the role is revoked. */
+  get signal (): AbortSignal { return this.#abortController.signal }
+
+  /** Answer a request. @throws {HivemindError} HIVE_ROLE_ASK, HIVE_ROLE_ELSEWHERE, HIVE_ROLE_DECLINED */
+  async ask (name: string, input: unknown, { readsOnly, passedOn, signal }: AskCaller): Promise<unknown> {
+    const { name: role } = this.#role.manifest
+    const ask = Object.hasOwn(this.#role.asks, name) ? this.#role.asks[name] : undefined
+    if (ask === undefined || (readsOnly && !ask.reads)) {
+      const known = namedAsks(this.#role.asks).join(', ') || 'none'
+      const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`
+      throw roleError('HIVE_ROLE_ASK', `role ${role} ${problem}; its requests are: ${known}`)
+    }
+    if (passedOn && ask.local === true)
+      throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
+    const read = ask.input.safeParse(input)
+    if (!read.success) throw roleError('HIVE_ROLE_ASK', `${role} ${name}: ${describeIssue(read.error)}`)
+    if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', `role ${role} does not work here now`)
+    try {
+      return await ask.answer(read.data as never, this.#context(this.#input, AbortSignal.any([this.signal, signal])))
+    } catch (error) {
+      if (error instanceof HivemindError) throw error
+      throw roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
+    }
+  }
+
+  /**
+   * Run an action, in parallel with everything else.
+   *
+   * @param cancel - aborted when the result is no longer wanted
+   * @returns its result; never rejects
+   */
+  async act (act: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
+    const input = this.#input
+    if (input === null) return interrupted('the role is not held here')
+    const signal = AbortSignal.any([this.#abortController.signal, cancel])
+    const context = this.#context(input, signal, { cause: `task ${act.task}` })
+    const acting = runAction(this.#role, act, Object.assign(context, { task: act.task, attempt: act.attempt }))
+    this.#actions.add(acting)
+    return await acting.finally(() => this.#actions.delete(acting))
+  }
+
+  /** Revoke the role and stop all timers. */
+  async stop (reason: ReleaseReason | null = 'stopping'): Promise<void> {
+    if (this.#healthTimer !== null) clearInterval(this.#healthTimer)
+    await this.revoke(reason)
+  }
+
+  /** Resolves when the last view is reconciled, or the role is not held. */
+  async settled (): Promise<void> {
+    while (this.#view !== null && (this.#reconciling !== null || this.#reconciled !== this.#view)) {
+      await (this.#reconciling ?? new Promise(resolve => setTimeout(resolve, 1)))
+    }
+  }
+
+  #abort (): void {
+    this.#abortController.abort(roleError('HIVE_ROLE_REVOKED', 'this node does not hold the role any more'))
+    this.#abortController = new AbortController()
+    this.#reconciled = null // Under the next fence the same view is reconciled again.
+    this.#before = null
+    this.#tries = 0
+    this.#alarm.clear()
+    this.#scheduleRetry(null)
+  }
+
+  #reconcileIfNeeded (): void {
+    if (this.#reconciling !== null || this.#timer !== null || this.#input === null || this.#view === null) return
+    if (this.#view === this.#reconciled) return
+    this.#reconcilingSince = performance.now()
+    this.#reconciling = this.#reconcile(this.#input, this.#view, this.#abortController.signal).finally(() => {
+      this.#reconciling = null
+      this.#reconcileIfNeeded()
+    })
+  }
+
+  async #reconcile (input: RunnerInput, view: View, signal: AbortSignal): Promise<void> {
+    this.#worked = { input, view }
+    this.#alarm.clear()
+    try {
+      const context = this.#context(input, signal, { view })
+      await this.#role.reconcile(view.value, context)
+      const ready = await this.#role.ready(context)
+      if (signal.aborted) return
+      this.#reconciled = view
+      this.#before = view
+      this.#tries = 0
+      this.#needs.emit({ type: 'reconciled', index: input.index, ready })
+    } catch (error) {
+      if (!signal.aborted) this.#handleFailure(error)
+    }
+  }
+
+  #handleFailure (error: unknown): void {
+    const message = (error instanceof Error ? error.message : String(error)).slice(0, 1_000)
+    this.#tries++
+    const at = sourceLocation(error)
+    this.#needs.emit({ type: 'failed', message, tries: this.#tries, ...at === null ? {} : { at } })
+    const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#needs
+    this.#scheduleRetry(Math.min(retryMs * 2 ** (this.#tries - 1), retryMsMax))
+  }
+
+  #scheduleRetry (ms: number | null): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#timer = ms === null ? null : setTimeout(() => { this.#timer = null; this.#reconcileIfNeeded() }, ms)
+  }
+
+  /** Run something of `every` or `schedules` now. @throws what it throws */
+  async run (name: string): Promise<void> {
+    if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
+    await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal))
+  }
+
+  async #check (): Promise<void> {
+    if (this.#input === null || this.#role.health === null) return
+    const { signal } = this.#abortController
+    const problem = await this.#role.health(this.#context(this.#input, signal)).catch(locatedMessage)
+    if (!signal.aborted) this.#needs.emit({ type: 'health', problem })
+  }
+
+  /** @param view - the one that the call is about; by default the present one */
+  #context (
+    input: RunnerInput, signal: AbortSignal, { view = this.#view, cause = '' }: CallOptions = {}
+  ): Context<unknown> {
+    const newest = (): View | null => this.#view ?? view
+    const before = (): View | null => this.#before
+    return makeContext(this.#role, this.#needs, {
+      input, signal, cause, again: atMs => this.#alarm.set(atMs),
+      views: {
+        get view () { return newest()?.value },
+        get before () { return before()?.value ?? null },
+        get stale () { return newest() !== view }
+      }
+    })
+  }
+}

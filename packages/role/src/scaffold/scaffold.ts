@@ -1,0 +1,130 @@
+/** The files of a new role: working code, a test, and a README. It keeps a file for each resource of its kind. */
+
+/**
+ * @param sdk - path of the packed SDK in the directory of the role
+ * @returns the content of each file, by its path in that directory
+ */
+export function scaffold (name: string, sdk: string): Readonly<Record<string, string>> {
+  return {
+    'package.json': packageJson(name, sdk),
+    'tsconfig.json': TSCONFIG,
+    '.gitignore': 'node_modules\n',
+    'index.ts': indexTs(name),
+    'index.test.ts': testTs(name),
+    'README.md': readme(name)
+  }
+}
+
+/** All packages are only for development: the agent provides the SDK and zod. */
+const packageJson = (name: string, sdk: string): string => `${JSON.stringify({
+  name: `hivemind-role-${name}`, version: '1.0.0', type: 'module', private: true, exports: '../index.ts',
+  scripts: { test: 'node --test', types: 'tsc' }, engines: { node: '>=24' },
+  devDependencies: {
+    '@hivemind/role': `file:${sdk}`, '@types/node': '^24.0.0', typescript: '^5.9.0', zod: '^4.0.0'
+  }
+}, null, 2)}\n`
+
+const TSCONFIG = `${JSON.stringify({
+  compilerOptions: {
+    target: 'esnext', module: 'nodenext', strict: true, noEmit: true, allowImportingTsExtensions: true,
+    erasableSyntaxOnly: true, skipLibCheck: true, types: ['node']
+  }
+}, null, 2)}\n`
+
+const indexTs = (name: string): string => `/** Keeps one file in a directory for each resource of kind "${name}". */
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { defineRole } from '@hivemind/role'
+import * as z from 'zod'
+
+export const role = defineRole({
+  name: '${name}',
+  version: '1.0.0',
+  holders: 'every', // or 'one', or a number: the cluster chooses them
+  degraded: 'continue', // keep working without a quorum
+  watches: { resources: ['${name}'] },
+  kinds: { '${name}': { type: 'object', properties: { port: { type: 'integer', minimum: 1, maximum: 65535 } } } },
+  config: z.object({ directory: z.string().default('files') }),
+
+  // Select what matters. reconcile is called when the result changes.
+  select: ({ resources }) => resources.map(({ name, definition }) => ({ name, definition })),
+
+  // Make the files match. It may be called again at any time, so it must be idempotent.
+  async reconcile (wanted, { config, signal, report }) {
+    await mkdir(config.directory, { recursive: true })
+    for (const name of await readdir(config.directory)) {
+      if (!wanted.some(one => \`\${one.name}.json\` === name)) await rm(join(config.directory, name))
+    }
+    for (const { name, definition } of wanted) {
+      await writeFile(join(config.directory, \`\${name}.json\`), JSON.stringify(definition), { signal })
+    }
+    report(\`\${wanted.length} files\`)
+  },
+
+  // Actions for tasks: hivemind task run ${name} count
+  actions: {
+    count: {
+      about: 'counts its files',
+      input: z.object({}),
+      run: async (_, { config }) => ({ files: (await readdir(config.directory)).length })
+    }
+  }
+})
+`
+
+const testTs = (name: string): string => `import assert from 'node:assert/strict'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { harness } from '@hivemind/role/harness'
+import { role } from '../index.ts'
+
+const one = (name: string) =>
+  ({ id: \`R-\${name}\`, kind: '${name}', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 })
+
+test('it keeps one file for each resource', async () => {
+  const directory = await mkdtemp(join(tmpdir(), '${name}-'))
+  const cluster = harness(role, { config: { directory } })
+  cluster.apply({ resources: [one('a'), one('b')] }).grant()
+  await cluster.settled()
+  assert.deepEqual((await readdir(directory)).sort(), ['a.json', 'b.json'])
+  cluster.apply({ resources: [one('b')] })
+  await cluster.settled()
+  assert.deepEqual(await readdir(directory), ['b.json'])
+  await cluster.stop()
+  await rm(directory, { recursive: true })
+})
+`
+
+const readme = (name: string): string => `# ${name}
+
+**Name.** ${name}: keeps one file for each resource of kind \`${name}\`.
+
+**Settings.** \`directory\`: where the files are. A relative path starts at the role's own directory on the node.
+
+**View.** Names and definitions of the resources.
+
+**Files.** \`*.json\` in the directory. All other files there are deleted.
+
+**Failure.** It is retried with pauses of up to ten seconds. Without a quorum the files stay as they are.
+
+**Development.** \`npm install\` gives editors the types; the SDK is in \`sdk/\`.
+After an upgrade of hivemind, replace it by that of a new scaffold.
+
+\`\`\`sh
+npm install
+npm test
+npm run types
+\`\`\`
+
+**Examples.**
+
+\`\`\`sh
+hivemind role test .
+hivemind role enable .
+hivemind resource create ${name} first -d '{"port":80}'
+hivemind role show ${name}
+hivemind task run ${name} count
+\`\`\`
+`
