@@ -12,6 +12,26 @@ local personal = ngx.shared.hive_personal
 --- nginx lets one request for an answer pass and the others wait. If it cannot be kept, they would go one by one.
 local PERSONAL_SECONDS = 60
 
+--- Headers that say nothing about who asks, or that the instance does not get. Any other one may: there is no list of
+-- the names that applications give their keys and sessions.
+local IMPERSONAL = [[^(accept(-charset|-encoding|-language)?|cache-control|cdn-loop|connection|dnt|host|keep-alive|]] ..
+  [[if-(match|modified-since|none-match|range|unmodified-since)|origin|pragma|priority|purpose|range|referer|]] ..
+  [[save-data|sec-(ch-.*|fetch-.*|gpc|purpose)|te|traceparent|upgrade-insecure-requests|user-agent|via|]] ..
+  [[x-(forwarded-(for|host|proto)|real-ip|request-id|requested-with))$]]
+local STICKY_COOKIES = [[^(hive_[0-9a-f]+=[0-9a-f]+(; )?)+$]]
+
+local function is_anonymous(ignores_cookies)
+  for name, value in pairs(ngx.req.get_headers(0)) do
+    if name == 'cookie' then
+      local cookies = type(value) == 'table' and table.concat(value, '; ') or value
+      if not ignores_cookies and not ngx.re.find(cookies, STICKY_COOKIES, 'jo') then return false end
+    elseif not ngx.re.find(name, IMPERSONAL, 'jo') then
+      return false
+    end
+  end
+  return true
+end
+
 --- The number of the last purge of a path.
 local function last_purge(route, path)
   local last = 0
@@ -21,12 +41,14 @@ local function last_purge(route, path)
   return last
 end
 
---- Called before each request of a route with a cache. @param id of the route and its targets
-function M.choose_name(route, id)
+--- Called before each request of a route with a cache.
+-- @param id of the route and its targets @param ignores_cookies whether its target gets none
+function M.choose_name(route, id, ignores_cookies)
   local var = ngx.var
   local purge = last_purge(route, var.hive_path)
-  local name = table.concat({ id, purge, var.scheme, var.http_host or '', var.request_uri }, ' ')
+  local name = table.concat({ id, purge, var.scheme, var.host .. var.hive_port, var.request_uri }, ' ')
   var.hive_cache_name = name
+  if is_anonymous(ignores_cookies) then var.hive_requester = 'anybody' end
   if personal:get(ngx.md5_bin(name)) then var.hive_cache_bypass = 'personal' end
 end
 
@@ -41,8 +63,13 @@ end
 function M.log()
   local var = ngx.var
   local was_sought = var.upstream_cache_status == 'MISS' or var.hive_cache_bypass ~= ''
-  if not was_sought or not is_personal(var) then return end
-  personal:set(ngx.md5_bin(var.hive_cache_name), true, PERSONAL_SECONDS)
+  if not was_sought then return end
+  local key = ngx.md5_bin(var.hive_cache_name)
+  if is_personal(var) then
+    personal:set(key, true, PERSONAL_SECONDS)
+  elseif ngx.status == ngx.HTTP_OK then
+    personal:delete(key)
+  end
 end
 
 return M

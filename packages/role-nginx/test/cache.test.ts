@@ -22,7 +22,7 @@ t.test('answers are kept and purged', { skip }, async t => {
   let count = 0
   const instance = await nginx.serve('one', (asked, answer) => {
     const { searchParams } = new URL(asked.url ?? '', 'http://x')
-    for (const [name, value] of searchParams) answer.setHeader(name, value)
+    for (const [name, value] of searchParams) answer.appendHeader(name, value)
     setTimeout(() => answer.end(`${++count}`), 20)
   })
   const cached = route('x.test', '/', 'service:api', { cache: '10m' })
@@ -50,10 +50,36 @@ t.test('answers are kept and purged', { skip }, async t => {
       t.equal(new Set(texts.map(text => text.split(' ')[1])).size, 3, path)
     }
     t.match(await ask('/authorization'), /^MISS/)
-    const kept = '/kept?cache-control=max-age%3D60'
+    const kept = '/kept?cache-control=public,max-age%3D60'
     t.match([await ask(kept, { cookie: 'session=1' }), await ask(kept)], [/^MISS/, /^HIT/])
     const sticky = { cookie: 'hive_0123abcd=0123456789abcdef' }
     t.match([await ask('/sticky', sticky), await ask('/sticky')], [/^MISS/, /^HIT/])
+  })
+
+  await t.test('no header of a person, and nothing but "public", makes an answer one for others', async t => {
+    const answers = [
+      '', 'cache-control=must-revalidate', 'cache-control=max-age%3D60', 'cache-control=max-age%3D60,x-public',
+      'expires=Fri,+01+Jan+2100+00:00:00+GMT', 'cache-control=public&vary=cookie,x-api-key,remote-user&vary=origin'
+    ]
+    for (const name of ['cookie', 'x-api-key', 'remote-user']) {
+      for (const query of answers) {
+        const path = `/${name}?${query}`
+        const texts = [await ask(path, { [name]: 'a=ann' }), await ask(path, { [name]: 'a=bob' }), await ask(path)]
+        t.equal(new Set(texts.map(text => text.split(' ')[1])).size, 3, path)
+      }
+    }
+    const shared = '/shared?cache-control=s-maxage%3D60&vary=Accept-Encoding'
+    t.match([await ask(shared, { 'x-api-key': 'ann' }), await ask(shared, { 'x-api-key': 'bob' })], [/^MISS/, /^HIT/])
+  })
+
+  await t.test('the answer to a browser without cookies is kept, also after one with cookies', async t => {
+    const browser = {
+      'user-agent': 'Mozilla/5.0', accept: '*/*', 'accept-encoding': 'gzip', 'accept-language': 'en',
+      referer: 'http://x.test/', 'sec-fetch-mode': 'no-cors', 'sec-ch-ua-mobile': '?0', priority: 'u=2'
+    }
+    await ask('/logo', { ...browser, cookie: 'session=1' })
+    const [, text] = (await ask('/logo', browser)).split(' ')
+    t.equal(await ask('/logo', browser), `HIT ${text}`)
   })
 
   await t.test('answers that cannot be kept do not wait for each other', async t => {

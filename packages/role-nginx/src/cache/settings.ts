@@ -47,7 +47,7 @@ interface CachedRoute { readonly id: string, readonly to: readonly string[], rea
 export function cacheCheck ({ id, to, cache }: CachedRoute): string {
   if (cacheSeconds(cache) === 0) return ''
   const digest = createHash('sha256').update(`${id} ${to.join()}`).digest('hex').slice(0, 16)
-  return `require('cache').choose_name('${id}', '${digest}')`
+  return `require('cache').choose_name('${id}', '${digest}', ${to[0]?.startsWith('bucket:') === true})`
 }
 
 /** Directives for the location of a route. */
@@ -55,6 +55,7 @@ export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): Readonl
   const seconds = cacheSeconds(cache)
   return seconds === 0 ? [] : [
     ['set', '$hive_path', '$uri'], ['set', '$hive_cache_name', ''], ['set', '$hive_cache_bypass', ''],
+    ['set', '$hive_requester', 'person'],
     "log_by_lua_block { require('cache').log() require('proxy').log() }",
     ['proxy_cache', 'hive'], ['proxy_cache_key', '$hive_cache_name'],
     ['proxy_cache_valid', '200', '203', '301', '308', `${seconds}s`],
@@ -70,12 +71,14 @@ export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): Readonl
 /**
  * The cache of all routes, for the `http` block.
  *
- * An answer to a request with cookies may be for one person only. It is kept if the instance says how long. The cookies
- * of `--sticky` do not count.
+ * The answer to a request that may be that of a person (`cache.lua`) is only kept if the instance says that it is for
+ * everybody, as RFC 9111 3.5 has it for `Authorization`, and it varies by nothing but its form: nginx before 1.23
+ * obeys only one of several `Vary`.
  */
 export const cacheStorage = (mib: number): string => `  proxy_cache_path cache levels=1:2 keys_zone=hive:32m max_size=${
   mib}m min_free=1g inactive=7d use_temp_path=off;
   lua_shared_dict hive_personal 4m;
-  map $http_cookie $hive_has_cookies { default 1; "" 0; "~^(hive_[0-9a-f]+=[0-9a-f]+(; )?)+$" 0; }
-  map "$hive_has_cookies$upstream_http_cache_control$upstream_http_expires" $hive_cache_personal { default ""; 1 1; }
+  map $upstream_http_cache_control $hive_is_public { default 0; "~*(?:^|,) *(?:public *(?:,|$)|s-maxage=)" 1; }
+  map $upstream_http_vary $hive_is_uniform { default 0; "~*^(?:(?:accept[a-z-]*|origin)[, ]*)*+$" 1; "" 1; }
+  map $hive_requester$hive_is_public$hive_is_uniform $hive_cache_personal { default 1; ~^anybody ""; person11 ""; }
 `

@@ -13,7 +13,8 @@ import type { Route } from '../routes/route.ts'
 import { httpsLines, type TlsSettings, tlsHttpPart } from '../tls/config-lines.ts'
 import { encryptionOf } from '../tls/settings.ts'
 import { FILES, MODULES } from './files.ts'
-import { ANSWER_HEADERS, ERROR_PAGE, locationsOf, REQUEST_HEADERS, tlsUpstream } from './location.ts'
+import { FORWARDING, REQUEST_HEADERS } from './forwarding.ts'
+import { ANSWER_HEADERS, ERROR_PAGE, locationsOf, tlsUpstream } from './location.ts'
 
 export interface Settings {
   /** `address:port`, or a port for all addresses. */
@@ -94,7 +95,7 @@ const httpPart = ({ lua, tls = null }: Settings): string => `  lua_package_path 
   log_format hive ${LOG_FORMAT};
   access_log ${FILES.accessLog} hive buffer=64k flush=1s;
 ${tlsHttpPart(tls)}
-  map $http_upgrade $hive_connection { default upgrade; "" ""; }
+${FORWARDING}
   proxy_http_version 1.1;
   proxy_connect_timeout 3s;
   proxy_next_upstream error timeout http_502 http_503 http_504;

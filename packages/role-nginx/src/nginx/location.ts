@@ -10,18 +10,8 @@ import {
 } from '../routes/target.ts'
 import { type Encryption, encryptionOf, hasCertificate } from '../tls/settings.ts'
 import { CERTIFICATES } from './files.ts'
+import { forwardingCheck, REQUEST_HEADERS, trustedHeaders } from './forwarding.ts'
 
-/** Headers that every instance gets. A location that sets one gets no others from its server, so they are repeated. */
-export const REQUEST_HEADERS: readonly Directive[] = [
-  ['proxy_set_header', 'Host', '$http_host'],
-  ['proxy_set_header', 'Upgrade', '$http_upgrade'],
-  ['proxy_set_header', 'Connection', '$hive_connection'],
-  ['proxy_set_header', 'X-Real-IP', '$remote_addr'],
-  ['proxy_set_header', 'X-Forwarded-For', '$proxy_add_x_forwarded_for'],
-  ['proxy_set_header', 'X-Forwarded-Proto', '$scheme'],
-  ['proxy_set_header', 'X-Forwarded-Host', '$http_host'],
-  ['proxy_set_header', 'X-Request-Id', '$request_id']
-]
 export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$request_id', 'always']]
 
 /** For errors that no custom directive has a page for: the first one counts. */
@@ -62,10 +52,12 @@ function location (where: string, route: Route, rest: string, first: string): st
   return `    location ${where} {\n${first}${text}    }\n`
 }
 
-/** What Lua does before a request is handled, after all directives that rewrite it. */
+/** What Lua does before a request is handled, after all directives that rewrite it. It replaces the default. */
 function checks (route: Route): readonly Line[] {
-  const calls = [limitCheck(route), cacheCheck(route), bucketCheck(route)].filter(call => call !== '')
-  return calls.length === 0 ? [] : [`rewrite_by_lua_block { ${calls.join(' ')} }`]
+  const trusted = trustedHeaders(route.directives)
+  const calls = [limitCheck(route), forwardingCheck(trusted), cacheCheck(route), bucketCheck(route)]
+    .filter(call => call !== '')
+  return calls.length === 1 && trusted.length === 0 ? [] : [`rewrite_by_lua_block { ${calls.join(' ')} }`]
 }
 
 /** nginx asks for a whole object to keep it, also for HEAD. */

@@ -1,0 +1,53 @@
+/** What an instance learns about a request: the host that chose its route, and the client as nginx has seen it. */
+import type { IncomingHttpHeaders } from 'node:http'
+import t from 'tap'
+import { Nginx, route, skip } from './nginx.ts'
+
+t.test('an instance can trust the host and the forwarding headers', { skip }, async t => {
+  const nginx = new Nginx()
+  t.teardown(async () => await nginx.stop())
+  const instance = await nginx.serve('one', ({ headers }, answer) => answer.end(JSON.stringify(headers)))
+  const behindProxy = [
+    'proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for', 'proxy_set_header X-Client $http_cf_connecting_ip'
+  ]
+  await nginx.start([
+    route('shop.test', '/', 'service:web'), route('admin.test', '/', 'service:web', { directives: ['deny all'] }),
+    route('cached.test', '/', 'service:web', { cache: '10m', rate: '1000/s', directives: ['proxy_set_header A b'] }),
+    route('cdn.test', '/', 'service:web', { directives: behindProxy }), route('*', '/', 'service:web')
+  ])
+  await nginx.putInstances({ 'service:web': [instance] })
+  const seen = async (host: string, path: string, headers = {}): Promise<IncomingHttpHeaders> =>
+    JSON.parse((await nginx.ask(host, path, { headers })).text) as IncomingHttpHeaders
+
+  await t.test('it gets the host that the route was chosen by', async t => {
+    const cases: ReadonlyArray<readonly [header: string, target: string, expected: string]> = [
+      ['shop.test:8080', '/', 'shop.test:8080'], ['[::1]:8080', '/', '[::1]:8080'], ['SHOP.test.', '/', 'shop.test'],
+      ['admin.test', 'http://shop.test/', 'shop.test'], ['admin.test:1', 'http://shop.test:81/', 'shop.test:81'],
+      ['admin.test:1', 'http://shop.test/a:2', 'shop.test'], ['shop.test:80@admin.test', '/', 'shop.test'],
+      ['admin.test', 'http://cached.test/', 'cached.test']
+    ]
+    for (const [header, target, expected] of cases) {
+      const headers = await seen(header, target)
+      t.same([headers.host, headers['x-forwarded-host']], [expected, expected], `${target} with ${header}`)
+    }
+  })
+
+  await t.test('it gets no forwarding header of a client', async t => {
+    const names = [
+      'Forwarded', 'X-Forwarded-For', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-Port', 'X-FORWARDED-User',
+      'X-Real-IP', 'X-Original-URL', 'X-Rewrite-URL', 'X-Host', 'True-Client-IP', 'CF-Connecting-IP', 'Client-IP',
+      'X_Forwarded_For', 'Proxy'
+    ]
+    const madeUp = { ...Object.fromEntries(names.map(name => [name, ['made-up', 'made-up']])), 'X-Api-Key': 'kept' }
+    for (const host of ['shop.test', 'cached.test']) {
+      const headers = await seen(host, '/headers', madeUp)
+      t.same(Object.keys(headers).filter(name => headers[name]?.includes('made-up')), [], host)
+      t.match(headers, { 'x-forwarded-for': 'unix:', 'x-forwarded-proto': 'http', 'x-api-key': 'kept' })
+    }
+  })
+
+  await t.test('a route behind another proxy can pass them on', async t => {
+    const headers = await seen('cdn.test', '/', { 'X-Forwarded-For': '192.0.2.1', 'CF-Connecting-IP': '192.0.2.2' })
+    t.match(headers, { 'x-forwarded-for': '192.0.2.1, unix:', 'x-client': '192.0.2.2' })
+  })
+})
