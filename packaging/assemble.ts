@@ -8,7 +8,7 @@ const MODULES = join(ROOT, 'node_modules')
 
 /** Our packages that run from files of their own; all others are in the bundles of the first three. */
 const OURS = [
-  'cli', 'agent', 'db', 'base', 'role', 'system',
+  'cli', 'agent', 'db', 'base', 'role', 'contracts', 'system',
   ...readdirSync(join(ROOT, 'packages')).filter(name => name.startsWith('role-'))
 ]
 /** What the bundles do not contain: native code, colours for terminals, and what is provided to roles. */

@@ -17,11 +17,12 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   db: ['base'],
   system: ['base'],
   net: ['base'],
+  contracts: ['base'],
   role: ['base'],
   api: ['base'],
   agent: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wire', 'wal', 'db', 'net', 'system', 'role', 'api'],
   // The command line starts the agent as a program and never imports it.
-  cli: ['base', 'system', 'api'],
+  cli: ['base', 'contracts', 'system', 'api'],
   // Simulations run the real log on a simulated disk, and measure encoded messages.
   sim: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wal', 'wire'],
   ui: ['api']
@@ -38,7 +39,7 @@ export const MAY_DEPEND_ON: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Roles use the SDK, and what the shipped ones share. */
-const ROLE_MAY_IMPORT: readonly string[] = ['role', 'system']
+const ROLE_MAY_IMPORT: readonly string[] = ['role', 'contracts', 'system']
 
 export const allowedImports = (packageName: string): readonly string[] | undefined =>
   packageName.startsWith('role-') ? ROLE_MAY_IMPORT : MAY_IMPORT[packageName]
@@ -47,4 +48,4 @@ export const allowedImports = (packageName: string): readonly string[] | undefin
  * Packages without timers, sockets, disks, promises or randomness of their own: the same state and input always give
  * the same result.
  */
-export const PURE_PACKAGES: readonly string[] = ['base', 'raft', 'swim', 'control', 'feed', 'kernel']
+export const PURE_PACKAGES: readonly string[] = ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'contracts']

@@ -28,7 +28,7 @@ export function purityProblems (source: Source): Problem[] {
   const found: Problem[] = []
   for (const { specifier, node } of importsOf(tree)) {
     const own = specifier.startsWith('.') || specifier.startsWith('@hivemind/')
-    if (own) continue
+    if (own || (packageName === 'contracts' && specifier === 'zod')) continue
     found.push({ path, line: lineOf(tree, node), reason: `${specifier}: ${WORLD}, and use no third-party packages` })
   }
   walk(tree, node => {

@@ -1,0 +1,77 @@
+/**
+ * Pools and machines of the role `fleet`, and the reports of connections by which it scales. The roles `nginx` and
+ * `ssh-proxy` read which machines are leaving. Pure.
+ */
+import * as z from 'zod'
+import { type DefinitionOf, defineKind } from './kind.ts'
+import { defineTopic } from './topic.ts'
+
+/** Any name, so that readers need no list of providers. The role `fleet` narrows it for the log. */
+const provider = z.string().describe('Provider of the machines.')
+const count = (least: number, most: number, about: string): z.ZodInt => z.int().min(least).max(most).describe(about)
+
+/** Machines that are needed at a known time. */
+export const announcement = z.object({
+  name: z.string().min(1).max(100).describe('What the machines are for; unique in a pool.'),
+  machines: count(1, 1_000, 'Machines that the pool must have at least.'),
+  at: z.string().max(128).describe('A time such as 2027-01-05T08:00Z, or a cron schedule.'),
+  zone: z.string().max(64).describe('Time zone of the cron schedule.'),
+  minutes: count(1, 10_080, 'How long the machines are needed.')
+})
+export type Announcement = z.output<typeof announcement>
+
+/** Machines of one size at one provider, and how many of them there may be. */
+export const POOL = defineKind('pool', {
+  provider,
+  region: z.string().min(1).max(64).describe('Region, as the provider names it.'),
+  size: z.string().min(1).max(64).describe('Size of a machine, as the provider names it.'),
+  image: z.string().min(1).max(128).describe('Image or snapshot that machines start from.'),
+  minimum: count(0, 1_000, 'Fewest machines.').default(0),
+  maximum: count(0, 1_000, 'Most machines.'),
+  connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
+  freeLow: count(1, 1_000_000, 'With fewer free connections, the pool grows.').default(25),
+  freeHigh: count(0, 1_000_000, 'A machine is drained only if so many connections stay free.').default(50),
+  idleSeconds: count(0, 86_400, 'Time without a change in the pool before a machine is drained.').default(300),
+  drainSeconds: count(0, 86_400, 'Shortest drain: clients may still use an old DNS answer.').default(15),
+  price: count(0, 100_000_000, 'Price of a machine a month, in cents; 0 for the list price.').default(0),
+  budget: count(0, 1_000_000_000, 'Limit for its machines a month, in cents; 0 for none.').default(0),
+  service: z.string().max(63).describe('Scale by response times of this service; "" to scale by connections.')
+    .default(''),
+  waitMultiplier: z.number().min(1.1).max(100)
+    .describe('Grow while the median response time of a route is above so many baselines.').default(2),
+  slowSeconds: count(1, 3_600, 'Time that a route must be slow before the pool grows.').default(30),
+  announcements: z.array(announcement).max(32).describe('Machines that are needed at known times.').default([]),
+  paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default('')
+})
+
+/**
+ * The life of a machine. `requested` is written before the provider is asked, and it is asked only once, so no crash
+ * leads to a second machine. The resource of a machine that is gone is removed.
+ */
+export const MACHINE_STATES = [
+  'wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting', 'failed'
+] as const
+export type MachineState = typeof MACHINE_STATES[number]
+
+/** Whether a machine is being deleted, so that it gets no new clients. */
+export const isLeaving = ({ state }: Pick<DefinitionOf<typeof MACHINE>, 'state'>): boolean =>
+  state === 'draining' || state === 'deleting' || state === 'failed'
+
+/** A machine has the name of its node. */
+export const MACHINE = defineKind('machine', {
+  pool: z.string().describe('Name of its pool.'),
+  provider,
+  state: z.enum(MACHINE_STATES).describe('Step of its life cycle.').default('wanted'),
+  since: z.int().describe('When it entered the state, in milliseconds since 1970.').default(0),
+  reason: z.string().max(512).describe('Why it is in this state.').default(''),
+  instance: z.string().max(128).describe('Its ID at the provider; empty while that is not known.').default(''),
+  price: z.int().min(0).describe('Price a month when it was created, in cents.').default(0),
+  ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
+  retired: z.boolean().describe('Whether an operator has deleted it, so that its drain is not cancelled.')
+    .default(false)
+})
+
+/** Each node reports its connections at an interval. Unchanged facts are not published again, so it adds the time. */
+export const CONNECTIONS = defineTopic('connections', z.object({
+  active: z.int().min(0), capacity: z.int().min(0), at: z.unknown().optional()
+}))

@@ -1,0 +1,13 @@
+/**
+ * Names and schemas of the kinds, topics and secrets that more than one package knows. All of them are in the log or on
+ * the wire, so they keep their form. Pure.
+ */
+export * from './certificate.ts'
+export * from './dns-record.ts'
+export * from './fleet.ts'
+export * from './kind.ts'
+export * from './package.ts'
+export * from './route.ts'
+export * from './ssh-proxy.ts'
+export * from './topic.ts'
+export * from './waits.ts'

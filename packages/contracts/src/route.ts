@@ -1,0 +1,60 @@
+/** Routes of the role `nginx`, and what its nodes publish. The role `certificates` reads both. Pure. */
+import * as z from 'zod'
+import { type DefinitionOf, defineKind } from './kind.ts'
+import { defineTopic } from './topic.ts'
+
+/** Each request is compared with the purges of its route. */
+export const PURGES_MAX = 32
+
+/** A path, as in a route, and all below it. */
+const purge = z.strictObject({ path: z.string().max(512), number: z.int().min(1) })
+export type Purge = z.output<typeof purge>
+
+const line = z.string().max(1_024)
+const time = z.iso.datetime()
+
+/** What users set on a route. */
+export const routeSettings = {
+  to: z.array(line).min(1).max(64).describe('Where requests go: service:NAME, a URL, or files:/DIR.'),
+  sticky: z.enum(['none', 'cookie', 'address'])
+    .describe('Send requests of a client to the same instance, by a cookie or by address.').default('none'),
+  slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
+  timeoutSeconds: z.int().min(1).max(86_400).describe('Seconds to wait for an instance.').default(60),
+  streaming: z.boolean().describe('Pass on data as it comes, and keep connections open for an hour without any.')
+    .default(false),
+  bodyMiB: z.int().min(1).max(1_048_576).describe('Largest body of a request.').default(100),
+  maintenance: line.describe('Answer all requests with this text and status 503.').default(''),
+  directives: z.array(line).max(32).describe('Directives of nginx.').default([]),
+  test: z.string().max(600)
+    .describe('Request that an instance must answer before it gets traffic, such as "GET /healthz 204".').default(''),
+  rate: z.string().max(40).describe('Most requests in a time, such as 100/s or 5/m; "" for no limit.').default(''),
+  rateBy: z.string().max(80).describe('Who has the rate: all together, or each address, header:NAME or cookie:NAME.')
+    .default('all'),
+  burst: z.int().min(0).max(1_000_000).describe('Requests that may come at once; 0 for as many as the rate names.')
+    .default(0),
+  cache: z.string().max(40).describe('Keep answers that do not say how long, such as 10m; "" for no cache.')
+    .default(''),
+  https: z.enum(['redirect', 'on', 'off'])
+    .describe('With a certificate, send clients to HTTPS, or serve HTTP as well; off to order none.')
+    .default('redirect'),
+  tls: z.string().max(253).describe('Encrypt to instances of a service that have a certificate for this name, or ' +
+    '"unchecked" for any certificate; "" for no encryption.').default('')
+}
+
+export const ROUTE = defineKind('route', {
+  host: z.string().min(1).max(253).describe('Host name of the requests.'),
+  path: z.string().max(512).describe('Path of the requests, with all below it.').default('/'),
+  ...routeSettings,
+  limitsLiftedUntil: z.string().max(40)
+    .refine(text => text === '' || time.safeParse(text).success, 'expected a time such as 2027-01-05T08:00:00Z')
+    .describe('Time until which the rate limit does not apply; empty for none.').default(''),
+  limitsLiftedFor: z.string().max(200).describe('Why the rate limit is lifted.').default(''),
+  purges: z.array(purge).max(PURGES_MAX).describe('What was purged from the cache.').default([])
+})
+export type RouteDefinition = DefinitionOf<typeof ROUTE>
+
+/** Each balancer publishes how many routes it serves, and the log index of the last certificate change that it has. */
+export const ROUTES = defineTopic('routes', z.object({
+  routes: z.object({ served: z.int(), invalid: z.int() }).optional(),
+  certificates: z.object({ index: z.number() })
+}))

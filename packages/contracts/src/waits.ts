@@ -1,0 +1,59 @@
+/**
+ * Response times and open requests of the services of pools: the role `nginx` publishes them, and `fleet` scales by
+ * them. The facts are `at`, `service/NAME` for each service, and `open/NAME/N` with open requests by node. Pure.
+ */
+import * as z from 'zod'
+import type { Topic } from './topic.ts'
+
+/** Nodes in one fact, so that it stays below the limit. */
+const NODES_MAX = 100
+
+const count = z.number().min(0)
+const routeReport = z.object({
+  route: z.string().max(256),
+  requests: count,
+  /** Null after too few requests. */
+  medianMs: count.nullable(),
+  /** Null while it is not known. */
+  baselineMs: count.nullable()
+})
+const serviceFact = z.object({ perSecond: count, routes: z.array(routeReport).max(64) })
+const openFact = z.record(z.string(), count)
+
+export type RouteReport = z.output<typeof routeReport>
+export interface ServiceReport extends z.output<typeof serviceFact> {
+  /** Open requests by node, of all nodes whose instances get traffic or are being drained. */
+  readonly open: Readonly<Record<string, number>>
+}
+/** What one balancer reports. */
+export interface WaitReport { readonly at: number, readonly services: Readonly<Record<string, ServiceReport>> }
+
+/** How many baselines the median is; a route without a baseline comes last. */
+export const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
+  baselineMs === null ? -1 : (medianMs ?? 0) / baselineMs
+
+export const WAITS: Topic<WaitReport, WaitReport> = {
+  name: 'waits',
+  schema: z.looseObject({ at: z.number() }).transform(facts => ({ at: facts.at, services: servicesIn(facts) })),
+  encode: ({ at, services }) => ({ at, ...Object.fromEntries(Object.entries(services).flatMap(factsOf)) })
+}
+
+function factsOf ([name, { open, ...service }]: readonly [string, ServiceReport]): Array<readonly [string, unknown]> {
+  const nodes = Object.entries(open)
+  const parts = Array.from({ length: Math.ceil(nodes.length / NODES_MAX) }, (_, at) =>
+    [`open/${name}/${at}`, Object.fromEntries(nodes.slice(at * NODES_MAX, (at + 1) * NODES_MAX))] as const)
+  return [[`service/${name}`, service], ...parts]
+}
+
+function servicesIn (facts: Readonly<Record<string, unknown>>): WaitReport['services'] {
+  const services: Record<string, ServiceReport> = {}
+  for (const [key, value] of Object.entries(facts)) {
+    const [, name] = /^service\/([a-z0-9-]+)$/.exec(key) ?? []
+    const read = serviceFact.safeParse(value)
+    if (name === undefined || !read.success) continue
+    const parts = Object.entries(facts).filter(([key]) => key.startsWith(`open/${name}/`))
+    const open = Object.assign({}, ...parts.map(([, part]) => openFact.safeParse(part).data))
+    services[name] = { ...read.data, open }
+  }
+  return services
+}
