@@ -1,70 +1,16 @@
 /** The resource `certificate`: its names, and what is known about it. The key is a secret. Pure. */
+
 import { createHash } from 'node:crypto'
 import { domainToASCII } from 'node:url'
+import { CERTIFICATE, CERTIFICATE_KEY_PREFIX, type CertificateDefinition, readDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import * as z from 'zod'
 
-export const CERTIFICATE_KIND = 'certificate'
-/** Names in one certificate; Let's Encrypt accepts as many. */
-export const NAMES_MAX = 100
-
-const fields = z.object({
-  names: z.array(z.string()),
-  /** Who gets it: the role from a CA, or somebody who imported it. */
-  source: z.enum(['acme', 'imported']),
-  /** Whether it exists because of a route, and goes with it. */
-  automatic: z.boolean(),
-  /** Name of the CA. The following are empty as long as there is no certificate. */
-  issuer: z.string(),
-  issuedAt: z.string(),
-  expiresAt: z.string(),
-  /** SHA-256 of the certificate. */
-  fingerprint: z.string(),
-  /** Secret with the key and the certificate chain in PEM. */
-  secret: z.string(),
-  /** Thumbprint of the ACME account (RFC 8555 8.1), with which balancers answer the CA. */
-  account: z.string(),
-  /** Whether there may be an open order. */
-  ordering: z.boolean(),
-  /** When the last order began, and when the next one may; empty for now. */
-  orderedAt: z.string(),
-  nextAt: z.string(),
-  /** Failures in a row, and the reason of the last one. */
-  failures: z.int(),
-  problem: z.string()
-})
-export type CertificateFields = z.output<typeof fields>
-
-export const NEW: CertificateFields = {
-  names: [], source: 'acme', automatic: false, issuer: '', issuedAt: '', expiresAt: '', fingerprint: '', secret: '',
-  account: '', ordering: false, orderedAt: '', nextAt: '', failures: 0, problem: ''
+/** A certificate that was neither ordered nor imported yet. */
+export const NEW: CertificateDefinition = {
+  ...CERTIFICATE.schema.omit({ names: true }).parse({}), names: []
 }
 
-const text = (maxLength: number) => ({ type: 'string', maxLength, default: '' })
-const flag = { type: 'boolean', default: false }
-
-/** What the log checks. */
-export const certificateSchema = {
-  type: 'object', additionalProperties: false, required: ['names'],
-  properties: {
-    names: { type: 'array', minItems: 1, maxItems: NAMES_MAX, items: { type: 'string', minLength: 1, maxLength: 253 } },
-    source: { type: 'string', enum: ['acme', 'imported'], default: 'acme' },
-    automatic: flag,
-    issuer: text(256),
-    issuedAt: text(32),
-    expiresAt: text(32),
-    fingerprint: text(64),
-    secret: text(63),
-    account: text(64),
-    ordering: flag,
-    orderedAt: text(32),
-    nextAt: text(32),
-    failures: { type: 'integer', minimum: 0, maximum: 1_000_000, default: 0 },
-    problem: text(512)
-  }
-}
-
-export interface Certificate extends Readonly<CertificateFields> {
+export interface Certificate extends Readonly<CertificateDefinition> {
   readonly id: string
   readonly name: string
   readonly version: number
@@ -76,10 +22,10 @@ export interface Certificate extends Readonly<CertificateFields> {
 export function readCertificate (
   { id, name, version, definition, changedIndex = 0 }: Omit<ResourceRow, 'kind' | 'tags' | 'parent' | 'keys'>
 ): Certificate | string {
-  const read = fields.safeParse({ ...NEW, ...definition })
-  if (!read.success) return `${read.error.issues[0]?.path.join('.')}: ${read.error.issues[0]?.message}`
-  const wrong = read.data.names.find(one => nameProblem(one) !== null)
-  return wrong === undefined ? { ...read.data, id, name, version, index: changedIndex } : nameProblem(wrong) ?? ''
+  const read = readDefinition(CERTIFICATE, definition)
+  if (typeof read === 'string') return read
+  const wrong = read.names.find(one => nameProblem(one) !== null)
+  return wrong === undefined ? { ...read, id, name, version, index: changedIndex } : nameProblem(wrong) ?? ''
 }
 
 const HOST = /^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
@@ -120,5 +66,5 @@ export const replacementNameFor = (host: string): string => certificateNameFor(`
 /** Secrets of the role: those of a certificate, and the key of the account at the CA. */
 export const ACCOUNT_SECRET = 'certificates.account'
 export const EXTERNAL_ACCOUNT_SECRET = 'certificates.external-account'
-export const keySecret = (name: string): string => `certificates.key.${shortened(name.toLowerCase(), 46)}`
+export const keySecret = (name: string): string => `${CERTIFICATE_KEY_PREFIX}${shortened(name.toLowerCase(), 46)}`
 export const orderSecret = (name: string): string => `certificates.order.${shortened(name.toLowerCase(), 44)}`

@@ -1,9 +1,8 @@
 /** `hivemind certificate`: commands that read and change certificates. */
+import { CERTIFICATE, CERTIFICATE_NAMES_MAX } from '@hivemind/contracts'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import {
-  CERTIFICATE_KIND, type Certificate, certificateNameFor, covers, keySecret, NAMES_MAX, NEW, nameProblem, parseHost
-} from './certificate.ts'
+import { type Certificate, certificateNameFor, covers, keySecret, NEW, nameProblem, parseHost } from './certificate.ts'
 import { type CertificatesContext, change, create, remove } from './orders.ts'
 import { readCertificateFile } from './pem.ts'
 
@@ -59,7 +58,7 @@ const reads: Readonly<Record<string, Ask>> = {
 
 const writes: Readonly<Record<string, Ask>> = {
   'certificate-add': defineAsk(z.strictObject({
-    names: z.array(z.string().max(253)).min(1).max(NAMES_MAX).describe('Host names, separated by commas.')
+    names: z.array(z.string().max(253)).min(1).max(CERTIFICATE_NAMES_MAX).describe('Host names, separated by commas.')
   }), async ({ names }, given) => {
     const context = typed(given)
     const hosts = [...new Set(names.map(parseHost))]
@@ -94,13 +93,13 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   const { pem, names, warning, ...facts } = readCertificateFile(text, Date.now())
   const hosts = names.filter(one => nameProblem(one) === null) // Others, such as `localhost`, are of no use here.
   const [first = names[0] ?? ''] = hosts
-  if (hosts.length === 0 || hosts.length > NAMES_MAX)
-    throw new Error(nameProblem(first) ?? `expected at most ${NAMES_MAX} names, found ${hosts.length}`)
+  if (hosts.length === 0 || hosts.length > CERTIFICATE_NAMES_MAX)
+    throw new Error(nameProblem(first) ?? `expected at most ${CERTIFICATE_NAMES_MAX} names, found ${hosts.length}`)
   const name = certificateNameFor(first)
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // First: nobody sees a certificate without its key.
   const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const
-  const present = await context.resources.find(CERTIFICATE_KIND, name)
+  const present = await context.resources.find(CERTIFICATE.name, name)
   if (present === null) await create(hosts, fields, context)
   else await change(present, context, fields)
   return { ...describe(find(name, context), context), problem: warning ?? '' }

@@ -2,15 +2,15 @@
  * The role `certificates`: one node orders and renews certificates by ACME (RFC 8555). Their keys are secrets, which
  * balancers read. See docs/https.md.
  */
+
 import { existsSync } from 'node:fs'
+import { CERTIFICATE, logSchemas, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
-import {
-  ACCOUNT_SECRET, CERTIFICATE_KIND, certificateSchema, EXTERNAL_ACCOUNT_SECRET, readCertificate
-} from './certificate.ts'
+import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
 import { asks, commands, stateOf } from './commands.ts'
 import { config } from './config.ts'
 import { Orders } from './orders.ts'
-import { BALANCERS, ROUTE_KIND, selectView } from './view.ts'
+import { selectView } from './view.ts'
 
 let orders = new Orders()
 let fence = 0
@@ -21,16 +21,16 @@ export const role = defineRole({
   about: 'Certificates: orders and renews them by ACME, and keeps their keys as secrets.',
   holders: 'one',
   degraded: 'stop', // No order may begin that the log does not contain.
-  watches: { members: true, resources: [CERTIFICATE_KIND, ROUTE_KIND], feeds: [BALANCERS] },
-  proposes: { resources: [CERTIFICATE_KIND] },
+  watches: { members: true, resources: [CERTIFICATE.name, ROUTE.name], feeds: [ROUTES.name] },
+  proposes: { resources: [CERTIFICATE.name] },
   secrets: [ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET],
-  kinds: { [CERTIFICATE_KIND]: certificateSchema },
+  kinds: logSchemas(CERTIFICATE),
   config,
   checkConfig: ({ caFile }, { runsHere }) =>
     runsHere && caFile !== undefined && !existsSync(caFile) ? `the file ${caFile} does not exist on this node` : null,
   select: selectView,
   checkResource (row) {
-    const read = row.kind === CERTIFICATE_KIND ? readCertificate(row) : ''
+    const read = row.kind === CERTIFICATE.name ? readCertificate(row) : ''
     return typeof read === 'string' && read !== '' ? read : null
   },
   async reconcile (view, context) {

@@ -1,11 +1,19 @@
 /** Orders, renews and stores certificates, as the log says; several at a time, beside `reconcile`. */
+
 import { setTimeout as delay } from 'node:timers/promises'
+import { CERTIFICATE, type CertificateDefinition } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Client } from 'acme-client'
 import { AuthorityError, newKey, openAccount, thumbprintOf, UNREACHABLE } from './authority.ts'
 import {
-  ACCOUNT_SECRET, CERTIFICATE_KIND, type Certificate, type CertificateFields, certificateNameFor,
-  EXTERNAL_ACCOUNT_SECRET, keySecret, NEW, orderSecret, replacementNameFor
+  ACCOUNT_SECRET,
+  type Certificate,
+  certificateNameFor,
+  EXTERNAL_ACCOUNT_SECRET,
+  keySecret,
+  NEW,
+  orderSecret,
+  replacementNameFor
 } from './certificate.ts'
 import type { Config } from './config.ts'
 import { completeOrder, type OpenOrder } from './order.ts'
@@ -143,7 +151,7 @@ async function isStillOrdered (
   { id, name }: Certificate,
   { resources, removeSecret }: CertificatesContext
 ): Promise<boolean> {
-  const present = await resources.find(CERTIFICATE_KIND, name)
+  const present = await resources.find(CERTIFICATE.name, name)
   if (present?.id === id && present.definition['source'] !== 'imported') return true
   await removeSecret(orderSecret(name))
   return false
@@ -153,11 +161,11 @@ const WILDCARD = 'a CA only gives a certificate for a wildcard by DNS-01; order 
 
 export const timeText = (at: number): string => new Date(at).toISOString()
 
-type Change = Partial<CertificateFields>
+type Change = Partial<CertificateDefinition>
 
 export async function change (
   { id }: Pick<Certificate, 'id'>, { resources }: Pick<CertificatesContext, 'resources'>,
-  revise: Change | ((present: CertificateFields) => Change)
+  revise: Change | ((present: CertificateDefinition) => Change)
 ): Promise<void> {
   await resources.change({ id }, ({ definition }) => {
     const present = { ...NEW, ...definition }
@@ -185,7 +193,7 @@ export async function create (
   { resources }: CertificatesContext,
   name = certificateNameFor(names[0] ?? '')
 ): Promise<void> {
-  await resources.create(CERTIFICATE_KIND, name, { definition: { ...NEW, names, ...more } })
+  await resources.create(CERTIFICATE.name, name, { definition: { ...NEW, names, ...more } })
 }
 
 export async function remove (

@@ -1,12 +1,11 @@
 /** Selects certificates, the hosts that need one, and the balancers that answer the CA. Pure. */
+import { CERTIFICATE, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import { CERTIFICATE_KIND, type Certificate, covers, isPrivate, nameProblem, readCertificate } from './certificate.ts'
+import { type Certificate, covers, isPrivate, nameProblem, readCertificate } from './certificate.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
 import { renewalTime } from './timing.ts'
 
-/** Resources of the role `nginx`, and the topic on which its nodes say which certificates they know. */
-export const ROUTE_KIND = 'route'
-export const BALANCERS = 'routes'
+const ROUTE_HOSTS = pickFields(ROUTE, 'host', 'https')
 
 export interface Balancer {
   readonly name: string
@@ -24,30 +23,26 @@ export interface View {
 }
 
 export function selectView ({ resources, members, feeds }: RoleState, { directory }: Config): View {
-  const rows = resources.filter(({ kind }) => kind === CERTIFICATE_KIND)
+  const rows = resources.filter(({ kind }) => kind === CERTIFICATE.name)
     .map(row => ({ name: row.name, read: readCertificate(row) })).sort(byName)
-  const facts = new Map(feeds.filter(({ topic }) => topic === BALANCERS).map(({ origin, facts }) => [origin, facts]))
+  const published = readFacts(ROUTES, feeds)
   return {
     certificates: rows.flatMap(({ read }) => typeof read === 'string' ? [] : [read]),
     invalid: rows.flatMap(({ name, read }) => typeof read === 'string' ? [{ name, problem: read }] : []),
     hosts: hostsOf(resources, directory === LETS_ENCRYPT),
-    balancers: members.filter(({ reachable, publishes }) => reachable && publishes?.includes(BALANCERS) === true)
-      .map(({ id, name }) => ({ name, index: knownIndex(facts.get(id)) })).sort(byName)
+    balancers: publishersOf(ROUTES, members).filter(({ reachable }) => reachable)
+      .map(({ id, name }) => ({ name, index: published.get(id)?.facts.certificates.index ?? null })).sort(byName)
   }
 }
 
 const byName = ({ name: one }: { readonly name: string }, { name: other }: { readonly name: string }): number =>
   one < other ? -1 : 1
 
-function knownIndex (facts: Readonly<Record<string, unknown>> | undefined): number | null {
-  const { index } = Object(facts?.['certificates']) as { readonly index?: unknown }
-  return typeof index === 'number' ? index : null
-}
-
 /** @param isPublic - whether the CA only knows names of the internet */
 function hostsOf (resources: readonly ResourceRow[], isPublic: boolean): readonly string[] {
-  const hosts = resources.filter(({ kind, definition }) => kind === ROUTE_KIND && definition['https'] !== 'off')
-    .map(({ definition }) => String(definition['host']))
+  const hosts = readRows(ROUTE_HOSTS, resources).flatMap(({ definition: { host, https } }) =>
+    https === 'off' ? [] : [host]
+  )
   return [...new Set(hosts)].filter(host => nameProblem(host) === null && !(isPublic && isPrivate(host))).sort()
 }
 

@@ -2,6 +2,7 @@
  * The role `dns`: an authoritative name server for service discovery. It answers for nodes, for services whose health
  * check passes, and for static records. See README.md.
  */
+import { DNS_RECORD } from '@hivemind/contracts'
 import { type Ask, defineAsk, defineRole, type Sample, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { checkServers, exportZones, listRecords, listZones, runQuery } from './admin-queries.ts'
@@ -9,7 +10,7 @@ import { config, initialConfig } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { NameServer } from './name-server.ts'
-import { RECORD_KIND, SERVERS } from './view.ts'
+import { SERVERS } from './view.ts'
 
 const text = z.string().min(1).max(1_024)
 
@@ -41,7 +42,7 @@ const SAMPLES: readonly Sample[] = [
     state: {
       members: [{ id: '12D3KooWa', name: 'a', addresses: ['10.0.0.1:7946'], reachable: true }],
       resources: [{
-        id: 'R1', kind: RECORD_KIND, name: 'a.www.example.test', tags: {}, parent: '', keys: [], version: 1,
+        id: 'R1', kind: DNS_RECORD.name, name: 'a.www.example.test', tags: {}, parent: '', keys: [], version: 1,
         definition: { name: 'www.example.test', type: 'A', values: ['10.0.0.9'] }
       }]
     }
@@ -62,7 +63,7 @@ function dnsRole () {
     holders: 'every',
     degraded: 'continue', // `_age` tells clients how old the records are.
     performs: ['dns.records/1'],
-    watches: { members: true, resources: [RECORD_KIND], feeds: [SERVICES, SERVERS] },
+    watches: { members: true, resources: [DNS_RECORD.name], feeds: [SERVICES, SERVERS] },
     publishes: [SERVERS],
     config,
     checkConfig, initialConfig,

@@ -1,7 +1,8 @@
 /** Requests and commands about machines that are needed at a known time: `hivemind scale announce`. */
+import { type Announcement, announcement } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { type Announcement, announcement, nextStart, startMsOf } from './announcements.ts'
+import { nextStart, startMsOf } from './announcements.ts'
 import type { PoolRow } from './pool.ts'
 import type { FleetContext } from './provisioner.ts'
 import { findPool } from './queries.ts'

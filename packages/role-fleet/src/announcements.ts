@@ -4,34 +4,11 @@
  *
  * Pure.
  */
+import type { Announcement } from '@hivemind/contracts'
 import { parseSchedule } from '@hivemind/role/cron'
-import * as z from 'zod'
 import { PROVISION_MS } from './machine-lifecycle.ts'
 
 const MINUTE_MS = 60_000
-
-export const announcement = z.object({
-  /** What the machines are for; unique in a pool. */
-  name: z.string().min(1).max(100),
-  /** Machines that the pool must have at least. */
-  machines: z.int().min(1).max(1_000),
-  /** A time such as `2027-01-05T08:00Z`, or a cron schedule. */
-  at: z.string().max(128),
-  /** Of the cron schedule. */
-  zone: z.string().max(64),
-  minutes: z.int().min(1).max(10_080)
-})
-export type Announcement = z.output<typeof announcement>
-
-/** What the log checks. */
-export const announcementSchema = {
-  type: 'object', additionalProperties: false, required: ['name', 'machines', 'at', 'zone', 'minutes'],
-  properties: {
-    name: { type: 'string', minLength: 1, maxLength: 100 },
-    machines: { type: 'integer', minimum: 1, maximum: 1_000 }, at: { type: 'string', maxLength: 128 },
-    zone: { type: 'string', maxLength: 64 }, minutes: { type: 'integer', minimum: 1, maximum: 10_080 }
-  }
-}
 
 /** The machines that are needed now, and the name of the announcement. */
 export type Announced = Readonly<Pick<Announcement, 'machines' | 'name'>>

@@ -3,8 +3,8 @@
  *
  * Pure. Each change of a pool is recorded, and a decision to change nothing when its reason is another one than before.
  */
+import { MACHINE_STATES } from '@hivemind/contracts'
 import * as z from 'zod'
-import { MACHINE_STATES } from './pool.ts'
 import { type Decision, decide, type Policy, type ScaledMachine, type Statistic } from './scaling.ts'
 import type { Growth, Waits } from './waits/wait-policy.ts'
 

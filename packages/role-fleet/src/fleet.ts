@@ -1,5 +1,7 @@
 /** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
+
 import { randomBytes } from 'node:crypto'
+import type { MachineState } from '@hivemind/contracts'
 import { announcedAt, startMsOf } from './announcements.ts'
 import { BudgetWatch } from './budget-watch.ts'
 import type { Config } from './config.ts'
@@ -8,7 +10,7 @@ import {
 } from './decision-log.ts'
 import { deletionStateOf, enterState } from './machine-records.ts'
 import type { Notifier } from './notifier.ts'
-import { type MachineRow, type MachineState, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
+import { type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
 import { PriceList } from './price-list.ts'
 import type { Provider } from './providers/provider.ts'
 import { type FleetContext, Provisioner } from './provisioner.ts'

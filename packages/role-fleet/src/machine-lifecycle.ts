@@ -4,7 +4,8 @@
  * Pure. The provider is asked for a machine once, after `requested` is in the log. If its answer is lost, the machine
  * is found by its label, or given up.
  */
-import type { MachineDefinition, MachineState } from './pool.ts'
+import type { MachineState } from '@hivemind/contracts'
+import type { MachineDefinition } from './pool.ts'
 
 export interface Observation {
   /** The provider's id of the machine with its label; null when there is none; undefined while that is not known. */

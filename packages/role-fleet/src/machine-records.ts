@@ -1,6 +1,7 @@
 /** What the role writes about its machines: their states, and their costs when they are gone. */
+
 import type { ResourceRow } from '@hivemind/role'
-import { type MachineDefinition, type MachineRow, machine } from './pool.ts'
+import { MACHINES, type MachineDefinition, type MachineRow } from './pool.ts'
 import type { FleetContext } from './provisioner.ts'
 import { countMachine, type Ledger, ledger } from './spending.ts'
 import { SPENDING_KIND, SPENDING_NAME } from './view.ts'
@@ -16,7 +17,7 @@ export async function enterState (
   since: number, { resources, log }: Pick<FleetContext, 'resources' | 'log'>, cause: Cause = row.changedIndex
 ): Promise<ResourceRow> {
   const { state, reason } = change
-  const definition = machine.parse({ ...row.definition, ...change, since }) // The log refuses other fields.
+  const definition = MACHINES.schema.parse({ ...row.definition, ...change, since }) // The log refuses other fields.
   const written = await resources.change(row, { definition }, { cause })
   log('info', `machine ${name} is ${state}: ${reason}`)
   return written

@@ -1,15 +1,16 @@
 /** Defines the role, on top of real providers or those of a test. */
+
+import { CONNECTIONS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
 import { defineRole, type ResourceRow } from '@hivemind/role'
 import { config, SECRETS } from './config.ts'
 import { DECISION_EVENT } from './decision-log.ts'
 import { Fleet, type FleetNeeds } from './fleet.ts'
-import { KINDS, POOL_DEFAULTS, type PoolRow, pool, poolProblem } from './pool.ts'
+import { MACHINES, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { commands, queriesOf } from './queries.ts'
 import { scaleCommands, scaleQueries } from './scale-queries.ts'
-import { CONNECTIONS, PACKAGE, PACKAGE_KIND, SPENDING_KIND, selectView } from './view.ts'
-import { WAITS } from './waits/wait-reports.ts'
+import { SPENDING_KIND, selectView } from './view.ts'
 
-const WATCHED = ['pool', 'machine', SPENDING_KIND, PACKAGE_KIND]
+const WATCHED = [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name]
 
 export function fleetRole (needs: FleetNeeds) {
   let fleet: Fleet | null = null
@@ -24,15 +25,15 @@ export function fleetRole (needs: FleetNeeds) {
     about: 'Provisioning and scaling: creates machines at a provider, and deletes them when nobody needs them.',
     holders: 'one',
     degraded: 'stop', // No machine may be created that the log does not contain.
-    watches: { members: true, resources: WATCHED, feeds: [CONNECTIONS, WAITS, PACKAGE] },
+    watches: { members: true, resources: WATCHED, feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name] },
     proposes: {
-      resources: ['machine', 'pool', SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']
+      resources: [MACHINES.name, POOLS.name, SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']
     },
     secrets: SECRETS,
-    kinds: KINDS,
+    kinds: logSchemas(POOLS, MACHINES),
     config,
     select: selectView,
-    checkResource: (row, { pools }) => row.kind === 'pool' ? poolRowProblem(row, pools) : null,
+    checkResource: (row, { pools }) => row.kind === POOLS.name ? poolRowProblem(row, pools) : null,
     async reconcile (_view, context) {
       // A new holder knows no reports yet, and so decides nothing before each node has reported.
       if (fleet === null || fence !== context.fence) fleet = await Fleet.start(needs, context)
@@ -50,7 +51,7 @@ function poolRowProblem (
 ): string | null {
   if (!/^[a-z][a-z0-9-]{0,39}$/.test(name))
     return `pool "${name}": expected at most 40 lower-case letters, digits and dashes`
-  const { data } = pool.safeParse({ ...POOL_DEFAULTS, ...definition })
+  const { data } = POOLS.schema.safeParse(definition)
   if (data === undefined) return null
   const other = data.service === '' ? undefined
     : pools.find(other => other.name !== name && other.service === data.service)

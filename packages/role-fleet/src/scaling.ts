@@ -3,9 +3,10 @@
  *
  * Pure. Unknown is not zero: nothing is decided while a report is missing.
  */
+import type { MachineState } from '@hivemind/contracts'
 import type { Announced } from './announcements.ts'
 import { PROVISION_MS } from './machine-lifecycle.ts'
-import type { MachineState, Pool } from './pool.ts'
+import type { Pool } from './pool.ts'
 import { proposeByWaits, type WaitPolicy, type Waits } from './waits/wait-policy.ts'
 
 export type Policy = Pick<

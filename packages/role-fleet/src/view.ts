@@ -1,21 +1,30 @@
 /** What the fleet sees of the cluster: pools, machines, nodes, and the connections that the nodes report. */
-import { addressesOf, ipFamily, type MemberRow, type ResourceRow, type RoleState, withPort } from '@hivemind/role'
-import * as z from 'zod'
-import { type MachineRow, machine, type PoolRow, pool, poolProblem } from './pool.ts'
+import {
+  CONNECTIONS,
+  PACKAGE,
+  PACKAGE_NAME,
+  packageUrls,
+  pickFields,
+  publishersOf,
+  readDefinition,
+  readFacts,
+  readRows,
+  SERVED_PACKAGE,
+  WAITS,
+  type WaitReport
+} from '@hivemind/contracts'
+import { addressesOf, type FeedRow, type MemberRow, type ResourceRow, type RoleState } from '@hivemind/role'
+import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { type Ledger, ledger } from './spending.ts'
-import { type Balancer, balancersIn } from './waits/wait-reports.ts'
 
-/**
- * Feed topic on which nodes report their connections. Each node publishes `active` and `capacity` at the interval
- * `reportSeconds`, with the time as a third fact, because unchanged facts are not published again.
- */
-export const CONNECTIONS = 'connections'
-
-/** Feed topic on which nodes publish the package that they serve (`role-package-server`). */
-export const PACKAGE = 'hivemind-package'
-/** The resource of `role-package-server` that names the package which somebody added. */
-export const PACKAGE_KIND = 'package'
-const PACKAGE_NAME = 'hivemind'
+/** A node that sends requests to services. */
+export interface Balancer {
+  readonly node: string
+  readonly reachable: boolean
+  /** Changes with each report; null before the first. */
+  readonly version: string | null
+  readonly services: WaitReport['services']
+}
 
 export interface Report {
   /** Name of the node. */
@@ -51,52 +60,50 @@ export interface FleetView {
 export const SPENDING_KIND = 'spending'
 export const SPENDING_NAME = 'fleet'
 
-const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
-const facts = z.object({ active: z.int().min(0), capacity: z.int().min(0) })
-const packageFacts = z.object({
-  sha256, port: z.int().min(1).max(65_535),
-  address: z.string().refine(text => ipFamily(text) !== 0).optional()
-})
+const PACKAGE_HASH = pickFields(PACKAGE, 'sha256')
 
 export function selectView ({ members, resources, feeds }: RoleState): FleetView {
-  const names = new Map(members.map(({ id, name }) => [id, name]))
-  const poolRows = resources.filter(({ kind }) => kind === 'pool')
+  const poolRows = resources.filter(({ kind }) => kind === POOLS.name)
   const pools = poolRows.map(readPool)
-  const definitionOf = (wanted: string, called: string): unknown =>
-    resources.find(({ kind, name }) => kind === wanted && name === called)?.definition ?? {}
+  const spending = resources.find(({ kind, name }) => kind === SPENDING_KIND && name === SPENDING_NAME)
+  const [connections, served] = [readFacts(CONNECTIONS, feeds), readFacts(SERVED_PACKAGE, feeds)]
   return {
-    ledger: ledger.safeParse(definitionOf(SPENDING_KIND, SPENDING_NAME)).data ?? ledger.parse({}),
+    ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
     poolNames: poolRows.map(({ name }) => name),
     pools: pools.flatMap(read => typeof read === 'string' ? [] : [read]),
     problems: pools.filter(read => typeof read === 'string'),
-    machines: resources.filter(({ kind }) => kind === 'machine').flatMap(row => {
-      const read = machine.safeParse(row.definition)
-      return read.success ? [{ ...read.data, name: row.name, row }] : []
-    }),
+    machines: readRows(MACHINES, resources).map(({ row, definition }) => ({ ...definition, name: row.name, row })),
     nodes: members.map(({ id, name, reachable }) => ({ id, name, reachable })),
     balancers: balancersIn({ members, feeds }),
-    packages: packagesIn({ members, feeds }),
-    packageHash: z.object({ sha256 }).safeParse(definitionOf(PACKAGE_KIND, PACKAGE_NAME)).data?.sha256 ?? null,
-    reports: feeds.filter(({ topic }) => topic === CONNECTIONS).flatMap(({ origin, boot, seq, facts: published }) => {
-      const [node, read] = [names.get(origin), facts.safeParse(published)]
-      return node !== undefined && read.success ? [{ node, version: `${boot}.${seq}`, ...read.data }] : []
+    packages: members.filter(({ reachable }) => reachable).flatMap(member => {
+      const facts = served.get(member.id)?.facts
+      return facts === undefined ? [] : packageUrls(facts, addressesOf(member))
+    }).sort(),
+    packageHash:
+      readRows(PACKAGE_HASH, resources).find(({ row }) => row.name === PACKAGE_NAME)?.definition.sha256 ?? null,
+    reports: members.flatMap(({ id, name: node }) => {
+      const report = connections.get(id)
+      if (report === undefined) return []
+      const { row, facts: { active, capacity } } = report
+      return [{ node, version: versionOf(row), active, capacity }]
     })
   }
 }
 
-const packagesIn = ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly string[] =>
-  feeds.filter(({ topic }) => topic === PACKAGE).flatMap(({ origin, facts: published }) => {
-    const node = members.find(({ id, reachable }) => id === origin && reachable)
-    const read = packageFacts.safeParse(published)
-    if (node === undefined || !read.success) return []
-    const { sha256, port, address } = read.data
-    const addresses = address === undefined ? addressesOf(node) : [address]
-    return addresses.map(host => `http://${withPort(host, port)}/${sha256}`)
-  }).sort()
+const versionOf = ({ boot, seq }: FeedRow): string => `${boot}.${seq}`
+
+function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly Balancer[] {
+  const reports = readFacts(WAITS, feeds)
+  return publishersOf(WAITS, members).map(({ id, name: node, reachable }) => {
+    const report = reports.get(id)
+    const version = report === undefined ? null : versionOf(report.row)
+    return { node, reachable, version, services: report?.facts.services ?? {} }
+  })
+}
 
 function readPool ({ id, name, definition, changedIndex }: ResourceRow): PoolRow | string {
-  const read = pool.safeParse(definition)
-  if (!read.success) return `pool ${name}: ${read.error.issues[0]?.path.join('.')}: ${read.error.issues[0]?.message}`
-  const problem = poolProblem(read.data)
-  return problem === null ? { ...read.data, id, name, changedIndex } : `pool ${name}: ${problem}`
+  const read = readDefinition(POOLS, definition)
+  if (typeof read === 'string') return `pool ${name}: ${read}`
+  const problem = poolProblem(read)
+  return problem === null ? { ...read, id, name, changedIndex } : `pool ${name}: ${problem}`
 }

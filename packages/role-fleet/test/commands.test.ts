@@ -1,11 +1,10 @@
 /** The commands of the role: decisions can be replayed, machines created and deleted, budgets watched and paused. */
+import { CONNECTIONS, MACHINE } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import type { BudgetNotice } from '../src/budget-notices.ts'
-import { KINDS } from '../src/pool.ts'
 import { fleetRole } from '../src/role.ts'
-import { CONNECTIONS } from '../src/view.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 /** In the future, so that no timer of the harness fires. */
@@ -42,9 +41,18 @@ function makeFleet (active = 7) {
     const names = (world.boots ? [...provider.instances.values()] : []).map(({ machine }) => machine)
     cluster.apply({
       members: names.map(name => ({ id: `M-${name}`, name, addresses: [], reachable: name !== world.dead })),
-      feeds: world.isSilent ? [] : names.filter(name => name !== world.dead).map(name => ({
-        topic: CONNECTIONS, origin: `M-${name}`, boot: 1, seq: world.reports, at: 0, facts: { active, capacity: 10 }
-      }))
+      feeds: world.isSilent
+        ? []
+        : names
+            .filter(name => name !== world.dead)
+            .map(name => ({
+              topic: CONNECTIONS.name,
+              origin: `M-${name}`,
+              boot: 1,
+              seq: world.reports,
+              at: 0,
+              facts: { active, capacity: 10 }
+            }))
     })
     cluster.setSecret('fleet-user-data', '{{token}}')
     await cluster.settled()
@@ -59,7 +67,7 @@ t.test('decisions are in the log with their inputs, and are the same when they a
   for (let at = 0; at < 8; at++) await step()
   const fields = cluster.written.flatMap(({ fact }) =>
     fact.type === 'resource-changed' ? Object.keys(fact.body.definition) : [])
-  t.same(fields.filter(field => !Object.hasOwn(KINDS.machine.properties, field)), [], 'the log accepts all fields')
+  t.same(fields.filter(field => !Object.hasOwn(MACHINE.schema.shape, field)), [], 'the log accepts all fields')
   const history = await cluster.ask('scale-history', {}) as Rows
   t.match(history[0], { change: 'create 1', reason: '0 machines, below the minimum' })
   t.ok(history.some(({ reason }) => reason === '3 free connections, below 5'), 'it grew with its users')

@@ -5,12 +5,12 @@
  *
  * FLEET_SEEDS sets the number of runs, and FLEET_FIRST the first seed.
  */
+import { CONNECTIONS } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { type MachineDefinition, machine } from '../src/pool.ts'
+import { MACHINES, type MachineDefinition } from '../src/pool.ts'
 import { ProviderError } from '../src/providers/provider.ts'
 import { fleetRole } from '../src/role.ts'
-import { CONNECTIONS } from '../src/view.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 const SEEDS = Number(process.env['FLEET_SEEDS'] ?? 10)
@@ -98,7 +98,7 @@ class World {
       if (fact.type === 'resource-removed') this.#rows.delete(fact.body.id)
     }
     this.#read = this.cluster.written.length
-    return [...this.#rows.values()].map(({ name, definition }) => ({ name, ...machine.parse(definition) }))
+    return [...this.#rows.values()].map(({ name, definition }) => ({ name, ...MACHINES.schema.parse(definition) }))
   }
 
   /** Five seconds pass: machines boot, users come to those that are ready and leave the others, and all report. */
@@ -119,7 +119,7 @@ class World {
       members: [...gone.map(member => ({ ...member, reachable: false })), ...present.map(name =>
         ({ id: `M-${name}`, name, addresses: [], reachable: true }))],
       feeds: present.map(name => ({
-        topic: CONNECTIONS, origin: `M-${name}`, boot: 1, seq: this.#reports, at: 0,
+        topic: CONNECTIONS.name, origin: `M-${name}`, boot: 1, seq: this.#reports, at: 0,
         facts: { active: this.active.get(name) ?? 0, capacity: CAPACITY }
       }))
     })

@@ -2,8 +2,8 @@
  * Goal: a pool grows while a route is slow compared with its baseline, stops when that does not help, and shrinks when
  * the load falls. Method: a table of situations, and machines that answer a known number of requests a second.
  */
+import type { MachineState } from '@hivemind/contracts'
 import t from 'tap'
-import type { MachineState } from '../src/pool.ts'
 import { type Change, decide, type Policy, type ScaledMachine, type Statistic } from '../src/scaling.ts'
 import type { Growth, Waits } from '../src/waits/wait-policy.ts'
 import { simulateService } from '../src/waits/wait-simulation.ts'

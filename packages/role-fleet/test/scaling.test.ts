@@ -2,9 +2,9 @@
  * Goal: the policy grows and shrinks a pool in time, within its limits, and only decides on what it knows. Method: a
  * table of situations, and random loads on a pool that follows each decision.
  */
+import type { MachineState } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import type { MachineState } from '../src/pool.ts'
 import { type Change, decide, limitOf, type Policy, type ScaledMachine, type Statistic } from '../src/scaling.ts'
 
 const POLICY: Policy = {

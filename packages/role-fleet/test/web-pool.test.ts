@@ -2,12 +2,11 @@
  * Goal: a slow endpoint under rising load gets machines, with the reason, up to the budget, and loses them when the
  * load falls. Method: the role with reports of two balancers, and machines that answer 100 requests a second each.
  */
+import { CONNECTIONS, WAITS } from '@hivemind/contracts'
 import type { FeedRow, MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { fleetRole } from '../src/role.ts'
-import { CONNECTIONS } from '../src/view.ts'
-import { WAITS } from '../src/waits/wait-reports.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 /** In the future, so that no timer of the harness fires. */
@@ -50,7 +49,7 @@ function makeFleet () {
     const served = world.passes ? names : []
     const open = Object.fromEntries(served.map(name => [name, load > 0 && !isDraining(name) ? 1 : 0]))
     return {
-      topic: WAITS, origin, boot: 1, seq: origin === world.lateBalancer ? 1 : world.reports, at: 0,
+      topic: WAITS.name, origin, boot: 1, seq: origin === world.lateBalancer ? 1 : world.reports, at: 0,
       facts: { at: world.now, 'service/shop': { perSecond: perSecond / 2, routes }, 'open/shop/0': open }
     }
   }
@@ -62,11 +61,11 @@ function makeFleet () {
     world.reports++
     const names = [...provider.instances.values()].map(({ machine }) => machine)
     const member = (name: string): MemberRow => ({
-      id: `M-${name}`, name, addresses: [], reachable: true, publishes: BALANCERS.includes(name) ? [WAITS] : []
+      id: `M-${name}`, name, addresses: [], reachable: true, publishes: BALANCERS.includes(name) ? [WAITS.name] : []
     })
     const { sshUsers: active } = world
     const connections = active === null ? [] : names.map((name): FeedRow => ({
-      topic: CONNECTIONS, origin: `M-${name}`, boot: 1, seq: world.reports, at: 0, facts: { active, capacity: 10 }
+      topic: CONNECTIONS.name, origin: `M-${name}`, boot: 1, seq: world.reports, at: 0, facts: { active, capacity: 10 }
     }))
     cluster.apply({
       members: [...BALANCERS, ...names].map(member),

@@ -2,10 +2,19 @@
  * The role `nginx`: each node runs an nginx of its own, which sends requests to the services of the cluster. See
  * docs/traffic.md.
  */
+
 import { fileURLToPath } from 'node:url'
+import {
+  CERTIFICATE,
+  CERTIFICATE_KEY_PREFIX,
+  logSchemas,
+  MACHINE,
+  POOL,
+  ROUTE,
+  ROUTES,
+  WAITS
+} from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
-import { FLEET_KINDS } from './baselines/fleet-state.ts'
-import { WAITS } from './baselines/wait-reports.ts'
 import { BUCKET_KEYS } from './buckets/bucket-keys.ts'
 import { CachePurge, purgeCommands, purgeTopics } from './cache/purge.ts'
 import { config } from './config.ts'
@@ -15,9 +24,8 @@ import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { commands, routeAsks } from './routes/commands.ts'
-import { ROUTE_KIND, readRoute, routeSchema } from './routes/route.ts'
-import { CERTIFICATE_KIND, KEY_SECRETS } from './tls/certificates.ts'
-import { directoryProblem, ROUTES, selectView } from './view.ts'
+import { readRoute } from './routes/route.ts'
+import { directoryProblem, selectView } from './view.ts'
 
 const LAUNCHER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './nginx/launcher.ts' : './nginx/launcher.js', import.meta.url)
@@ -32,17 +40,21 @@ export const role = defineRole({
   about: 'Web traffic: an nginx on each node sends requests to the services of the cluster.',
   holders: 'every',
   degraded: 'continue',
-  watches: { members: true, resources: [ROUTE_KIND, CERTIFICATE_KIND, ...FLEET_KINDS], feeds: [SERVICES, ROUTES] },
-  publishes: [SERVICES, ROUTES, WAITS],
-  observes: [ROUTE_KIND],
-  proposes: { resources: [ROUTE_KIND] },
-  secrets: [BUCKET_KEYS, KEY_SECRETS],
-  kinds: { [ROUTE_KIND]: routeSchema },
+  watches: {
+    members: true,
+    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name],
+    feeds: [SERVICES, ROUTES.name]
+  },
+  publishes: [SERVICES, ROUTES.name, WAITS.name],
+  observes: [ROUTE.name],
+  proposes: { resources: [ROUTE.name] },
+  secrets: [BUCKET_KEYS, `${CERTIFICATE_KEY_PREFIX}*`],
+  kinds: logSchemas(ROUTE),
   config,
   checkConfig,
   select: selectView,
   checkResource (row, _view, { directories }) {
-    if (row.kind !== ROUTE_KIND) return null
+    if (row.kind !== ROUTE.name) return null
     const route = readRoute(row)
     return typeof route === 'string' ? route : directoryProblem(route, directories)
   },

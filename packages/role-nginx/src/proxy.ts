@@ -1,7 +1,9 @@
 /** Applies routes to the nginx of this node: instances at once, and changed routes with a new configuration. */
+
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { publishFacts, ROUTE, ROUTES } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { InstanceTests } from './baselines/instance-tests.ts'
 import { WaitReporter } from './baselines/wait-reporter.ts'
@@ -17,9 +19,9 @@ import { FILES } from './nginx/files.ts'
 import { InstanceSender, readSaved } from './nginx/instance-sender.ts'
 import { ServerAddresses } from './nginx/server-addresses.ts'
 import { KEY_PREFIX, keyOf } from './routes/match.ts'
-import { definitionText, ROUTE_KIND, type Route, readRoute } from './routes/route.ts'
+import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { Https } from './tls/https.ts'
-import { type InvalidRoute, type Pools, ROUTES, type View } from './view.ts'
+import type { InvalidRoute, Pools, View } from './view.ts'
 
 /** The program in `processes`. */
 export const PROGRAM = 'nginx'
@@ -134,7 +136,7 @@ export class WebProxy {
   #report ({ view, report, publish, observe }: ProxyContext, problem: string): void {
     const invalid = this.invalidRoutes(view)
     const served = view.routes.length + view.invalid.length - invalid.length
-    publish(ROUTES, { routes: { served, invalid: invalid.length }, certificates: this.#https.facts })
+    publishFacts({ publish }, ROUTES, { routes: { served, invalid: invalid.length }, certificates: this.#https.facts })
     observe(Object.fromEntries(invalid.slice(0, OBSERVED_MAX).map(({ id, reason }) =>
       [id, { state: 'left out', reason: reason.slice(0, 120) }])))
     const leftOut = invalid.length === 0 ? '' : `, ${invalid.length} left out: hivemind route list`
@@ -147,7 +149,7 @@ export class WebProxy {
 async function claimKeys ({ view, resources, log }: ProxyContext): Promise<void> {
   await Promise.all(view.unclaimed.slice(0, CLAIMS_MAX).map(async id => {
     await resources.change({ id }, row => {
-      const route = row.kind === ROUTE_KIND ? readRoute(row) : ''
+      const route = row.kind === ROUTE.name ? readRoute(row) : ''
       if (typeof route === 'string') return null
       return { keys: [...row.keys.filter(key => !key.startsWith(KEY_PREFIX)), keyOf(route)] }
     }).catch(error => log('warn', `the key of route ${id} cannot be claimed: ${(error as Error).message}`))

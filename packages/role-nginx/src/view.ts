@@ -1,14 +1,14 @@
 /** Selects routes and the instances that they send requests to from the state of the cluster. Pure. */
+import { isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readRows } from '@hivemind/contracts'
 import { instancesByService, ipFamily, missing, type RoleState, SERVICES, type ServiceInstance } from '@hivemind/role'
-import { leavingNodes, scaledServices } from './baselines/fleet-state.ts'
 import type { Config } from './config.ts'
 import { KEY_PREFIX, keyOf, matchText } from './routes/match.ts'
-import { definitionText, ROUTE_KIND, type Route, readRoute } from './routes/route.ts'
+import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
 import { type Certificates, selectCertificates } from './tls/certificates.ts'
 
-/** Topic on which each node publishes how many routes it serves. */
-export const ROUTES = 'routes'
+const MACHINE_STATE = pickFields(MACHINE, 'state')
+const POOL_SERVICE = pickFields(POOL, 'service')
 
 /** An instance as the balancer uses it. */
 export interface Instance {
@@ -80,6 +80,15 @@ export function selectView (state: RoleState, { directories }: Pick<Config, 'dir
   }
 }
 
+/** Nodes that get no new requests, because their machines are being drained or deleted. */
+const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> => new Set(
+  readRows(MACHINE_STATE, resources).filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name)
+)
+
+const scaledServices = ({ resources }: RoleState): readonly string[] =>
+  [...new Set(readRows(POOL_SERVICE, resources).map(({ definition }) => definition.service))]
+    .filter(service => service !== '').sort()
+
 const usesTcp = ({ protocol }: ServiceInstance): boolean => protocol === 'tcp'
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
   target.type === 'service' ? [] : [{ host: target.host, port: target.port }]
@@ -93,9 +102,8 @@ const instanceOf = ({ addresses, port, node }: ServiceInstance): Instance =>
   instanceAt(addresses.find(one => ipFamily(one) === 4) ?? addresses[0] ?? '', port, node)
 
 /** The nodes that run the role. */
-const balancersOf = ({ members }: RoleState): RoleState['members'] => members
-  .filter(({ publishes }) => publishes?.includes(ROUTES) === true)
-  .sort((one, other) => one.id < other.id ? -1 : 1)
+const balancersOf = ({ members }: RoleState): RoleState['members'] =>
+  publishersOf(ROUTES, members).sort((one, other) => one.id < other.id ? -1 : 1)
 
 /** One node claims keys: the first that can be reached and runs the role. */
 const isClaimant = (state: RoleState): boolean =>
@@ -116,7 +124,7 @@ function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, directories:
   const invalid: InvalidRoute[] = []
   const unclaimed: string[] = []
   const routes = new Map<string, Route>()
-  for (const row of resources.filter(({ kind }) => kind === ROUTE_KIND).sort(byKeyAndName)) {
+  for (const row of resources.filter(({ kind }) => kind === ROUTE.name).sort(byKeyAndName)) {
     const shown = { id: row.id, name: row.name, ...definitionText(row.definition) }
     const route = readRow(row)
     const problem = typeof route === 'string' ? route : directoryProblem(route, directories)

@@ -2,11 +2,13 @@
  * Goal: an instance gets traffic only after it has passed the test of its route, and response times are compared with
  * those of the test. Method: real web servers and the real nginx.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
+import { WAITS } from '@hivemind/contracts'
 import t from 'tap'
 import { InstanceTests } from '../src/baselines/instance-tests.ts'
 import { parseTestRequest } from '../src/baselines/test-request.ts'
-import { AnswerWindow, reportFacts } from '../src/baselines/wait-reports.ts'
+import { AnswerWindow, serviceReports } from '../src/baselines/wait-reports.ts'
 import { FILES } from '../src/nginx/files.ts'
 import type { Pools } from '../src/view.ts'
 import { Nginx, route, skip } from './nginx.ts'
@@ -72,19 +74,19 @@ t.test('the report has the median of requests, and those that are open', { skip 
     return open
   }
   while ((await read())[slow.id] !== 1) await delay(10)
-  const facts = reportFacts(
+  const facts = serviceReports(
     [{ name: 'shop', instances: [slow], routes: [{ name: shop.name, baselineMs: 12.34 }] }],
     answers,
     await read()
-  ) as Readonly<Record<string, { readonly routes: ReadonlyArray<{ readonly medianMs: number }> }>>
-  t.match(facts, {
+  )
+  t.match(WAITS.encode({ at: 0, services: facts }), {
     'service/shop': { perSecond: 0.8, routes: [{ route: shop.name, requests: 5, baselineMs: 12.3 }] },
     'open/shop/0': { slow: 1 }
   })
-  const { medianMs = 0 } = facts['service/shop']?.routes[0] ?? {}
+  const medianMs = facts['shop']?.routes[0]?.medianMs ?? 0
   t.ok(medianMs >= HANDLING_MS * 0.95 && medianMs < 1_000, `${medianMs} ms`)
-  t.match(reportFacts([{ name: 'x', instances: [], routes: [{ name: 'x', baselineMs: null }] }], answers, {}), {
-    'service/x': { routes: [{ medianMs: null, baselineMs: null }] }
+  t.match(serviceReports([{ name: 'x', instances: [], routes: [{ name: 'x', baselineMs: null }] }], answers, {}), {
+    x: { routes: [{ medianMs: null, baselineMs: null }] }
   }, 'unknown is not zero')
 })
 

@@ -1,6 +1,7 @@
 /** What nginx keeps in its cache, and what is purged from it. */
+import type { Purge } from '@hivemind/contracts'
 import t from 'tap'
-import { addPurge, overlap, type Purge, purgePattern } from '../src/cache/purge-list.ts'
+import { addPurge, overlap, purgePattern } from '../src/cache/purge-list.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'
 

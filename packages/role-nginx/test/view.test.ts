@@ -1,4 +1,5 @@
 /** Which routes and instances the role selects from the state of the cluster, and which routes nginx is spared. */
+import { ROUTES } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import t from 'tap'
 import { findRefused } from '../src/nginx/config-test.ts'
@@ -6,7 +7,7 @@ import { keepUnknown, UnusedPools } from '../src/nginx/instance-sender.ts'
 import { RefusedRoutes } from '../src/nginx/refused-routes.ts'
 import { ServerAddresses } from '../src/nginx/server-addresses.ts'
 import { readRoute } from '../src/routes/route.ts'
-import { instanceAt, ROUTES, selectView } from '../src/view.ts'
+import { instanceAt, selectView } from '../src/view.ts'
 
 const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow =>
   ({ id: `R${name}`, kind: 'route', name, definition: { ...definition }, tags: {}, parent: '', keys, version: 1 })
@@ -14,7 +15,7 @@ const route = (name: string, definition: object, keys: readonly string[] = []): 
 function stateWith (resources: readonly ResourceRow[], over: Partial<RoleState> = {}): RoleState {
   const members = ['a', 'b', 'c'].map((name, at) => ({
     id: name, name, addresses: [`10.0.0.${at + 1}:7946`], reachable: true,
-    publishes: name === 'c' ? ['services'] : ['services', ROUTES]
+    publishes: name === 'c' ? ['services'] : ['services', ROUTES.name]
   }))
   const facts = { 'service/api': { port: 80, protocol: 'tcp', tags: [], health: 'passing' } }
   const feeds = ['a', 'b'].map(origin => ({ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts }))

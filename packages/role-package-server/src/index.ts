@@ -2,13 +2,15 @@
  * The role `package-server`: nodes offer the package that hivemind is installed from, so that new machines of the role
  * `fleet` need no other source. One node gets it, and the others fetch it from there. See docs/fleet.md.
  */
+
 import { statSync } from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
+import { logSchemas, PACKAGE, PACKAGE_NAME, publishFacts, SERVED_PACKAGE } from '@hivemind/contracts'
 import { type Context, defineAsk, defineRole, ipFamily } from '@hivemind/role'
 import * as z from 'zod'
 import { PackageServer } from './server.ts'
 import { PackageStore, readPackage } from './store.ts'
-import { KINDS, PACKAGE, PACKAGE_KIND, PACKAGE_NAME, type PackageView, selectView } from './view.ts'
+import { type PackageView, selectView } from './view.ts'
 
 const MEGABYTE = 1_000_000
 /** How often it looks whether the file was replaced. */
@@ -60,12 +62,12 @@ async function findFile ({ wanted, others }: PackageView, context: PackageContex
 }
 
 async function reconcile (view: PackageView, context: PackageContext): Promise<void> {
-  const { config, publish, report, again } = context
+  const { config, report, again } = context
   again(Date.now() + CHECK_MS)
   const path = await findFile(view, context)
   if (path === null) {
     close()
-    publish(PACKAGE, {})
+    publishFacts(context, SERVED_PACKAGE, null)
     return report('has no package; add one: hivemind package add FILE')
   }
   const { size, mtimeMs } = statSync(path)
@@ -82,7 +84,7 @@ async function reconcile (view: PackageView, context: PackageContext): Promise<v
   server = next
   present = version
   served = file.sha256
-  publish(PACKAGE, { sha256: file.sha256, port, ...address === undefined ? {} : { address } })
+  publishFacts(context, SERVED_PACKAGE, { sha256: file.sha256, port, ...address === undefined ? {} : { address } })
   report(`serves ${path}, SHA-256 ${file.sha256}`)
 }
 
@@ -92,8 +94,8 @@ async function addPackage (file: string, { config, resources }: PackageContext):
     throw new Error(`the settings of the role name the package ${config.file}; remove "file" from them first`)
   const { sha256, bytes } = await openStore().add(file)
   const definition = { sha256, bytes }
-  const row = await resources.find(PACKAGE_KIND, PACKAGE_NAME)
-  if (row === null) await resources.create(PACKAGE_KIND, PACKAGE_NAME, { definition })
+  const row = await resources.find(PACKAGE.name, PACKAGE_NAME)
+  if (row === null) await resources.create(PACKAGE.name, PACKAGE_NAME, { definition })
   else await resources.change(row, { definition })
   return { file, ...definition }
 }
@@ -110,10 +112,10 @@ export const role = defineRole({
   about: 'Serves the package of hivemind to new machines.',
   holders: 'every',
   degraded: 'continue',
-  watches: { members: true, resources: [PACKAGE_KIND], feeds: [PACKAGE] },
-  proposes: { resources: [PACKAGE_KIND] },
-  publishes: [PACKAGE],
-  kinds: KINDS,
+  watches: { members: true, resources: [PACKAGE.name], feeds: [SERVED_PACKAGE.name] },
+  proposes: { resources: [PACKAGE.name] },
+  publishes: [SERVED_PACKAGE.name],
+  kinds: logSchemas(PACKAGE),
   config,
   select: selectView,
   reconcile,

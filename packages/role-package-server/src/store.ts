@@ -1,4 +1,5 @@
 /** Packages on the disk of this node, by their SHA-256: copied from a file, or fetched from other nodes. */
+
 import { createHash, randomUUID } from 'node:crypto'
 import {
   createReadStream, createWriteStream, existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync
@@ -6,8 +7,9 @@ import {
 import { copyFile, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { PACKAGE_BYTES_MAX } from '@hivemind/contracts'
 import type { PackageFile } from './server.ts'
-import { BYTES_MAX, type WantedPackage } from './view.ts'
+import type { WantedPackage } from './view.ts'
 
 /**
  * Other packages are removed when they are older: one may just have been added, and not be known yet, or be wanted by
@@ -45,8 +47,8 @@ export class PackageStore {
   /** Copy a package, so that the file is not needed any more. */
   async add (file: string): Promise<PackageFile> {
     const { size } = await stat(file)
-    if (size === 0 || size > BYTES_MAX)
-      throw new Error(`${file} has ${size} bytes; expected a package of 1 to ${BYTES_MAX} bytes`)
+    if (size === 0 || size > PACKAGE_BYTES_MAX)
+      throw new Error(`${file} has ${size} bytes; expected a package of 1 to ${PACKAGE_BYTES_MAX} bytes`)
     mkdirSync(this.#directory, { recursive: true })
     const copy = join(this.#directory, `${randomUUID()}.new`)
     try {

@@ -1,15 +1,16 @@
 /** A package is added on one node, and another one fetches it from there and serves it too. */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { SERVED_PACKAGE } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { role } from '../src/index.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
-import { PACKAGE } from '../src/view.ts'
 
 const BYTES = randomBytes(100_000)
 const sha256Of = (bytes: Buffer | string): string => createHash('sha256').update(bytes).digest('hex')
@@ -73,7 +74,7 @@ t.test('another node fetches it, and serves it too', async t => {
   node.apply({
     members: [{ id: 'M-a', name: 'a', addresses: [], reachable: true }],
     feeds: [{
-      topic: PACKAGE, origin: 'M-a', boot: 1, seq: 1, at: 0,
+      topic: SERVED_PACKAGE.name, origin: 'M-a', boot: 1, seq: 1, at: 0,
       facts: { sha256: SHA256, port: source.port, address: '127.0.0.1' }
     }],
     resources: [{

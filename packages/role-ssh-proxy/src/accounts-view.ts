@@ -1,4 +1,5 @@
 /** What the role `accounts` needs from the state of the cluster: users, and what they have moved on all nodes. Pure. */
+import { USER } from '@hivemind/contracts'
 import {
   type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact, type StateChanges,
   type StateTracker
@@ -18,7 +19,7 @@ import {
   USAGE_KIND,
   type UserBytes
 } from './usage-log.ts'
-import { USER_KIND, type User, userOf } from './user.ts'
+import { type User, userOf } from './user.ts'
 import { USERS } from './view.ts'
 
 type TargetSettings = Pick<Config, 'targets' | 'groups'>
@@ -56,7 +57,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
     const { put, drop } = changes.resources
     for (const id of drop) if (this.#rows.delete(id) && this.#users.delete(id)) this.#view = null
     for (const row of put) {
-      if (row.kind !== USER_KIND) continue
+      if (row.kind !== USER.name) continue
       this.#users.set(row.id, userOf(row))
       this.#rows.set(row.id, row)
       this.#view = null

@@ -3,10 +3,12 @@
  *
  * Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util'
+import type { UserDefinition } from '@hivemind/contracts'
 import { fieldProblem, keysOf, onlyDisables, ownKeys, problemOfName } from './access.ts'
 import { parsePublicKeys } from './public-key.ts'
-import { NEW_USER, type User, type UserDefinition } from './user.ts'
+import { NEW_USER, type User } from './user.ts'
 import type { FileProblem, UserFile } from './user-file.ts'
 
 /** A user to write. */

@@ -2,19 +2,21 @@
  * The role `ssh-proxy`: each node runs an sshd of its own, through which the users of the cluster forward connections
  * to permitted targets. See docs/ssh-proxy.md.
  */
+
 import { fileURLToPath } from 'node:url'
+import { CONNECTIONS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { userProblem } from './access.ts'
 import { PUBLISHED_KIB, USAGE } from './accounting.ts'
 import { SESSIONS } from './candidates.ts'
 import { config } from './config.ts'
 import { checkConfig } from './config-check.ts'
-import { HOST_KEY, SshProxy } from './proxy.ts'
+import { SshProxy } from './proxy.ts'
 import { readState } from './sessions.ts'
-import { CONNECTIONS, PROGRAM } from './statistics.ts'
-import { USER_KIND, userOf } from './user.ts'
+import { PROGRAM } from './statistics.ts'
+import { userOf } from './user.ts'
 import { reportAsks, reportCommands } from './user-reports.ts'
-import { MACHINE_KIND, POOL_KIND, trackView, USERS } from './view.ts'
+import { trackView, USERS } from './view.ts'
 import { WITHDRAWN } from './withdrawals.ts'
 
 /** The program that accepts connections and starts sshd. */
@@ -30,14 +32,14 @@ export const role = defineRole({
   about: 'SSH proxy: users of the cluster forward connections to permitted targets.',
   holders: 'every',
   degraded: 'continue',
-  watches: { members: true, resources: [USER_KIND, MACHINE_KIND, POOL_KIND], feeds: [USERS, SESSIONS] },
-  publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
+  watches: { members: true, resources: [USER.name, MACHINE.name, POOL.name], feeds: [USERS, SESSIONS] },
+  publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
   receives: { [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) } },
-  secrets: [HOST_KEY],
+  secrets: [HOST_KEY_SECRET],
   config,
   checkConfig,
   track: trackView,
-  checkResource: (row, { users }) => row.kind === USER_KIND ? userProblem(userOf(row), users) : null,
+  checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

@@ -1,4 +1,5 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
+
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
@@ -7,6 +8,7 @@ import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Context, Self } from '@hivemind/role'
 import { type Access, decideAccess, nextChange } from './access.ts'
 import { loginFor, prepareAccounts, removeAccounts } from './accounts-login.ts'
@@ -18,8 +20,6 @@ import { PROGRAM, Statistics } from './statistics.ts'
 import { USERS, type View } from './view.ts'
 import { Withdrawals } from './withdrawals.ts'
 
-/** A secret with the host key of all nodes. */
-export const HOST_KEY = 'ssh-proxy-host-key'
 
 /** A directory that sshd needs when it runs as root, and that Debian's unit creates. */
 const RUNTIME_DIRECTORY = '/run/sshd'
@@ -215,7 +215,7 @@ const noticeText = (node: string): string =>
 async function writeHostKey ({ secret }: ProxyContext): Promise<void> {
   const present = readIfAny(FILES.hostKey)
   try {
-    const shared = `${(await secret(HOST_KEY)).trim()}\n`
+    const shared = `${(await secret(HOST_KEY_SECRET)).trim()}\n`
     if (shared !== present) replaceFile(FILES.hostKey, shared)
   } catch (error) {
     if (present !== null) return

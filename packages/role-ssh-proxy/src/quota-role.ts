@@ -2,7 +2,9 @@
  * The role `accounts`: one node of the cluster manages the users of the proxies, which only read them. It runs their
  * commands, and compares what they have moved with their quotas. See docs/ssh-proxy.md.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { logSchemas, USER } from '@hivemind/contracts'
 import { type Context, defineAsk, defineRole, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
 import { USAGE } from './accounting.ts'
@@ -10,7 +12,7 @@ import { type AccountsView, trackAccounts } from './accounts-view.ts'
 import { bytesIn, type DailyBytes, parseQuota, periodAt, sizeText } from './quota.ts'
 import { suspensionChange } from './suspension.ts'
 import { USAGE_KIND } from './usage-log.ts'
-import { USER_KIND, type User, userOf, userSchema } from './user.ts'
+import { type User, userOf } from './user.ts'
 import { userAsks, userCommands } from './user-commands.ts'
 import { USERS } from './view.ts'
 import { announceWithdrawn, WITHDRAWN } from './withdrawals.ts'
@@ -120,10 +122,10 @@ export const role = defineRole({
   version: '1.0.0',
   about: 'Users of ssh-proxy: their commands, quotas and expiry.',
   holders: 'one',
-  watches: { members: true, resources: [USER_KIND, USAGE_KIND], feeds: [USAGE, USERS] },
-  proposes: { resources: [USER_KIND, USAGE_KIND] },
+  watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
+  proposes: { resources: [USER.name, USAGE_KIND] },
   broadcasts: [WITHDRAWN],
-  kinds: { [USER_KIND]: userSchema, [USAGE_KIND]: { type: 'object' } },
+  kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
   config: z.strictObject({}),
   track: trackAccounts,
   reconcile: checkChanged,

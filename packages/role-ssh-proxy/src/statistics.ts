@@ -1,4 +1,5 @@
 /** Publishes how full this node is, and what its users have moved. */
+import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { totalOf, USAGE, usageFacts } from './accounting.ts'
 import { Accounting } from './accounting-files.ts'
@@ -7,8 +8,6 @@ import { addressOf, bandwidthOf, type Config, capacityOf, isAccepting } from './
 import { readState } from './sessions.ts'
 import type { View } from './view.ts'
 
-/** Topic by which the role `fleet` scales: regular reports, which prove that the numbers are new. */
-export const CONNECTIONS = 'connections'
 /** The program in `processes`. */
 export const PROGRAM = 'sshd'
 
@@ -61,7 +60,11 @@ export class Statistics {
   reportConnections ({ config, self, publish, view }: ProxyContext): void {
     const active = readState()?.connections.length
     if (active === undefined) return
-    publish(CONNECTIONS, { active, capacity: capacityOf(config, self.name, view.poolCapacity), at: Date.now() })
+    publishFacts({ publish }, CONNECTIONS, {
+      active,
+      capacity: capacityOf(config, self.name, view.poolCapacity),
+      at: Date.now()
+    })
   }
 
   /** Count what the users have moved, and publish it for quotas. */

@@ -3,10 +3,11 @@
  *
  * Pure. A suspension is apart from what a person decided: it never lets in somebody whom a person disabled.
  */
+import type { UserDefinition } from '@hivemind/contracts'
 import { isAdmitted } from './admission.ts'
 import { expiryTime } from './expiry.ts'
 import type { DailyBytes } from './quota.ts'
-import type { User, UserDefinition } from './user.ts'
+import type { User } from './user.ts'
 
 /** @param isComplete - whether the usage of all nodes is known: half of it is enough to suspend, but not to admit */
 export function suspensionChange (

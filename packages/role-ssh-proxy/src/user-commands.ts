@@ -1,4 +1,5 @@
 /** Commands of `hivemind user` that change the users of the proxies. Only the role `accounts` may do that. */
+import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from './access.ts'
@@ -7,7 +8,7 @@ import { parseExpiry } from './expiry.ts'
 import { changeOf } from './import-plan.ts'
 import { parsePublicKeys } from './public-key.ts'
 import { parseQuota, quotaText } from './quota.ts'
-import { NEW_USER, userName as name, USER_COLUMNS, USER_KIND, type User, type UserDefinition, userOf } from './user.ts'
+import { NEW_USER, userName as name, USER_COLUMNS, type User, userOf } from './user.ts'
 import { expected, linesOf } from './user-file.ts'
 import { importAsk, importCommand } from './user-import.ts'
 import { announceWithdrawn } from './withdrawals.ts'
@@ -19,7 +20,7 @@ const expires = z.string().max(40).describe('Date or time at which access ends, 
 const viewOf = ({ view }: Context<unknown>): AccountsView => view as AccountsView
 
 async function findUser (name: string, { resources }: Context<unknown>) {
-  const row = await resources.find(USER_KIND, name)
+  const row = await resources.find(USER.name, name)
   if (row === null) throw new Error(`there is no user "${name}"; hivemind user list shows all`)
   return row
 }
@@ -57,7 +58,7 @@ export const userAsks: Readonly<Record<string, Ask>> = {
     const { users } = viewOf(context)
     const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
     if (problem !== null) throw new Error(problem)
-    return answerFor(userOf(await context.resources.create(USER_KIND, name, { definition })), context)
+    return answerFor(userOf(await context.resources.create(USER.name, name, { definition })), context)
   }),
   'user-enable': defineAsk(z.strictObject({ name, expires: expires.optional() }), async ({ name, expires }, context) =>
     await change(name, context, user => {

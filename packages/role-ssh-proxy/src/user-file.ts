@@ -3,11 +3,11 @@
  *
  * Pure.
  */
+import type { UserDefinition } from '@hivemind/contracts'
 import { parseTable, type TableRow } from '@hivemind/role'
 import { parseExpiry } from './expiry.ts'
 import { parsePublicKeys } from './public-key.ts'
 import { parseQuota, quotaText } from './quota.ts'
-import type { UserDefinition } from './user.ts'
 
 export type ImportedFields = Partial<Pick<UserDefinition, 'keys' | 'groups' | 'expires' | 'quota' | 'enabled'>>
 

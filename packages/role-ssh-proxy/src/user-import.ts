@@ -1,11 +1,12 @@
 /** `hivemind user import`: writes the users of a file. */
+
 import { randomBytes } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { USER } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
 import type { AccountsView } from './accounts-view.ts'
 import { type ImportStep, planImport } from './import-plan.ts'
-import { USER_KIND } from './user.ts'
 import { type FileProblem, readUserFile } from './user-file.ts'
 
 /** Refused lines that the answer lists. */
@@ -39,7 +40,7 @@ function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows'])
   const row = rows.get(user?.id ?? '')
   if (row === undefined) {
     const id = `R${randomBytes(8).toString('hex')}`
-    const body = { id, kind: USER_KIND, name, definition: fields, tags: {}, parent: '', keys: [] }
+    const body = { id, kind: USER.name, name, definition: fields, tags: {}, parent: '', keys: [] }
     return { type: 'resource-created', body }
   }
   const { id, version: from, definition, tags, parent, keys } = row

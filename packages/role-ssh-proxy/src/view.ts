@@ -1,19 +1,17 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
+import { type DefinitionOf, isLeaving, type Kind, MACHINE, POOL, pickFields, readRows, USER } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
   type StateTracker
 } from '@hivemind/role'
 import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
 import type { SyncFacts } from './proxy.ts'
-import { USER_KIND, type User, userOf } from './user.ts'
+import { type User, userOf } from './user.ts'
 
 /** Topic on which nodes publish what they have applied. */
 export const USERS = 'ssh-users'
-/** Machines that the role `fleet` manages, and their pools. */
-export const MACHINE_KIND = 'machine'
-export const POOL_KIND = 'pool'
-/** States of a machine that is being deleted. */
-const LEAVING: ReadonlySet<unknown> = new Set(['draining', 'deleting', 'failed'])
+const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state')
+const POOL_CAPACITY = pickFields(POOL, 'connections')
 
 /** What a node has applied; null when that is unknown. */
 export interface NodeRow { readonly name: string, readonly reachable: boolean, readonly facts: SyncFacts | null }
@@ -61,7 +59,7 @@ class ViewTracker implements StateTracker<View> {
       this.#fleet.delete(id)
     }
     for (const row of resources.put) {
-      if (row.kind === USER_KIND) {
+      if (row.kind === USER.name) {
         this.#users.set(row.id, userOf(row))
         this.#rows.set(row.id, row)
         this.#view = null
@@ -71,9 +69,9 @@ class ViewTracker implements StateTracker<View> {
 
   view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
     const own = this.#members.get(self.id)
-    const machine = this.#fleetRow(MACHINE_KIND, self.name)?.definition
-    const poolCapacity = this.#fleetRow(POOL_KIND, machine?.['pool'])?.definition['connections']
-    const isDraining = own?.isDraining === true || LEAVING.has(machine?.['state'])
+    const machine = this.#definition(MACHINE_STATE, self.name)
+    const poolCapacity = this.#definition(POOL_CAPACITY, machine?.pool)?.connections
+    const isDraining = own?.isDraining === true || (machine !== undefined && isLeaving(machine))
     const [address] = own?.addresses.flatMap(one => addressesOf({ addresses: [one] })) ?? [] // In the node's own order.
     const before = this.#view
     const fields = {
@@ -92,8 +90,8 @@ class ViewTracker implements StateTracker<View> {
     return this.#view
   }
 
-  #fleetRow (kind: string, name: unknown): ResourceRow | undefined {
-    return [...this.#fleet.values()].find(row => row.kind === kind && row.name === name)
+  #definition<Of extends Kind> (kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
+    return readRows(kind, [...this.#fleet.values()].filter(row => row.name === name))[0]?.definition
   }
 
   #nodes (): readonly NodeRow[] {

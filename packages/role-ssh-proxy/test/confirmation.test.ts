@@ -1,9 +1,10 @@
 /** Users on a node whose state may be out of date: after a start, and before the log has a withdrawal. */
+import { USER } from '@hivemind/contracts'
 import type { Context, ResourceRow } from '@hivemind/role'
 import t from 'tap'
 import { type Config, config } from '../src/config.ts'
 import { SshProxy } from '../src/proxy.ts'
-import { NEW_USER, USER_KIND, type User } from '../src/user.ts'
+import { NEW_USER, type User } from '../src/user.ts'
 import type { View } from '../src/view.ts'
 import { Withdrawals } from '../src/withdrawals.ts'
 
@@ -39,7 +40,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
 })
 
 const row = (version: number): ResourceRow =>
-  ({ id: 'R1', kind: USER_KIND, name: 'ada', definition: {}, tags: {}, parent: '', keys: [], version })
+  ({ id: 'R1', kind: USER.name, name: 'ada', definition: {}, tags: {}, parent: '', keys: [], version })
 const ada: User = { ...NEW_USER, id: 'R1', name: 'ada' }
 
 t.test('a broadcast takes access away until the log contains the change', t => {

@@ -1,4 +1,5 @@
 /** Quotas and expiry: who is suspended, by which entry, and who gets access again. */
+import { USER } from '@hivemind/contracts'
 import type { FeedRow, MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
@@ -8,7 +9,7 @@ import { isAdmitted } from '../src/admission.ts'
 import { role as proxy } from '../src/index.ts'
 import { role } from '../src/quota-role.ts'
 import { suspensionChange } from '../src/suspension.ts'
-import { NEW_USER, USER_KIND, type User } from '../src/user.ts'
+import { NEW_USER, type User } from '../src/user.ts'
 import { WITHDRAWN } from '../src/withdrawals.ts'
 
 const NOW = Date.parse('2030-01-15T12:00:00Z')
@@ -50,7 +51,7 @@ t.test('a new period ends a suspension, and unknown usage does not', t => {
 })
 
 const row = (name: string, definition: object): ResourceRow => ({
-  id: `R${name}`, kind: USER_KIND, name, definition: { ...NEW_USER, ...definition }, tags: {}, parent: '', keys: [],
+  id: `R${name}`, kind: USER.name, name, definition: { ...NEW_USER, ...definition }, tags: {}, parent: '', keys: [],
   version: 1, changedIndex: 7
 })
 const member = (id: string): MemberRow => ({ id, name: id, addresses: [], reachable: true, publishes: [USAGE] })

@@ -1,12 +1,11 @@
 /** The load of a service, from the reports of all balancers. Pure. */
+
+import { type RouteReport, slowness } from '@hivemind/contracts'
 import type { MachineRow } from '../pool.ts'
-import type { FleetView } from '../view.ts'
+import type { Balancer, FleetView } from '../view.ts'
 import type { Waits } from './wait-policy.ts'
-import type { Balancer, ServiceReport } from './wait-reports.ts'
 
 export type ServiceLoad = Omit<Waits, 'slowSince' | 'growth'>
-type RouteReport = ServiceReport['routes'][number]
-
 /** @returns why it is not known, as text */
 export function serviceLoad (service: string, balancers: readonly Balancer[]): ServiceLoad | string {
   const reports = balancers.flatMap(({ services }) => services[service] ?? [])
@@ -52,10 +51,6 @@ function weightedMedian (reports: readonly RouteReport[]): number | null {
     return seen >= half
   })?.medianMs ?? null
 }
-
-/** A route without a baseline comes last. */
-const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
-  baselineMs === null ? -1 : (medianMs ?? 0) / baselineMs
 
 const sum = (numbers: readonly number[]): number =>
   Math.round(numbers.reduce((all, one) => all + one, 0) * 10) / 10

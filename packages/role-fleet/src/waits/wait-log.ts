@@ -1,11 +1,11 @@
 /** Remembers what a decision on response times needs besides the newest reports: since when a route has been slow. */
+
 import { growthIn, type RecordedDecision } from '../decision-log.ts'
 import type { PoolRow } from '../pool.ts'
 import { ReportLog } from '../report-log.ts'
-import type { FleetView, Report } from '../view.ts'
+import type { Balancer, FleetView, Report } from '../view.ts'
 import { serviceLoad } from './service-load.ts'
 import { type Growth, isSlow, type Waits } from './wait-policy.ts'
-import type { Balancer } from './wait-reports.ts'
 
 export class WaitLog {
   readonly #reports: ReportLog

@@ -1,10 +1,11 @@
 /** Reads response times from nginx, and publishes those of the services that the role `fleet` scales. */
+import { publishFacts, WAITS } from '@hivemind/contracts'
 import { askNginx } from '../nginx/control-client.ts'
 import type { ProxyContext } from '../proxy.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
 import type { Pools } from '../view.ts'
 import type { InstanceTests } from './instance-tests.ts'
-import { AnswerWindow, reportFacts, WAITS } from './wait-reports.ts'
+import { AnswerWindow, serviceReports } from './wait-reports.ts'
 
 interface Taken { readonly counts: Readonly<Record<string, number>>, readonly open: Readonly<Record<string, number>> }
 
@@ -13,7 +14,7 @@ export class WaitReporter {
 
   /** @param pools - the instances that get traffic */
   async report ({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
-    if (view.scaled.length === 0) return publish(WAITS, {})
+    if (view.scaled.length === 0) return publishFacts({ publish }, WAITS, null)
     const services = view.scaled.map(name => {
       const pool = poolOf([{ type: 'service', service: name, base: null }])
       const routes = view.routes.filter(({ targets }) => poolOf(targets.filter(isProxied)) === pool)
@@ -23,6 +24,6 @@ export class WaitReporter {
     const ids = services.flatMap(({ instances }) => instances.map(({ id }) => id))
     const { counts, open } = JSON.parse((await askNginx('PUT', '/waits', JSON.stringify(ids))).text) as Taken
     this.#answers.add(counts, performance.now())
-    publish(WAITS, { at: Date.now(), ...reportFacts(services, this.#answers, open) })
+    publishFacts({ publish }, WAITS, { at: Date.now(), services: serviceReports(services, this.#answers, open) })
   }
 }

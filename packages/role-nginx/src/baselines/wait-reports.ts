@@ -2,38 +2,17 @@
  * Reports how long requests to the services of pools take, and how many are open, so that the role `fleet` can scale
  * them.
  */
+import { type RouteReport, slowness, type WaitReport } from '@hivemind/contracts'
 import type { Instance } from '../view.ts'
-
-/**
- * Topic of these reports. `at` is the time; `service/NAME` is a `ServiceReport` for each service that a pool names, and
- * `open/NAME/N` has open requests by node, of all nodes whose instances get traffic or are being drained.
- */
-export const WAITS = 'waits'
 
 /** A report covers the requests of so many seconds. */
 const WINDOW_SECONDS = 6
 /** Of one service: those whose requests take longest, compared with their baseline. */
 const ROUTES_MAX = 20
-/** Nodes in one fact, so that it stays below the limit. */
-const NODES_MAX = 100
 /** Fewer answers have no meaningful median. */
 const ANSWERS_MIN = 3
 /** nginx measures whole milliseconds, so shorter baselines count as this. */
 const BASELINE_MIN_MS = 5
-
-export interface RouteReport {
-  readonly route: string
-  readonly requests: number
-  /** Null after too few requests. */
-  readonly medianMs: number | null
-  /** Null while it is not known. */
-  readonly baselineMs: number | null
-}
-export interface ServiceReport {
-  /** Requests that were answered a second. */
-  readonly perSecond: number
-  readonly routes: readonly RouteReport[]
-}
 
 /** Numbers of answers by class of their times. */
 type Counts = ReadonlyMap<number, number>
@@ -81,24 +60,19 @@ export interface ScaledService {
 }
 
 /** What this node publishes. Pure. */
-export function reportFacts (
+export function serviceReports (
   services: readonly ScaledService[], answers: AnswerWindow, open: Readonly<Record<string, number>>
-): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(services.flatMap(({ name, instances, routes }) => {
+): WaitReport['services'] {
+  return Object.fromEntries(services.map(({ name, instances, routes }) => {
     const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
     const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
     const reports = counts.map(({ name, baselineMs, counts }): RouteReport => ({
       route: name, requests: sumOf(counts), medianMs: medianOfCounts(counts),
       baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
     })).sort((one, other) => slowness(other) - slowness(one)).slice(0, ROUTES_MAX)
-    const service: ServiceReport = { perSecond: Math.round(perSecond * 10) / 10, routes: reports }
-    const nodes = instances.map(({ id, node }) => [node, open[id] ?? 0] as const)
-    const parts = Array.from({ length: Math.ceil(nodes.length / NODES_MAX) }, (_, at) =>
-      [`open/${name}/${at}`, Object.fromEntries(nodes.slice(at * NODES_MAX, (at + 1) * NODES_MAX))] as const)
-    return [[`service/${name}`, service] as const, ...parts]
+    return [name, {
+      perSecond: Math.round(perSecond * 10) / 10, routes: reports,
+      open: Object.fromEntries(instances.map(({ id, node }) => [node, open[id] ?? 0]))
+    }]
   }))
 }
-
-/** How many baselines the median is; one without a baseline comes last. */
-const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
-  baselineMs === null ? -1 : (medianMs ?? 0) / baselineMs

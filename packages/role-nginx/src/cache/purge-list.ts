@@ -1,11 +1,6 @@
 /** What was purged from the cache of a route: paths, each with the number of its purge. Pure. */
+import { PURGES_MAX, type Purge } from '@hivemind/contracts'
 import { prefixPattern } from '../routes/match.ts'
-
-/** A path, as in a route, and all below it. */
-export interface Purge { readonly path: string, readonly number: number }
-
-/** Each request is compared with them. */
-export const PURGES_MAX = 32
 
 /** Whether a path is below another one, or equal. */
 const covers = (path: string, other: string): boolean => new RegExp(purgePattern(path)).test(other)

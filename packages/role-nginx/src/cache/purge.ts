@@ -4,8 +4,10 @@
  * The purge is in the log, so a balancer that was away knows of it later. A broadcast asks each one to say when it has
  * it.
  */
+
 import { randomUUID } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Purge } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type Receive } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
@@ -14,7 +16,7 @@ import { readInput } from '../routes/lookup.ts'
 import { hostsOverlap, parseMatch } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import type { View } from '../view.ts'
-import { addPurge, overlap, type Purge } from './purge-list.ts'
+import { addPurge, overlap } from './purge-list.ts'
 
 /** Topics of the question whether a balancer has a purge, and of the answer. */
 const [ASKED, ANSWERED] = ['route-purge', 'route-purged']

@@ -1,33 +1,7 @@
-/** How long a route keeps answers, and what was purged, as options and as fields of the resource. Pure. */
+/** How long a route keeps answers, and the configuration of nginx for that. Pure. */
 import { createHash } from 'node:crypto'
 import { parseDuration } from '@hivemind/role'
-import * as z from 'zod'
 import type { Directive } from '../routes/directive.ts'
-import { PURGES_MAX, type Purge } from './purge-list.ts'
-
-export const cacheOptions = {
-  cache: z.string().max(40).describe('Keep answers that do not say how long, such as 10m; "" for no cache.')
-}
-
-/** Fields that only `route purge` writes. */
-export const cacheFields = {
-  ...cacheOptions,
-  purges: z.array(z.strictObject({ path: z.string().max(512), number: z.int().min(1) })).max(PURGES_MAX)
-}
-
-export const CACHE_DEFAULTS = { cache: '', purges: [] as Purge[] }
-
-/** For the schema of the kind `route`. */
-export const cacheSchema = {
-  cache: { type: 'string', maxLength: 40, default: '' },
-  purges: {
-    type: 'array', maxItems: PURGES_MAX, default: [],
-    items: {
-      type: 'object', additionalProperties: false, required: ['path', 'number'],
-      properties: { path: { type: 'string', maxLength: 512 }, number: { type: 'integer', minimum: 1 } }
-    }
-  }
-}
 
 const SECONDS_MAX = 365 * 86_400
 

@@ -1,4 +1,5 @@
 /** `hivemind route`: commands that read and change routes. */
+import { ROUTE } from '@hivemind/contracts'
 import { type Ask, type CommandInput, type Context, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { liftAsks, liftCommands } from '../limits/lift.ts'
@@ -8,7 +9,7 @@ import { splitDirectives } from './directive.ts'
 import { explainRequest, readStatistics } from './inspection.ts'
 import { findRow, readInput, routeOption as route } from './lookup.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from './match.ts'
-import { definitionText, ROUTE_KIND, type Route, readRoute, settings } from './route.ts'
+import { definitionText, type Route, readRoute, settings } from './route.ts'
 import { isProxied, poolOf } from './target.ts'
 
 const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api.')
@@ -88,7 +89,7 @@ function writes (proxy: WebProxy): Asks {
       const name = nameFor(match)
       const definition = { ...match, to, ...fieldsFrom(rest) }
       await checkRoute({ id: '', name, definition }, proxy, context)
-      const row = await context.resources.create(ROUTE_KIND, name, { definition, keys: [keyOf(match)] })
+      const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
     }),
     'route-change': defineAsk(z.strictObject({

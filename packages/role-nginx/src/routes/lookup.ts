@@ -1,9 +1,9 @@
 /** Finds a route as people name it. */
+import { ROUTE } from '@hivemind/contracts'
 import type { Context, ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import type { View } from '../view.ts'
 import { matchText, nameFor, parseMatch } from './match.ts'
-import { ROUTE_KIND } from './route.ts'
 
 export const routeOption = z.string().min(1).max(1_024).describe('Name of the route, or its host and path.')
 
@@ -18,7 +18,7 @@ export function readInput<Value> (read: () => Value): Value {
 export async function findRow (
   text: string, { resources, view }: Pick<Context<unknown, View>, 'resources' | 'view'>
 ): Promise<ResourceRow> {
-  const found = await resources.find(ROUTE_KIND, nameIn(text, view))
+  const found = await resources.find(ROUTE.name, nameIn(text, view))
   if (found === null) throw new Error(`there is no route "${text.slice(0, 80)}"; hivemind route list shows all`)
   return found
 }

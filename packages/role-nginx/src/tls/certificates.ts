@@ -1,19 +1,12 @@
 /** Certificates of the cluster as nginx uses them. The role `certificates` writes their resources. Pure. */
+import { CERTIFICATE, type DefinitionOf, pickFields, readRows } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 
-export const CERTIFICATE_KIND = 'certificate'
-/** Secrets with a key and its certificate chain. */
-export const KEY_SECRETS = 'certificates.key.*'
 
-export interface Certificate {
+const SERVED = pickFields(CERTIFICATE, 'names', 'fingerprint', 'secret', 'expiresAt', 'account', 'source')
+
+export interface Certificate extends Readonly<Omit<DefinitionOf<typeof SERVED>, 'source'>> {
   readonly name: string
-  readonly names: readonly string[]
-  /** Empty as long as there is no certificate, as are `secret` and `expiresAt`. */
-  readonly fingerprint: string
-  readonly secret: string
-  readonly expiresAt: string
-  /** The account at the CA that orders it; empty for an imported one. */
-  readonly account: string
   readonly imported: boolean
 }
 
@@ -24,19 +17,12 @@ export interface Certificates {
 }
 
 export function selectCertificates (resources: readonly ResourceRow[]): Certificates {
-  const rows = resources.filter(({ kind }) => kind === CERTIFICATE_KIND)
+  const certificates = readRows(SERVED, resources).map(({ row: { name }, definition: { source, ...fields } }) =>
+    ({ name, ...fields, imported: source === 'imported' }))
   return {
-    certificates: rows.map(readCertificate).sort((one, other) => one.name < other.name ? -1 : 1),
-    certificatesIndex: rows.reduce((most, { changedIndex = 0 }) => Math.max(most, changedIndex), 0)
-  }
-}
-
-function readCertificate ({ name, definition }: ResourceRow): Certificate {
-  const { names, fingerprint = '', secret = '', expiresAt = '', account = '', source } = definition
-  return {
-    name, names: Array.isArray(names) ? names.map(String) : [],
-    fingerprint: String(fingerprint), secret: String(secret), expiresAt: String(expiresAt), account: String(account),
-    imported: source === 'imported'
+    certificates: certificates.sort((one, other) => one.name < other.name ? -1 : 1),
+    certificatesIndex: resources.filter(({ kind }) => kind === CERTIFICATE.name)
+      .reduce((most, { changedIndex = 0 }) => Math.max(most, changedIndex), 0)
   }
 }
 

@@ -1,22 +1,5 @@
-/** HTTPS of a route, towards clients and towards instances, as options and as fields of the resource. Pure. */
-import * as z from 'zod'
+/** How a route encrypts to its instances. Pure. */
 import type { ServerTarget, Target } from '../routes/target.ts'
-
-const HTTPS = ['redirect', 'on', 'off'] as const
-
-export const tlsOptions = {
-  https: z.enum(HTTPS).describe('With a certificate, send clients to HTTPS, or serve HTTP as well; off to order none.'),
-  tls: z.string().max(253).describe('Encrypt to instances of a service that have a certificate for this name, or ' +
-    '"unchecked" for any certificate; "" for no encryption.')
-}
-
-export const TLS_DEFAULTS: z.output<z.ZodObject<typeof tlsOptions>> = { https: 'redirect', tls: '' }
-
-/** For the schema of the kind `route`. */
-export const tlsSchema = {
-  https: { type: 'string', enum: [...HTTPS], default: TLS_DEFAULTS.https },
-  tls: { type: 'string', maxLength: 253, default: '' }
-}
 
 const UNCHECKED = 'unchecked'
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/

@@ -1,9 +1,11 @@
 /** `hivemind dns delete NAME TYPE`. */
+
 import { EXIT } from '@hivemind/base'
+import { DNS_RECORD } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
-import { RECORD_KIND, recordFrom, resourceName } from './record.ts'
+import { recordFrom, resourceName } from './record.ts'
 
 export const dnsDelete = defineCommand({
   name: 'dns delete',
@@ -14,7 +16,7 @@ export const dnsDelete = defineCommand({
   options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [nameText = '', typeText = ''], options: { reason, yes } }, context) {
     const record = recordFrom(nameText, typeText, [])
-    const name = `${RECORD_KIND}/${resourceName(record)}`
+    const name = `${DNS_RECORD.name}/${resourceName(record)}`
     await confirm(context, yes, record.name, `delete the ${record.type} records of ${record.name}`)
     const reply = await (await context.client()).call('resource-remove', {
       params: { name },

@@ -1,13 +1,15 @@
 /** `hivemind dns import FILE`. */
+
 import type { Client, ResourceOutcome } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, parseDomainName } from '@hivemind/base'
+import { DNS_RECORD } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { readText } from '../../framework/input.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption } from '../../output/reply.ts'
 import { paint, printable, type Style } from '../../output/terminal.ts'
-import { definitionOf, RECORD_KIND, resourceName } from './record.ts'
+import { definitionOf, resourceName } from './record.ts'
 import { FILE_FORMATS, type RecordFile, type RecordSet, readRecordFile } from './record-file.ts'
 
 /** Record sets in one request. */
@@ -74,7 +76,7 @@ async function write (
       const from = next
       next += BATCH
       const resources = sets.slice(from, next).map(set =>
-        ({ kind: RECORD_KIND, name: resourceName(set), definition: definitionOf(set, set.ttlSeconds) }))
+        ({ kind: DNS_RECORD.name, name: resourceName(set), definition: definitionOf(set, set.ttlSeconds) }))
       const { items } = await client.call('resource-batch', { body: { resources, ...options } })
       for (const [at, item] of items.entries()) outcomes[from + at] = item
       done += items.length

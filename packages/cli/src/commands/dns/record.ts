@@ -1,10 +1,10 @@
 /** Static DNS records on the command line, and the resources that hold them. */
+
 import { hash } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { NAMES, parseDomainName } from '@hivemind/base'
+import type { DNS_RECORD, InputOf } from '@hivemind/contracts'
 import { alternatives, parsedBy, usageError } from '../../framework/options.ts'
-
-export const RECORD_KIND = 'dns-record'
 
 /** The value format of each record type. */
 const FORMS: Readonly<Record<string, { readonly form: string, readonly fits: (text: string) => boolean }>> = {
@@ -84,4 +84,6 @@ export function resourceName ({ name, type }: { readonly name: string, readonly 
 export const definitionOf = (
   { name, type, values }: { readonly name: string, readonly type: string, readonly values: readonly string[] },
   ttlSeconds: number | null
-) => ({ name, type, values: [...values], ...ttlSeconds === null ? {} : { ttlSeconds } })
+) => ({
+  name, type, values: [...values], ...ttlSeconds === null ? {} : { ttlSeconds }
+}) satisfies InputOf<typeof DNS_RECORD>

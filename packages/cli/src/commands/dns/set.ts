@@ -1,9 +1,11 @@
 /** `hivemind dns set NAME TYPE VALUE...`. */
+
 import { EXIT, HivemindError } from '@hivemind/base'
+import { DNS_RECORD } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import { alternatives } from '../../framework/options.ts'
 import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
-import { definitionOf, RECORD_KIND, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
+import { definitionOf, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
 
 export const dnsSet = defineCommand({
   name: 'dns set',
@@ -38,7 +40,7 @@ export const dnsSet = defineCommand({
     const client = await context.client()
     try {
       const reply = await client.call('resource-change', {
-        params: { name: `${RECORD_KIND}/${name}` },
+        params: { name: `${DNS_RECORD.name}/${name}` },
         body: { definition, ...reasonOf(reason) }
       })
       showWritten(context, reply, `updated ${record.name} ${record.type}`)
@@ -46,7 +48,7 @@ export const dnsSet = defineCommand({
       if (!(error instanceof HivemindError) || !['HIVE_NOT_FOUND', 'HIVE_RESOURCE_UNKNOWN'].includes(error.code))
         throw error
       const reply = await client.call('resource-create', {
-        body: { kind: RECORD_KIND, name, definition, ...reasonOf(reason) }
+        body: { kind: DNS_RECORD.name, name, definition, ...reasonOf(reason) }
       })
       showWritten(context, reply, `set ${record.name} ${record.type}`)
     }

@@ -1,5 +1,7 @@
 /** Follows what the role fleet writes to the log: its decisions on machines, with their reasons. */
+
 import type { Client } from '@hivemind/api'
+import type { DefinitionOf, MACHINE } from '@hivemind/contracts'
 
 export interface Decision {
   readonly at: string
@@ -15,7 +17,7 @@ interface Entry {
     readonly type: string
     readonly body: {
       readonly id: string, readonly name?: string, readonly kind?: string
-      readonly definition?: { readonly pool?: string, readonly state?: string, readonly reason?: string }
+      readonly definition?: Partial<DefinitionOf<typeof MACHINE>>
     }
   }
 }

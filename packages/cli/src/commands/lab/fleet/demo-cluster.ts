@@ -1,8 +1,10 @@
 /** The cluster of the demo: voters, and the roles that run ssh proxies on machines of a pool. */
+
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
+import { HOST_KEY_SECRET, type InputOf, USER } from '@hivemind/contracts'
 import type { Context } from '../../../framework/context.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'
@@ -13,7 +15,7 @@ import type { DemoNetwork } from './own-network.ts'
 import type { SshClientsOptions } from './ssh-clients.ts'
 
 export const POOL = 'px'
-const USER = 'ada'
+const LOGIN = 'ada'
 /** What the demo needs besides hivemind, and the Debian packages with them. */
 export const PROGRAMS: readonly Program[] = [
   ['/usr/sbin/sshd', 'openssh-server'], ['/usr/bin/ssh', 'openssh-client']
@@ -46,12 +48,12 @@ export async function startDemoCluster (
   // Only machines with an /etc of their own may get accounts.
   const accounts = isolation === 'namespaces' ? 'system' : 'shared'
   await enable('dns', ['--on', names.join()], { listen: dns })
-  await run('secret', 'set', 'ssh-proxy-host-key', '--file', keys.host, '--roles', 'ssh-proxy')
+  await run('secret', 'set', HOST_KEY_SECRET, '--file', keys.host, '--roles', 'ssh-proxy')
   await enable('ssh-proxy', ['-l', `pool=${POOL}`], {
     port: sshPort, address: 'node', capacity: plan.capacity, hysteresis: 1, targets: [`${host}:*`], accounts
   })
-  const user = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
-  await run('resource', 'create', 'user', USER, '-d', JSON.stringify(user))
+  const user: InputOf<typeof USER> = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
+  await run('resource', 'create', USER.name, LOGIN, '-d', JSON.stringify(user))
   await enable('fleet', ['--on', names.join()], { providers: { local: machines } })
   await run('resource', 'create', 'pool', POOL, '-d', JSON.stringify(poolFor(plan)))
   const { uid, username } = userInfo()
@@ -59,7 +61,7 @@ export async function startDemoCluster (
     dataDir, isolation, dnsServers: Object.values(dns),
     ssh: {
       host: 'ssh-proxy.service.hive.internal', port: sshPort, targetHost: host,
-      login: accounts === 'system' ? USER : uid === 0 ? 'nobody' : username,
+      login: accounts === 'system' ? LOGIN : uid === 0 ? 'nobody' : username,
       keyFile: keys.user, knownHostsFile: keys.knownHosts
     }
   }

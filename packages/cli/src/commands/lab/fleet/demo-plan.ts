@@ -3,6 +3,7 @@
  *
  * Pure.
  */
+import type { InputOf, POOL } from '@hivemind/contracts'
 
 export interface DemoPlan {
   readonly clients: number
@@ -35,7 +36,7 @@ export function clientsAt (
 }
 
 /** The definition of the pool. So many connections stay free that all who come while a machine starts find one. */
-export function poolFor ({ clients, capacity, waveMs }: DemoPlan): Readonly<Record<string, string | number>> {
+export function poolFor ({ clients, capacity, waveMs }: DemoPlan): InputOf<typeof POOL> {
   const perMs = clients / (waveMs * ARRIVED)
   const free = Math.min(clients, Math.max(Math.ceil(capacity / 2), Math.ceil(perMs * MACHINE_READY_MS)))
   return {

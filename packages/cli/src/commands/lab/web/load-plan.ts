@@ -3,6 +3,7 @@
  *
  * Pure.
  */
+import type { InputOf, POOL } from '@hivemind/contracts'
 
 export interface LoadPlan {
   /** Requests a second at the top of a wave. */
@@ -32,7 +33,7 @@ export function requestsAt ({ most, waveMs }: LoadPlan, ms: number): number {
 }
 
 /** The definition of the pool. */
-export const poolFor = ({ most }: LoadPlan): Readonly<Record<string, string | number>> => ({
+export const poolFor = ({ most }: LoadPlan): InputOf<typeof POOL> => ({
   provider: 'local', region: 'here', size: 'process', image: 'installed', service: 'shop',
   minimum: 1, maximum: Math.ceil(most / PER_MACHINE) + 1, slowSeconds: 3, idleSeconds: 5, drainSeconds: 3
 })
