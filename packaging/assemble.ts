@@ -6,13 +6,10 @@ import { thirdPartyLicenses } from './licenses.ts'
 export const ROOT = join(import.meta.dirname, '..')
 const MODULES = join(ROOT, 'node_modules')
 
-/** Our packages that run from files of their own; all others are in the bundles of the first three. */
-const OURS = [
-  'cli', 'agent', 'db', 'base', 'role', 'contracts', 'system',
-  ...readdirSync(join(ROOT, 'packages')).filter(name => name.startsWith('role-'))
-]
-/** What the bundles do not contain: native code, colours for terminals, and what is provided to roles. */
-const LIBRARIES = ['acme-client', 'classic-level', 'croner', 'koffi', 'nodemailer', 'pino-pretty', 'zod']
+/** Our packages that contain their dependencies, except for these libraries: native code, and colours for terminals. */
+const BUNDLED = ['cli', 'agent', 'db']
+const BESIDE_BUNDLES = ['classic-level', 'pino-pretty']
+const SCOPE = '@hivemind/'
 
 export interface Manifest {
   readonly name: string
@@ -57,10 +54,24 @@ function copyLibraries (names: readonly string[], to: string, copied = new Set<s
   }
 }
 
+/** Roles run from files of their own. @returns the shipped ones, our packages that they need, and their libraries */
+function rolesWithDependencies (): { readonly ours: readonly string[], readonly libraries: readonly string[] } {
+  const ours = new Set(readdirSync(join(ROOT, 'packages')).filter(name => name.startsWith('role-')))
+  const libraries: string[] = []
+  for (const name of ours) {
+    for (const dependency of Object.keys(readManifest(join(ROOT, 'packages', name)).dependencies ?? {})) {
+      if (dependency.startsWith(SCOPE)) ours.add(dependency.slice(SCOPE.length))
+      else libraries.push(dependency)
+    }
+  }
+  return { ours: [...ours], libraries }
+}
+
 export function assemble (folder: string): void {
   rmSync(folder, { recursive: true, force: true })
   const modules = join(folder, 'node_modules')
-  for (const name of OURS) copyPackage(name, join(modules, '@hivemind', name))
-  copyLibraries(LIBRARIES, modules)
-  writeFileSync(join(folder, 'LICENSES'), thirdPartyLicenses(ROOT, OURS))
+  const { ours, libraries } = rolesWithDependencies()
+  for (const name of [...BUNDLED, ...ours]) copyPackage(name, join(modules, SCOPE, name))
+  copyLibraries([...BESIDE_BUNDLES, ...libraries], modules)
+  writeFileSync(join(folder, 'LICENSES'), thirdPartyLicenses(ROOT, [...BUNDLED, ...ours]))
 }

@@ -5,7 +5,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import {
-  chmodSync, chownSync, cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync
+  chmodSync, chownSync, cpSync, globSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -73,6 +73,10 @@ export class Machine {
     await hivemind('lab', 'up', '--detach', '--voters', '1')
     t.match(await hivemind('log', 'append', '--type', 'deploy.done', '{"app":"shop"}'), /index/)
     t.match(expectOk(await this.run('npx', ['hivemind-lite'], { cwd, home, isNobody: true })).stdout, /HEALTHY/)
+    const shipped = globSync('node_modules/hivemind/package/node_modules/@hivemind/role-*/dist/**/index.js', { cwd })
+    const load = shipped.map(path => `await import(${JSON.stringify(join(cwd, path))})`).join('\n')
+    t.match(load, /role-hypervisor/)
+    t.match(await this.run('node', ['--input-type=module', '-e', load], { cwd }), { code: 0 }, 'all shipped roles load')
     const role = join(home, 'pages')
     await hivemind('role', 'scaffold', 'pages', '--dir', role)
     await hivemind('role', 'test', role)
