@@ -5,7 +5,8 @@
  * - `hivemind-api-VERSION.tgz`, `hivemind-role-VERSION.tgz`: the client and the SDK with their types.
  * - `hivemind_VERSION_ARCHITECTURE.deb`: the same with Node, a systemd unit, completion and manual pages.
  *
- * With `--assemble` it only fills the folder `package`, which is what `npm install` takes from a git URL.
+ * With `--prepare`, as the script `prepare`, it only fills the folder `package`, which is what `npm install` takes from
+ * a git URL; and only if npm is about to pack the checkout.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -14,10 +15,12 @@ import { assemble, ROOT } from '../packaging/assemble.ts'
 import { packHivemind, packLibrary } from '../packaging/tarballs.ts'
 
 const { values } = parseArgs({
-  options: { assemble: { type: 'boolean', default: false }, to: { type: 'string' }, only: { type: 'string' } }
+  options: { prepare: { type: 'boolean', default: false }, to: { type: 'string' }, only: { type: 'string' } }
 })
-if (values.assemble) assemble(join(ROOT, 'package'))
-else {
+if (values.prepare) {
+  // npm runs `prepare`, but not `prepack`, for a git URL. It sets this variable then, and not for `npm ci`.
+  if (process.env['npm_package_resolved'] !== undefined) assemble(join(ROOT, 'package'))
+} else {
   const release = resolve(ROOT, values.to ?? 'release')
   if (values.to === undefined) rmSync(release, { recursive: true, force: true })
   mkdirSync(release, { recursive: true })

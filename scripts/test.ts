@@ -7,6 +7,7 @@
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { installLine, missingPackages } from './setup/debian.js'
 import { buildPackages } from './testing/build.ts'
 import { missingPaths, REPOSITORY_TEST, type Selection, selectTests } from './testing/files.ts'
 import { runFiles } from './testing/run-files.ts'
@@ -41,8 +42,21 @@ async function run ({ fast, slow }: Selection): Promise<void> {
 
 const totals: Totals = { passed: 0, failed: 0, skipped: 0 }
 const failures: Failure[] = []
+/** Files with skipped tests, by the reason. */
+const skips = new Map<string, Set<string>>()
+
+function tellSkips (): void {
+  console.log('\nskipped:')
+  for (const [reason, files] of skips) console.log(`  ${reason || 'no reason given'}: ${[...files].join(', ')}`)
+  const missing = missingPackages()
+  if (missing.length > 0) console.log(`to install the missing packages:\n  ${installLine(missing)}`)
+}
 
 function tell (event: TapEvent): void {
+  if (event.type === 'skip') {
+    skips.set(event.reason, (skips.get(event.reason) ?? new Set<string>()).add(event.file))
+    return
+  }
   if (event.type === 'failure') {
     failures.push(event.failure)
     const { path, detail } = event.failure
@@ -68,6 +82,7 @@ if (absent.length > 0) {
 } else {
   const startedMs = performance.now()
   await run(selection)
+  if (skips.size > 0) tellSkips()
   if (failures.length > 0) console.log(`\nfailed:\n${failures.map(({ path }) => `  ${path.join(' > ')}`).join('\n')}`)
   console.log(`\n${totals.skipped} skipped, ${Math.round((performance.now() - startedMs) / 1000)} s`)
   console.log(`${totals.passed} passed, ${totals.failed} failed`)

@@ -11,7 +11,6 @@ import { type CommandResult, expectOk, Fleet, run } from './fleet.ts'
 const fleet = new Fleet()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
 t.teardown(async () => { await fleet.stop(); rmSync(homes, { recursive: true }) })
-t.setTimeout(240_000)
 
 const admin = async (...words: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', words)).stdout.trim()

@@ -11,7 +11,6 @@ import { freePort } from './ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(480_000)
 
 const seenFrom = async (via: string, name: string) =>
   (await fleet.agent(via).client.members()).find(member => member.name === name)

@@ -16,7 +16,6 @@ import t from 'tap'
 import { run, until } from './fleet.ts'
 import { freePort } from './ports.ts'
 
-t.setTimeout(240_000)
 const HIVEMIND = fileURLToPath(new URL('../packages/cli/bin/hivemind.js', import.meta.url))
 const root = mkdtempSync(join(tmpdir(), 'hm-process-'))
 t.teardown(() => rmSync(root, { recursive: true, force: true }))

@@ -10,7 +10,6 @@ import { appendNumbers, firstDifference, logErrors, newLedger } from './writers.
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 t.test('killing the leader during 1,000 appends loses and duplicates nothing', async t => {
   await fleet.voters(3)

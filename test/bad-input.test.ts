@@ -18,7 +18,6 @@ const fleet = new Fleet()
 const chance = { prng: prng(Number(process.env['SEED'] ?? 1)) }
 const PROTOCOLS: readonly FrameProtocol[] = ['raft', 'ask', 'swim', 'feed']
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 const noise = (bytesMax: number): Uint8Array =>
   Uint8Array.from({ length: 1 + draw(chance, bytesMax) }, () => draw(chance, 256))

@@ -9,7 +9,6 @@ import { convergedLogs } from './logs.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 const json = (result: CommandResult): { apiVersion: string, kind: string, item: never, items: never[] } =>
   JSON.parse(result.stdout)

@@ -10,7 +10,7 @@ import { until } from './fleet.ts'
 
 const CACHED = join(import.meta.dirname, '../node_modules/.cache/hivemind-bookworm')
 const ENVIRONMENT = ['PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root', 'DEBIAN_FRONTEND=noninteractive']
-const BUILD_MS = 300_000
+const BUILD_MS = 900_000
 const PACKAGES = 'iproute2,systemd,systemd-sysv'
 /** The network of a container has no connection to that of this machine. */
 const OPTIONS = ['--register=no', '--keep-unit', '--private-network']
@@ -34,7 +34,7 @@ function buildRoot (): string | false {
   mkdirSync(dirname(building), { recursive: true })
   const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', building]
   const { status, stdout, signal } = spawnSync('debootstrap', words, { encoding: 'utf8', timeout: BUILD_MS })
-  if (signal !== null) return 'debootstrap did not finish in five minutes'
+  if (signal !== null) return 'debootstrap did not finish in 15 minutes'
   if (status !== 0) return `debootstrap failed: ${stdout.slice(-500)}`
   renameSync(building, CACHED)
   return false

@@ -9,7 +9,6 @@ import t from 'tap'
 import { Fleet, expectOk as ok, until } from './fleet.ts'
 import { writeIdleRole } from './idle-role.ts'
 
-t.setTimeout(400_000)
 const room = mkdtempSync(join(tmpdir(), 'hm-cron-'))
 const fleet = new Fleet()
 t.teardown(async () => {

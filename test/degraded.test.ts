@@ -7,7 +7,6 @@ import { Fleet, lite, run, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(180_000)
 
 t.test('without two of three voters the cluster is degraded, refuses writes and serves reads until one returns', async t => {
   await fleet.voters(3)

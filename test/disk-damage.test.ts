@@ -13,7 +13,6 @@ import { appendNumbers, logErrors, newLedger } from './writers.ts'
 const fleet = new Fleet()
 const ledger = newLedger()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 t.before(async () => {
   const agents = await fleet.voters(3)

@@ -12,7 +12,6 @@ import { appendNumbers, firstDifference, newLedger } from './writers.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 const append = async (first: number, count: number): Promise<void> =>
   appendNumbers([(await fleet.leader()).client], newLedger(), { first, count, inFlight: 8, deadlineMs: 30_000 })

@@ -22,7 +22,6 @@ t.teardown(async () => {
   await fleet.stop()
   web.close()
 })
-t.setTimeout(400_000)
 
 /** Status code of the service's health check. */
 let status = 200

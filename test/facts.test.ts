@@ -12,7 +12,6 @@ import { expectOk, Fleet, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(300_000)
 
 const factsOf = async (name: string, via: string): Promise<HostFacts | null> =>
   (await fleet.agent(via).client.call('member-show', { params: { name } })).item.facts

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, run, until } from './fleet.ts'
 
-t.setTimeout(240_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 

@@ -15,7 +15,6 @@ import { type Agent, expectOk, Fleet, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 const idOf = async ({ client }: Agent): Promise<string> => (await client.status()).id
 const stateOf = async ({ client }: Agent) => (await client.call('debug-state')).item

@@ -14,7 +14,6 @@ t.teardown(async () => {
   await fleet.stop()
   rmSync(directory, { recursive: true, force: true })
 })
-t.setTimeout(400_000)
 
 const HEAD = `import { writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'

@@ -76,7 +76,6 @@ export const role = defineRole({
 })
 `
 
-t.setTimeout(600_000)
 t.teardown(async () => {
   for (const name of program.keys()) await run(['agent', 'stop', '--data-dir', dataDir(name)], program.get(name))
   rmSync(directory, { recursive: true, force: true })

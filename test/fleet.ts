@@ -72,13 +72,15 @@ export interface AgentPlace {
   readonly address?: string
   /** Prefix of every command that starts there. */
   readonly prefix?: readonly string[]
+  /** The program `hivemind` that is installed there; by default that of this checkout. */
+  readonly hivemind?: string
 }
 
 /** Poll every 20 ms until a condition holds. The deadline is generous: it only limits broken tests. */
 export async function until<Found>(
   what: string,
   look: () => Promise<Found | null | false | undefined>,
-  deadlineMs = 60_000
+  deadlineMs = 180_000
 ): Promise<Found> {
   const end = Date.now() + deadlineMs
   let last: unknown = 'the condition never held'
@@ -99,6 +101,7 @@ export interface Agent {
   readonly address: string
   readonly client: Client
   readonly prefix: readonly string[]
+  readonly hivemind: string
   pid: number
 }
 
@@ -144,10 +147,10 @@ export class Fleet {
   }
 
   async #place (name: string): Promise<Agent> {
-    const { dataDir = join(this.directory, name), address, prefix = [] } = this.#ground(name)
+    const { dataDir = join(this.directory, name), address, prefix = [], hivemind = HIVEMIND } = this.#ground(name)
     this.#directories.push(dataDir)
     const listen = address ?? `127.0.0.1:${await freePort()}`
-    return { name, dataDir, address: listen, client: connect({ dataDirectory: dataDir }), prefix, pid: 0 }
+    return { name, dataDir, address: listen, client: connect({ dataDirectory: dataDir }), prefix, hivemind, pid: 0 }
   }
 
   /** Register an agent that a command has started. */
@@ -161,9 +164,8 @@ export class Fleet {
 
   async init (name = 'a'): Promise<Agent> {
     const agent = await this.#place(name)
-    const { address, dataDir, prefix } = agent
-    const words = ['--name', name, '--data-dir', dataDir, '--listen', address, '--cluster', 'test']
-    expectOk(await run(['init', ...words], HIVEMIND, { prefix, env: this.#env }))
+    const words = ['--name', name, '--data-dir', agent.dataDir, '--listen', agent.address, '--cluster', 'test']
+    expectOk(await run(['init', ...words], agent.hivemind, { prefix: agent.prefix, env: this.#env }))
     return this.#took(agent)
   }
 
@@ -175,13 +177,9 @@ export class Fleet {
 
   /** Join a cluster through a member. @param words - arguments such as `--voter`; without a token one is created */
   async join (name: string, via: string, words: readonly string[] = []): Promise<Agent> {
-    const { agent, result } = await this.tryJoin(
-      name,
-      via,
-      words.includes('--token')
-        ? words
-        : [...words, '--token', await this.token(words.includes('--voter') ? ['--voter'] : [])]
-    )
+    const voter = words.filter(word => word === '--voter')
+    const token = words.includes('--token') ? [] : ['--token', await this.token(voter)]
+    const { agent, result } = await this.tryJoin(name, via, [...words, ...token])
     expectOk(result)
     return this.#took(agent)
   }
@@ -193,9 +191,9 @@ export class Fleet {
     words: readonly string[]
   ): Promise<{ readonly agent: Agent, readonly result: CommandResult }> {
     const agent = await this.#place(name)
-    const { address, dataDir, prefix } = agent
+    const { address, dataDir, prefix, hivemind } = agent
     const own = ['--name', name, '--data-dir', dataDir, '--listen', address]
-    const result = await run(['join', this.agent(via).address, ...own, ...words], HIVEMIND, { prefix, env: this.#env })
+    const result = await run(['join', this.agent(via).address, ...own, ...words], hivemind, { prefix, env: this.#env })
     if (result.code === 0) this.#took(agent)
     return { agent, result }
   }
@@ -221,7 +219,7 @@ export class Fleet {
 
   /** Run a command against an agent. */
   run (name: string, words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
-    return run([...words, '--data-dir', this.agent(name).dataDir], HIVEMIND, given)
+    return run([...words, '--data-dir', this.agent(name).dataDir], this.agent(name).hivemind, given)
   }
 
   /** kill -9, and wait until the process is gone. */
@@ -282,8 +280,7 @@ export class Fleet {
       if (agent.pid !== 0 && isAlive(agent.pid)) process.kill(agent.pid, 'SIGKILL')
     }
     await until('the end of all agents', async () =>
-      [...this.agents.values()].every(({ pid }) => pid === 0 || !isAlive(pid))
-    )
+      [...this.agents.values()].every(({ pid }) => pid === 0 || !isAlive(pid)))
     this.#remove()
   }
 }

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, lite, until } from './fleet.ts'
 
-t.setTimeout(200_000)
 const WITH_FILE = ['sh', '-c', 'exec 9>>"$0"; exec "$@"']
 const fleet: Fleet = new Fleet({}, () => ({ prefix: [...WITH_FILE, join(fleet.directory, 'inherited')] }))
 t.teardown(async () => {

@@ -10,7 +10,6 @@ import { GuestCluster, killsOf, VERBS } from './faults/guests.ts'
 
 const ROUNDS = Number(process.env['GUEST_ROUNDS'] ?? 1)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 0)
-t.setTimeout(0)
 
 const cluster = new GuestCluster()
 t.teardown(() => cluster.fleet.stop())

@@ -26,7 +26,6 @@ t.teardown(async () => {
   await pebble.stop()
   await fleet.stop()
 })
-t.setTimeout(300_000)
 
 const ADDRESSES = { a: '127.0.0.1', b: '127.0.0.2' } as const
 type Balancer = keyof typeof ADDRESSES

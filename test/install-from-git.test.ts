@@ -7,7 +7,6 @@ import { Machine, ROOT } from './installation.ts'
 
 const machine = new Machine()
 t.teardown(() => machine.remove())
-t.setTimeout(590_000)
 
 t.test('npm installs the repository from its git URL', async t => {
   const cwd = machine.newFolder('git')

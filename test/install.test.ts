@@ -14,7 +14,6 @@ const machine = new Machine()
 const release = join(machine.folder, 'release')
 const tarball = (name: string): string => join(release, `${name}-${VERSION}.tgz`)
 t.teardown(() => machine.remove())
-t.setTimeout(590_000)
 t.before(async () => {
   const words = [join(ROOT, 'scripts/package.ts'), '--to', release, '--only', 'tarballs']
   expectOk(await machine.run('node', words, { cwd: ROOT }))

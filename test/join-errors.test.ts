@@ -12,7 +12,6 @@ import { type Agent, type CommandResult, Fleet, run, until } from './fleet.ts'
 const fleet = new Fleet()
 const foreign = new Fleet()
 t.teardown(async () => { await fleet.stop(); await foreign.stop() })
-t.setTimeout(480_000)
 
 const memberNames = async (): Promise<readonly string[]> =>
   (await fleet.agent('a').client.members()).map(member => member.name).sort()

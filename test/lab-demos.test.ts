@@ -14,7 +14,6 @@ const skip = !existsSync('/usr/sbin/sshd') && 'needs sshd'
 const hasNginx = existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && existsSync('/usr/share/lua/5.1/cjson')
 const directory = mkdtempSync(join(tmpdir(), 'hm-'))
 t.teardown(() => rmSync(directory, { recursive: true, force: true }))
-t.setTimeout(300_000)
 
 /** Command lines of processes that mention the directory. */
 const processes = (): readonly string[] => readdirSync('/proc').filter(name => /^\d+$/.test(name)).flatMap(pid => {

@@ -9,7 +9,6 @@ import { Fleet, run, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(180_000)
 
 const names = async (via: string): Promise<readonly string[]> =>
   (await fleet.agent(via).client.members()).map(({ name }) => name).sort()

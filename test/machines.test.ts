@@ -17,7 +17,6 @@ const STEPS = [
   'before DELETE', 'deleting', 'after GET'
 ]
 const STATES = ['wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting']
-t.setTimeout(0)
 
 const cluster = new MachineCluster()
 t.teardown(() => cluster.stop())

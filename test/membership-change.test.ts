@@ -7,7 +7,6 @@ import { expectOk, Fleet, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(480_000)
 
 /** The last `--name` counts; the fleet always adds one. */
 const REPLACE = ['--name', 'b', '--replace', 'b']

@@ -9,8 +9,6 @@ import { runScenarios, SCENARIOS } from '../bench/measure/membership-scenarios.t
 
 const RUNS = 2
 
-t.setTimeout(240_000)
-
 t.test('every member learns of each failure, leave, join and event', async t => {
   const group = await startHivemindGroup()
   t.teardown(() => group.stop())

@@ -15,9 +15,7 @@ const page = readFileSync(new URL('../docs/monitoring.md', import.meta.url), 'ut
 const [configuration = '', rules = ''] = [...page.matchAll(/^```yaml\n([\s\S]*?)^```/gm)].map(([, text]) => text)
 const missing = spawnSync('promtool', ['--version']).error !== undefined && 'Prometheus is not installed'
 
-t.test('Prometheus scrapes three agents over HTTPS, and its alert fires when a voter dies', {
-  skip: missing, timeout: 240_000
-}, async t => {
+t.test('Prometheus scrapes three agents over HTTPS, and its alert fires when a voter dies', { skip: missing }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-prometheus-'))
   const write = (name: string, text: string): void => writeFileSync(join(directory, name), text, { mode: 0o600 })
   const fleet = new Fleet()

@@ -9,7 +9,6 @@ import { freePort } from './ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => { await fleet.stop() })
-t.setTimeout(120_000)
 
 /** Restart b with other addresses. */
 async function restart (words: readonly string[]): Promise<void> {

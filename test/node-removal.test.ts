@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Fleet, expectOk as ok, until } from './fleet.ts'
 
-t.setTimeout(240_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 

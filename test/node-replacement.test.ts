@@ -7,7 +7,6 @@ import { Fleet, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(120_000)
 
 const votersSeenBy = async (via: string): Promise<readonly string[]> =>
   (await fleet.agent(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()

@@ -6,7 +6,6 @@
 import t from 'tap'
 import { Fleet, lite, until } from './fleet.ts'
 
-t.setTimeout(240_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 

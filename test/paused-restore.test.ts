@@ -8,7 +8,6 @@ import { Fleet, expectOk as ok, run, until } from './fleet.ts'
 import { writeIdleRole } from './idle-role.ts'
 import { freePort } from './ports.ts'
 
-t.setTimeout(240_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 

@@ -12,7 +12,6 @@ import t from 'tap'
 import { Fleet, isAlive, expectOk as ok, until } from './fleet.ts'
 import { freePort } from './ports.ts'
 
-t.setTimeout(400_000)
 const room = mkdtempSync(join(tmpdir(), 'hm-own-processes-'))
 const fleet = new Fleet()
 const begun = new Set<number>()

@@ -6,8 +6,6 @@ import t from 'tap'
 import { Fleet, run, until } from './fleet.ts'
 import { convergedLogs, type Row } from './logs.ts'
 
-t.setTimeout(480_000)
-
 interface Planned {
   readonly hash: string
   readonly plan: { readonly survivor: { readonly name: string }, readonly maybeLost: { readonly possible: boolean } }

@@ -19,7 +19,6 @@ const ROUTES = Object.keys(PATHS) as RouteName[]
 const fleet = new Fleet()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
 t.teardown(async () => { await fleet.stop(); rmSync(homes, { recursive: true }) })
-t.setTimeout(240_000)
 
 const admin = async (...words: readonly string[]): Promise<string> =>
   expectOk(await fleet.run('a', words)).stdout.trim()

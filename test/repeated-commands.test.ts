@@ -6,7 +6,6 @@ import t from 'tap'
 import { Fleet, expectOk as ok } from './fleet.ts'
 import { writeIdleRole } from './idle-role.ts'
 
-t.setTimeout(240_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 const command = (words: readonly string[]) => fleet.run('a', words)

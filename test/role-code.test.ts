@@ -19,7 +19,6 @@ t.teardown(async () => {
   await fleet.stop()
   machine.remove()
 })
-t.setTimeout(580_000)
 
 /** A role that writes its version and what its dependency answers to a file of each node. */
 function write (directory: string, version: string, body = ''): void {

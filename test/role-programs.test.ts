@@ -27,7 +27,6 @@ t.teardown(async () => {
   if (fleet.agents.size > 0) await fleet.run('a', ['agent', 'stop', '--processes'])
   await fleet.stop()
 })
-t.setTimeout(400_000)
 
 const enable = async (name: keyof typeof ROLES, config: object, path: string = ROLES[name]) =>
   expectOk(await fleet.run('a', ['role', 'enable', path, '--config', JSON.stringify(config)]))

@@ -16,7 +16,6 @@ t.teardown(async () => {
   await fleet.stop()
   rmSync(directory, { recursive: true, force: true })
 })
-t.setTimeout(400_000)
 
 const [ONE, EVERY] = [`'one'`, `'every'`]
 const write = (name: string, holders: string, more: string): string => {

@@ -16,7 +16,6 @@ t.teardown(async () => {
   await fleet.stop()
   rmSync(room, { recursive: true, force: true })
 })
-t.setTimeout(400_000)
 
 t.before(async () => {
   await fleet.voters(3)

@@ -15,7 +15,6 @@ t.teardown(async () => {
   for (const { dataDir } of fleet.agents.values()) await run(['agent', 'stop', '--data-dir', dataDir])
   await fleet.stop()
 })
-t.setTimeout(300_000)
 
 const NODES = ['a', 'b', 'c', 'd'] as const
 type Name = (typeof NODES)[number]

@@ -10,7 +10,6 @@ import { appendNumbers, newLedger } from './writers.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 t.test('a new voter installs a snapshot, fetches the remaining history, and votes', async t => {
   const a = await fleet.init('a')

@@ -31,7 +31,6 @@ t.teardown(async () => {
   for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
   await fleet.stop()
 })
-t.setTimeout(400_000)
 
 /** A server that greets, and returns what it gets. */
 async function serveEcho (): Promise<{ readonly port: number, readonly greeted: () => number }> {

@@ -10,7 +10,6 @@ import { freePort } from './ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 t.before(() => fleet.init('a'))
 
 /** Start an agent as a service unit does, and wait until it is on standby. */

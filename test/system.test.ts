@@ -26,7 +26,6 @@ if (problem !== false) {
   t.pass('', { skip: problem })
   process.exit()
 }
-t.setTimeout(590_000)
 const folder = mkdtempSync(join(tmpdir(), 'hm-'))
 const container = new Container()
 t.teardown(async () => {
@@ -49,7 +48,7 @@ t.before(async () => {
   const tree = join(folder, 'next')
   execFileSync('dpkg-deb', ['-R', path, tree])
   const control = join(tree, 'DEBIAN/control')
-  writeFileSync(control, readFileSync(control, 'utf8').replace(/^Version: .*$/m, 'Version: 0.1.1'))
+  writeFileSync(control, readFileSync(control, 'utf8').replace(/^Version: .*$/m, '$&+next'))
   const next = join(folder, 'next.deb')
   execFileSync('dpkg-deb', ['-Znone', '--build', tree, next], { stdio: 'ignore' })
   upgrade = container.copyIn(next)

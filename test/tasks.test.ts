@@ -9,7 +9,6 @@ import t from 'tap'
 import { Fleet, expectOk as ok, until } from './fleet.ts'
 import { addTasks, enableRecordingRole, linesOf, numberedLines, taskErrors } from './recording-role.ts'
 
-t.setTimeout(400_000)
 const room = mkdtempSync(join(tmpdir(), 'hm-tasks-'))
 const fleet = new Fleet()
 t.teardown(async () => {

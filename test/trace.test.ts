@@ -13,7 +13,6 @@ import { convergedLogs } from './logs.ts'
 const CHECKER = fileURLToPath(new URL('../examples/02-check-election-safety.ts', import.meta.url))
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(120_000)
 
 interface Row { readonly event: string, readonly node: string, readonly term: number, readonly number: number }
 

@@ -22,7 +22,6 @@ t.teardown(async () => {
   endPrograms(fleet) // Those of killed agents go on.
   await stopBalancers(fleet)
 })
-t.setTimeout(400_000)
 
 const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
 type Rows = ReadonlyArray<Readonly<Record<string, unknown>>>

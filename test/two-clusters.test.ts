@@ -12,7 +12,6 @@ const ours = new Fleet()
 let freed = ''
 const others = new Fleet({}, name => name === 'taker' ? { address: freed } : {})
 t.teardown(async () => { await ours.stop(); await others.stop() })
-t.setTimeout(480_000)
 
 const namesOf = async (agent: Agent): Promise<string> =>
   (await agent.client.members()).map(({ name }) => name).sort().join()

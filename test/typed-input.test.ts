@@ -10,7 +10,6 @@ import { type CommandResult, Fleet, type RunOptions } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(120_000)
 t.before(async () => { await fleet.init('a') })
 
 const run = (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> => fleet.run('a', words, given)

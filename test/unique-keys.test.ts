@@ -8,7 +8,6 @@ import { type CommandResult, Fleet } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 const CLAIMS = 1_000
 

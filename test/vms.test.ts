@@ -8,9 +8,11 @@ import t from 'tap'
 import { Cleanup } from './faults/cleanup.ts'
 import { guestsUnavailable, HOSTS, VmHosts } from './faults/vm-hosts.ts'
 
-t.setTimeout(0)
 const skip = guestsUnavailable()
-if (skip !== false) t.plan(0, skip)
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
 
 const cleanup = new Cleanup()
 const cluster = new VmHosts(cleanup)

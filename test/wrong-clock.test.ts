@@ -19,7 +19,6 @@ t.teardown(async () => {
   await fleet.stop()
   rmSync(room, { recursive: true, force: true })
 })
-t.setTimeout(400_000)
 
 const VOTERS = ['a', 'b', 'c']
 const logOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'agent.log'), 'utf8')

@@ -31,7 +31,7 @@ export async function runNode (root: string, words: readonly string[], silentMs:
   const flags = ['--conditions=hivemind-src', `--max-old-space-size=${HEAP_MEGABYTES}`]
   const child = spawn(process.execPath, [...flags, ...words], {
     cwd: root,
-    env: { ...process.env, TAP_BAIL: '1', NODE_COMPILE_CACHE: join(root, '.compiled') },
+    env: { ...process.env, TAP_BAIL: '1', TAP_TIMEOUT: '240', NODE_COMPILE_CACHE: join(root, '.compiled') },
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true
   })

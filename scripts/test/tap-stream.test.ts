@@ -26,7 +26,7 @@ t.test('innermost blocks are counted, not assertions', async t => {
     1..2
 ok 1 - a.test.ts # time=50.5ms`)
   t.same(totals, { passed: 1, failed: 0, skipped: 1 })
-  t.same(happenings, [{
+  t.same(happenings, [{ type: 'skip', file: 'a.test.ts', reason: 'why' }, {
     type: 'file', name: 'a.test.ts', ok: true, totals: { passed: 1, failed: 0, skipped: 1 }, ms: 50.5
   }])
 })

@@ -1,5 +1,5 @@
 /**
- * Builds the packages for tests with real agents, which run the compiled and bundled programs as users do.
+ * Builds the packages for `npm start` and for tests with real agents, which run the bundled programs as users do.
  *
  * Compares modification times; starts the compiler and the bundler if a source is newer than the bundle.
  */
@@ -32,3 +32,5 @@ const filesUnder = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
+
+if (import.meta.main) buildPackages(join(import.meta.dirname, '..', '..'))

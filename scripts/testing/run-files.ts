@@ -21,10 +21,11 @@ export interface RunOptions {
   readonly tell: (event: TapEvent) => void
 }
 
-/** For a test that sets no other limit itself. */
-const TEST_SECONDS = 300
-/** For a whole file; then it prints what it waits for, and is killed if it does not end. */
-const FILE_SECONDS = 600
+/**
+ * The only time limit of a file; tests set none of their own. It ends files that hang, and is several times what the
+ * longest takes. The file then prints what it waits for, and is killed if it does not end.
+ */
+const FILE_SECONDS = 1_800
 const LAST_WORDS_MS = 10_000
 const PRELOADED = import.meta.resolve('./compile-cache.ts')
 
@@ -65,8 +66,11 @@ async function runFile (root: string, file: string, env: Readonly<Record<string,
   return [...events, ...readEnd(reader)]
 }
 
-/** The Node of this process comes first on the PATH, for scripts that begin with `#!/usr/bin/env node`. */
+/**
+ * The Node of this process comes first on the PATH, for scripts that begin with `#!/usr/bin/env node`. Debian gives
+ * only root the folders with nginx, sshd and the like.
+ */
 function environment (): NodeJS.ProcessEnv {
-  const path = [dirname(process.execPath), process.env['PATH'] ?? ''].join(':')
-  return { ...process.env, PATH: path, TAP_TIMEOUT: String(TEST_SECONDS) }
+  const path = [dirname(process.execPath), process.env['PATH'] ?? '', '/usr/sbin', '/sbin'].join(':')
+  return { ...process.env, PATH: path, TAP_TIMEOUT: '0' }
 }

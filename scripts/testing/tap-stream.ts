@@ -17,6 +17,7 @@ export interface Totals { passed: number, failed: number, skipped: number }
 /** An event found in the output. */
 export type TapEvent =
   | { readonly type: 'failure', readonly failure: Failure }
+  | { readonly type: 'skip', readonly file: string, readonly reason: string }
   | { readonly type: 'file', readonly name: string, readonly ok: boolean, readonly totals: Totals, readonly ms: number }
 
 interface Block {
@@ -45,7 +46,7 @@ export const tapReader = (): TapReader => ({
   totals: none(), blocks: [], before: none(), diagnosis: undefined
 })
 
-const RESULT = /^( *)(not )?ok \d+(?: - (.*?))?(?: # time=([\d.]+)ms)?(?: # (SKIP|TODO)\b.*)?$/
+const RESULT = /^( *)(not )?ok \d+(?: - (.*?))?(?: # time=([\d.]+)ms)?(?: # (?:SKIP|TODO)\b ?(.*))?$/
 const OPENING = /^( *)# Subtest: (.*)$/
 const LEVEL = 4
 
@@ -97,20 +98,21 @@ function open (reader: TapReader, depth: number, name: string): void {
 }
 
 function readResult (reader: TapReader, result: RegExpExecArray): TapEvent[] {
-  const [, spaces = '', not, name = '', time, directive] = result
+  const [, spaces = '', not, name = '', time, skipReason] = result
   const depth = depthOf(spaces)
-  const failed = not !== undefined && directive === undefined
+  const failed = not !== undefined && skipReason === undefined
   const closed = reader.blocks[depth]
   const outer = reader.blocks.slice(0, depth)
   // A block that never ended has left its failures open: they belong to this one.
   const told = reader.blocks.slice(depth).some(block => block.told)
   reader.blocks.length = Math.min(reader.blocks.length, depth)
-  count(reader.totals, outer.at(-1), closed, directive !== undefined ? 'skipped' : failed ? 'failed' : 'passed')
+  count(reader.totals, outer.at(-1), closed, skipReason !== undefined ? 'skipped' : failed ? 'failed' : 'passed')
   // A failure inside a block was reported at its own line.
   if (failed && !told) {
     const path = [...outer.map(block => block.name), name]
     reader.diagnosis = { path, rows: [], margin: spaces.length + 2, open: false }
   }
+  if (skipReason !== undefined) return [{ type: 'skip', file: outer[0]?.name ?? name, reason: skipReason }]
   return depth === 0 && closed !== undefined ? [fileDone(reader, name, !failed, Number(time ?? 0))] : []
 }
 

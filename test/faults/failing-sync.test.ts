@@ -10,7 +10,6 @@ import { SyncFailures, tracingUnavailable } from './failing-sync.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 /** A voter must be gone within a second; the rest is for a busy machine. */
 const EXIT_MS = 2_000

@@ -8,7 +8,6 @@ import { Cleanup } from './cleanup.ts'
 import { type AddressFault, addressUnavailable, FloatingAddress } from './floating-address.ts'
 
 const FAULTS: readonly AddressFault[] = ['node cut off', 'planned move', 'nginx killed', 'role killed', 'node frozen']
-t.setTimeout(300_000)
 
 t.test('an address moves when its node fails', { skip: addressUnavailable() }, async t => {
   const cleanup = new Cleanup()

@@ -14,7 +14,6 @@ import { Image, imagesUnavailable } from './disk-image.ts'
 const MEGABYTES = 64
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Agent, fleet: Fleet) => unknown]> = [
   ['is removed', async ({ name }, fleet) => { expectOk(await fleet.run('a', ['node', 'remove', name, '--yes'])) }],

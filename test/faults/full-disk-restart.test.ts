@@ -16,7 +16,6 @@ const WAITS_MS = 3_000
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 for (const kind of ['ext4', 'btrfs'] as const) {
   t.test(`an agent survives a full ${kind}`, { skip: imagesUnavailable(kind) }, async t => {

@@ -12,7 +12,6 @@ import { clusterErrors } from './power-cut.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 const skip = imagesUnavailable('ext4')
 

@@ -9,7 +9,6 @@ import { Cleanup } from './cleanup.ts'
 import { Network, networkUnavailable } from './host-network.ts'
 
 const cleanup = new Cleanup()
-t.setTimeout(300_000)
 
 t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())

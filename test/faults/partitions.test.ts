@@ -16,7 +16,6 @@ import { type PartitionResult, partition, partitionCluster } from './partitions.
 const PARTITION_MS = 4_000
 
 const cleanup = new Cleanup()
-t.setTimeout(240_000)
 
 t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())

@@ -13,7 +13,6 @@ import { cutPower, type PowerCluster, powerCluster } from './power-cut.ts'
 const cleanup = new Cleanup()
 const chance: RandomSource = { prng: prng(1) }
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 type Victims = (cluster: PowerCluster) => Promise<readonly Agent[]>
 

@@ -13,7 +13,6 @@ const MEGABYTES = 128
 const READ_ONLY = 'mount --bind /tmp /tmp && mount -o remount,bind,ro /tmp && exec "$0" "$@"'
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 const skip = imagesUnavailable('ext4')
 

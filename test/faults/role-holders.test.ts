@@ -9,7 +9,6 @@ import { overlaps, RoleHolders } from './role-holders.ts'
 const fleet = new Fleet()
 const holders = new RoleHolders(fleet)
 t.teardown(() => fleet.stop())
-t.setTimeout(240_000)
 
 t.before(async () => {
   await fleet.voters(3)

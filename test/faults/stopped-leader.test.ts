@@ -8,7 +8,6 @@ import { stopLeader, threeVoters } from './stopped-leader.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-t.setTimeout(240_000)
 
 t.test('a stopped leader is replaced, and serves no stale read when it continues', async t => {
   const cluster = await threeVoters(cleanup)

@@ -10,7 +10,6 @@ import { type Agent, expectOk, Fleet, isAlive, until } from '../fleet.ts'
 import { isServed } from '../ports.ts'
 import { unavailable } from './cleanup.ts'
 
-t.setTimeout(120_000)
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 

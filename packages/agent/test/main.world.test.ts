@@ -9,7 +9,6 @@ import t from 'tap'
 import { newDirectory, type Test } from './fixtures/disk.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))
-t.setTimeout(120_000)
 
 interface Agent {
   readonly child: ChildProcess

@@ -29,7 +29,7 @@ t.test('a second join stream on a connection is reset while the first is open', 
   t.same(await readUntilClosed(first), Buffer.from([...header(2), 7, 8]), 'the first one is answered')
 })
 
-t.test('a stranger without a request is disconnected', { timeout: 15_000 }, async t => {
+t.test('a stranger without a request is disconnected', async t => {
   const node = await testNetwork(t).start()
   const connection = await (await rawNode(t)).dial(node.net.addresses()[0] ?? '')
   const stream = await connection.newStream('/hivemind/join/1')

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { peerOptions, type TestNode, testNetwork } from './fixtures/test-network.ts'
 
-t.test('a node reconnects after a copy of it has ended', { timeout: 20_000 }, async t => {
+t.test('a node reconnects after a copy of it has ended', async t => {
   const network = testNetwork(t)
   const [receiver, original] = [await network.start(), await network.start()]
   receiver.net.setPeers([{ id: original.id, addresses: [], admitted: true, keepConnected: false }])

@@ -69,7 +69,7 @@ async function heapMiB (): Promise<number> {
 
 for (const admitted of [false, true]) {
   const who = admitted ? 'an admitted peer' : 'a stranger'
-  t.test(`a node survives ${MESSAGES} invalid messages of ${who}`, { timeout: 60_000 }, async t => {
+  t.test(`a node survives ${MESSAGES} invalid messages of ${who}`, async t => {
     const network = testNetwork(t)
     const node = await network.start()
     const [address = ''] = node.net.addresses()

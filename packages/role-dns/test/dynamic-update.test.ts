@@ -14,7 +14,6 @@ import { responder } from './fixture.ts'
 import { freePort, Knot, missingProgram, UdpClient } from './knot.ts'
 import { randomSource } from './random-queries.ts'
 
-t.setTimeout(120_000)
 const skip = missingProgram('knotd', ['--version']) ?? missingProgram('knsupdate', ['--version'])
 const SECRET = 'c2VjcmV0LW9mLXRoZS10ZXN0cw=='
 const ZONE = `hive.test. 60 SOA ns.hive.test. admin.hive.test. 7 60 10 604800 5

@@ -10,7 +10,6 @@ import { responder, Zones } from './fixture.ts'
 import { malformedPacket } from './malformed-packets.ts'
 import { randomSource } from './random-queries.ts'
 
-t.setTimeout(600_000) // DNS_PACKETS=1000000 takes a minute or two.
 const one = responder()
 const answered = (packet: Buffer, transport: 'udp' | 'tcp' = 'udp'): Buffer[] => [
   ...one.respond(packet, '127.0.0.1', transport, 0)

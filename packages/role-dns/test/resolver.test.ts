@@ -10,7 +10,6 @@ import { role } from '../src/index.ts'
 import { decode, encodeQuery } from './dns-messages.ts'
 import { freePort, missingProgram, UdpClient } from './knot.ts'
 
-t.setTimeout(120_000)
 const skip = missingProgram('unbound', ['-V'])
 t.test('unbound resolves names of our zone', skip === null ? {} : { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))

@@ -11,7 +11,6 @@ import t from 'tap'
 import { missingProgram } from './knot.ts'
 import { useTemporaryDirectory } from './temporary-directory.ts'
 
-t.setTimeout(180_000)
 const { directory } = useTemporaryDirectory(t)
 const NAMESPACE = ['--net', '--mount', '--propagation', 'slave', '--pid', '--fork', '--kill-child']
 const CONDITIONS = process.execArgv.filter(word => word.startsWith('--conditions'))

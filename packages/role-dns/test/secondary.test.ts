@@ -85,14 +85,11 @@ function alike (packet: Buffer | null): object | null {
   }
 }
 
-t.setTimeout(300_000)
-
 const skip = missingProgram('knotd', ['--version'])
 t.test(
   'knot gives the same answers as we do, after AXFR and after IXFR',
   skip === null ? {} : { skip },
   async t => {
-    t.setTimeout(240_000)
     const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
     const home = process.cwd()
     process.chdir(directory)

@@ -18,7 +18,6 @@ import { malformedPacket } from './malformed-packets.ts'
 import { randomQuery, randomSource } from './random-queries.ts'
 import { useTemporaryDirectory } from './temporary-directory.ts'
 
-t.setTimeout(600_000) // DNS_PACKETS=1000000 takes a minute or two.
 const { directory, home } = useTemporaryDirectory(t)
 const skip = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
   ? {}

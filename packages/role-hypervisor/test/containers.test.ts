@@ -17,7 +17,10 @@ import { dockerArchive, imageFile, type TarEntry, tarArchive } from './tar-archi
 
 const BUSYBOX = '/bin/busybox'
 const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
-if (skip !== false) t.plan(0, skip)
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-containers-'))
 const guests: Guest[] = []

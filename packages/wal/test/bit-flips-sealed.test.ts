@@ -5,5 +5,4 @@
 import t from 'tap'
 import { flipEveryBit } from './fixtures/bit-flips.ts'
 
-t.setTimeout(240_000)
 t.test('the log survives any flipped bit in the sealed segment', t => flipEveryBit(t, 'sealed'))

@@ -4,8 +4,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { makeNode, role, root, SELF, until, writeRole } from '../fixtures/role-node.ts'
 
-t.setTimeout(240_000)
-
 t.test('a role keeps its last good settings, also after a restart of the agent, until it can use new ones', async t => {
   const key = join(root, 'new.key')
   const at = writeRole('picky', `import { existsSync } from 'node:fs'

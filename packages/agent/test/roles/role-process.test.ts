@@ -6,8 +6,6 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { ROLE_TIMES, RoleProcess } from '../../src/roles/role-process.ts'
 
-t.setTimeout(120_000)
-
 t.test('a role survives a step of the clock, and a pause of the agent', async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-role-process-'))
   t.teardown(() => rmSync(directory, { recursive: true, force: true }))
