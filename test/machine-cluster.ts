@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { FakeProvider, type Machine, TOKEN } from '../packages/role-fleet/test/fake-provider.ts'
+import { FakeProvider, type Machine, TOKEN } from '../packages/clouds/test/fake-provider.ts'
 import { expectOk, Fleet, until } from './fleet.ts'
 import { freePort } from './ports.ts'
 

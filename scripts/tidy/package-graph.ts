@@ -18,6 +18,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   system: ['base'],
   net: ['base'],
   contracts: ['base'],
+  clouds: [],
   role: ['base'],
   api: ['base'],
   agent: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wire', 'wal', 'db', 'net', 'system', 'role', 'api'],
@@ -39,7 +40,7 @@ export const MAY_DEPEND_ON: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Roles use the SDK, and what the shipped ones share. */
-const ROLE_MAY_IMPORT: readonly string[] = ['role', 'contracts', 'system']
+const ROLE_MAY_IMPORT: readonly string[] = ['role', 'clouds', 'contracts', 'system']
 
 export const allowedImports = (packageName: string): readonly string[] | undefined =>
   packageName.startsWith('role-') ? ROLE_MAY_IMPORT : MAY_IMPORT[packageName]

@@ -1,6 +1,7 @@
 /** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
 
 import { randomBytes } from 'node:crypto'
+import type { Provider } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
 import { announcedAt, startMsOf } from './announcements.ts'
 import { BudgetWatch } from './budget-watch.ts'
@@ -12,7 +13,6 @@ import { deletionStateOf, enterState } from './machine-records.ts'
 import type { Notifier } from './notifier.ts'
 import { type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
 import { PriceList } from './price-list.ts'
-import type { Provider } from './providers/provider.ts'
 import { type FleetContext, Provisioner } from './provisioner.ts'
 import { ReportLog } from './report-log.ts'
 import { type Decision, isLost, type ScaledMachine, type Statistic } from './scaling.ts'

@@ -1,14 +1,12 @@
 /** The resources of the fleet, `pool` and `machine`, and their schemas. */
+import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type DefinitionOf, defineKind, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { nextStart } from './announcements.ts'
 
-/** Providers with an account and an API. */
-export const CLOUDS = ['digitalocean', 'hetzner', 'vultr'] as const
-export type CloudName = typeof CLOUDS[number]
 /** The providers that pools can name. */
-export const PROVIDERS = [...CLOUDS, 'local'] as const
+export const PROVIDERS = [...CLOUD_NAMES, 'local'] as const
 export type ProviderName = typeof PROVIDERS[number]
 
 const provider = z.enum(PROVIDERS).describe('Provider of the machines.')

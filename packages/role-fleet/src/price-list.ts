@@ -1,5 +1,5 @@
 /** Prices of machines at a provider, as its API lists them. They are read again every day. */
-import type { Provider } from './providers/provider.ts'
+import type { Provider } from '@hivemind/clouds'
 
 interface Known { readonly cents: number | null, readonly until: number }
 

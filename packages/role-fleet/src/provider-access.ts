@@ -1,5 +1,5 @@
 /** Access to one provider: a cached list of its machines, and pauses after it has asked for them. */
-import { type Instance, type Provider, ProviderError } from './providers/provider.ts'
+import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 
 /** The machines with the label of the cluster, as they were at some time. */
 export interface Listing { readonly at: number, readonly instances: readonly Instance[] }

@@ -1,4 +1,6 @@
 /** Provisioning at one provider: brings each of its machines one step further. */
+
+import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Config } from './config.ts'
@@ -6,7 +8,6 @@ import { nextStep, type Observation } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
 import type { MachineRow, PoolRow } from './pool.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
-import { type Instance, type Provider, ProviderError } from './providers/provider.ts'
 import type { ReportLog } from './report-log.ts'
 import { StartBackoff } from './start-backoff.ts'
 import { userDataOf } from './user-data.ts'

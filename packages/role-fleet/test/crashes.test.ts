@@ -5,11 +5,12 @@
  *
  * FLEET_SEEDS sets the number of runs, and FLEET_FIRST the first seed.
  */
+
+import { ProviderError } from '@hivemind/clouds'
 import { CONNECTIONS } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { MACHINES, type MachineDefinition } from '../src/pool.ts'
-import { ProviderError } from '../src/providers/provider.ts'
 import { fleetRole } from '../src/role.ts'
 import { ProviderDouble } from './provider-double.ts'
 

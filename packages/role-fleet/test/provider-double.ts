@@ -1,5 +1,5 @@
 /** A provider in memory, which can lose its answers, create late, and refuse. */
-import type { Instance, Order, Provider } from '../src/providers/provider.ts'
+import type { Instance, Order, Provider } from '@hivemind/clouds'
 
 export class ProviderDouble implements Provider {
   readonly instances = new Map<string, Instance & { readonly cluster: string }>()

@@ -1,7 +1,7 @@
 /** The resource `address`: an IP address that one node has at a time, and which node that is. Pure. */
+import { CLOUD_NAMES } from '@hivemind/clouds'
 import { ipFamily, NAMES, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { PROVIDERS } from './providers/provider.ts'
 
 export const ADDRESS_KIND = 'address'
 
@@ -19,7 +19,7 @@ const definition = z.strictObject({
   /** What must answer on a node that has the address: a URL, or `tcp://HOST:PORT`; empty for nothing. */
   check: z.string().max(1_024),
   /** The provider that reserves the address, and sends its traffic to one server; empty for none. */
-  provider: z.enum(['', ...PROVIDERS]),
+  provider: z.enum(['', ...CLOUD_NAMES]),
   /** Id of the node that has it, or is about to get it; empty for none. */
   holder: z.string().max(128),
   /** Id of another node that may still have it, `ANYBODY`, or empty when no other node can. */
@@ -48,7 +48,7 @@ export const addressSchema = {
     interface: text(15, DEFAULTS.interface),
     nodes: { type: 'array', maxItems: 64, items: { type: 'string', maxLength: 128 }, default: DEFAULTS.nodes },
     check: text(1_024, DEFAULTS.check),
-    provider: { type: 'string', enum: ['', ...PROVIDERS], default: DEFAULTS.provider },
+    provider: { type: 'string', enum: ['', ...CLOUD_NAMES], default: DEFAULTS.provider },
     holder: text(128, DEFAULTS.holder),
     former: text(128, DEFAULTS.former),
     moveTo: text(128, DEFAULTS.moveTo),

@@ -1,8 +1,8 @@
 /** Keeps reserved addresses of a provider assigned to the server of this node while it has them. */
+import { assignAddress } from '@hivemind/clouds'
 import type { Context } from '@hivemind/role'
 import type { Address } from './address.ts'
-import { type Config, tokenSecret } from './config.ts'
-import { assignAddress } from './providers/provider.ts'
+import type { Config } from './config.ts'
 
 /** An assignment is checked so often: a node that was frozen may have sent an old request since. */
 const CHECK_MS = 30_000
@@ -23,14 +23,7 @@ export class Assignments {
   keep ({ ip, provider }: Address, context: Context<Config>, confirm: () => void): void {
     if (provider === '' || performance.now() < (this.#dueMs.get(ip) ?? 0)) return
     this.#dueMs.set(ip, Infinity)
-    const assign = async (): Promise<void> => {
-      const { config: { providers }, secret, signal, self } = context
-      const url = providers[provider]?.url
-      if (url === undefined) throw new Error(`the settings of the role have no provider "${provider}"`)
-      const token = (await secret(tokenSecret(provider))).trim()
-      await assignAddress(provider, { url, token, signal }, ip, self.name, confirm)
-    }
-    void assign().then(() => {
+    void assignAddress(provider, context, ip, context.self.name, confirm).then(() => {
       context.report('')
       return CHECK_MS
     }, (error: Error) => {

@@ -1,9 +1,9 @@
 /** `hivemind address`: commands that add, show, move and remove addresses. */
+import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { ADDRESS_KIND, parseAddress, readAddress } from './address.ts'
 import { LEASE_MS } from './decisions.ts'
-import { PROVIDERS } from './providers/provider.ts'
 import type { AddressView, View } from './view.ts'
 
 type ViewContext = Context<unknown, View>
@@ -48,7 +48,7 @@ export const addressAsks: Readonly<Record<string, Ask>> = {
     name: z.string().min(1).max(128).optional().describe('Name; by default the address.'),
     interface: z.string().max(15).optional().describe('Network interface; by default the one in the same network.'),
     nodes: nodes.optional().describe('Nodes that may have it, the preferred one first; by default all that run the role.'),
-    provider: z.enum(PROVIDERS).optional().describe('Provider that has reserved the address.'),
+    provider: z.enum(CLOUD_NAMES).optional().describe('Provider that has reserved the address.'),
     check: z.string().max(1_024).optional().describe('What must answer on its node: http://127.0.0.1:80/ or tcp://HOST:PORT.')
   }), async ({ address: text, name, ...rest }, given) => {
     const context = typed(given)

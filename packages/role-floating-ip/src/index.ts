@@ -2,11 +2,12 @@
  * The role `floating-ip`: IP addresses that one node has at a time, and another one when it fails. See
  * docs/floating-ip.md.
  */
+import { TOKEN_SECRETS } from '@hivemind/clouds'
 import { defineRole } from '@hivemind/role'
 import { ADDRESS_KIND, ANYBODY, addressSchema, readAddress } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { addressAsks, commands } from './commands.ts'
-import { config, SECRETS } from './config.ts'
+import { config } from './config.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView } from './view.ts'
 
@@ -30,7 +31,7 @@ export const role = defineRole({
   publishes: [READINESS],
   proposes: { resources: [ADDRESS_KIND] },
   kinds: { [ADDRESS_KIND]: addressSchema },
-  secrets: SECRETS,
+  secrets: [...TOKEN_SECRETS],
   config,
   select: selectView,
   checkResource (row, { addresses }) {

@@ -6,7 +6,7 @@
  * names this provider by mistake changes nothing on the node that holds the role.
  */
 import { randomInt } from 'node:crypto'
-import { type Instance, type Order, type Provider, ProviderError } from '../provider.ts'
+import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
 import { MachineDirectory, type MachineRecord } from './machine-directory.ts'

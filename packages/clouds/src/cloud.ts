@@ -1,4 +1,31 @@
-/** What the fleet needs from a provider of machines. */
+/** What the file of a provider implements, and the labels by which machines are found again. */
+import type { HttpClient } from './http-client.ts'
+
+export interface Cloud {
+  /** Its name in prose. */
+  readonly title: string
+  /** Base URL of its public API, for help texts. */
+  readonly url: string
+  readonly servers: (http: HttpClient) => Provider
+  readonly addresses: (http: HttpClient) => Addresses
+}
+
+/** An address, and the ids of the server that it is sent to now and of the one that is to get it. */
+export interface Assignment { readonly id: string, readonly present: string | null, readonly wanted: string }
+
+/** Addresses that a provider reserves for an account, and sends to one of its servers. */
+export interface Addresses {
+  /** @throws when the account has no such address or server */
+  readonly find: (ip: string, server: string) => Promise<Assignment>
+  readonly assign: (assignment: Assignment) => Promise<void>
+}
+
+/** @param what - names the rows in the error */
+export function only<Row> (rows: readonly Row[], what: string): Row {
+  const [row] = rows
+  if (row !== undefined && rows.length === 1) return row
+  throw new Error(`the account has ${rows.length} ${what}, expected one`)
+}
 
 /** A machine to create. The provider labels it with its name and the cluster, so that it is found again. */
 export interface Order {
@@ -13,6 +40,7 @@ export interface Order {
 /** A machine that the provider has, and the name of the `machine` resource on its label. */
 export interface Instance { readonly id: string, readonly machine: string }
 
+/** What the fleet needs from a provider of machines. */
 export interface Provider {
   /** All machines with the label of the cluster. */
   readonly list: (cluster: string) => Promise<readonly Instance[]>
@@ -25,27 +53,6 @@ export interface Provider {
   readonly delete: (id: string) => Promise<void>
   /** Price of a machine a month, in cents; null when the provider lists none. Absent where machines cost nothing. */
   readonly price?: (size: string, region: string) => Promise<number | null>
-}
-
-export interface ProviderErrorOptions {
-  /** Whether the provider has certainly changed nothing. */
-  readonly refused?: boolean
-  /** How long the provider wants no more requests. */
-  readonly retryMs?: number
-  readonly status?: number
-}
-
-export class ProviderError extends Error {
-  readonly refused: boolean
-  readonly retryMs: number | null
-  readonly status: number | null
-
-  constructor (message: string, { refused = false, retryMs, status }: ProviderErrorOptions = {}) {
-    super(message)
-    this.refused = refused
-    this.retryMs = retryMs ?? null
-    this.status = status ?? null
-  }
 }
 
 export const CLUSTER_LABEL = 'hivemind-cluster'

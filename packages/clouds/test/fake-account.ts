@@ -2,11 +2,11 @@
  * An account at a provider with two servers and one reserved address, which it sends to one of them. It has the same
  * paths, bodies and errors as the APIs of DigitalOcean, Hetzner Cloud and Vultr.
  */
+
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { ProviderName } from '../src/providers/provider.ts'
+import { type FakedName, TOKEN } from './fake-provider.ts'
 
-export const TOKEN = 'secret-token'
 export const RESERVED = '203.0.113.10'
 const SERVERS: Readonly<Record<string, number>> = { a: 11, b: 12 }
 
@@ -16,7 +16,7 @@ const ok = (body: unknown, status = 200): Answer => ({ status, body })
 const NOT_FOUND: Answer = { status: 404, body: { error: 'not found' } }
 
 export class FakeAccount implements AsyncDisposable {
-  readonly #provider: ProviderName
+  readonly #provider: FakedName
   /** Id of the server that gets the traffic; null for none. */
   assigned: number | null = null
   /** Requests that change something. */
@@ -28,7 +28,7 @@ export class FakeAccount implements AsyncDisposable {
     })
   })
 
-  constructor (provider: ProviderName) { this.#provider = provider }
+  constructor (provider: FakedName) { this.#provider = provider }
 
   async listen (): Promise<this> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))

@@ -2,18 +2,37 @@
  * HTTP requests to a provider. The token is only sent to the configured base URL: redirects are refused, and the links
  * to further pages that answers contain are not followed.
  */
-import type * as z from 'zod'
-import { ProviderError } from './provider.ts'
+import * as z from 'zod'
+
+export interface ProviderErrorOptions {
+  /** Whether the provider has certainly changed nothing. */
+  readonly refused?: boolean
+  /** How long the provider wants no more requests. */
+  readonly retryMs?: number
+  readonly status?: number
+}
+
+export class ProviderError extends Error {
+  readonly refused: boolean
+  readonly retryMs: number | null
+  readonly status: number | null
+
+  constructor (message: string, { refused = false, retryMs, status }: ProviderErrorOptions = {}) {
+    super(message)
+    this.refused = refused
+    this.retryMs = retryMs ?? null
+    this.status = status ?? null
+  }
+}
 
 export interface HttpClientOptions {
-  /** Base URL, such as `https://api.hetzner.cloud/v1`. */
+  /** Base URL of the API with its version. */
   readonly url: string
   readonly token: string
   readonly signal: AbortSignal
-  readonly timeoutMs?: number
+  readonly timeoutMs: number
 }
 
-const TIMEOUT_MS = 30_000
 /** Used if the provider does not say when it takes requests again. */
 const RETRY_MS = 10_000
 const RETRY_MS_MAX = 3_600_000
@@ -44,15 +63,18 @@ export class HttpClient {
     throw new ProviderError(`${what}: unexpected answer: ${issue?.path.join('.')}: ${issue?.message}`)
   }
 
+  /** Start an action whose answer does not matter. */
+  async post (path: string, body?: object): Promise<void> { await this.request('POST', path, z.unknown(), body) }
+
   /** Delete something that may be gone already. */
-  async delete (path: string, schema: z.ZodType): Promise<void> {
-    await this.request('DELETE', path, schema).catch((error: unknown) => {
+  async delete (path: string): Promise<void> {
+    await this.request('DELETE', path, z.unknown()).catch((error: unknown) => {
       if (!(error instanceof ProviderError) || error.status !== 404) throw error
     })
   }
 
   async #send (method: Method, path: string, body?: object): Promise<Response> {
-    const { url, token, signal, timeoutMs = TIMEOUT_MS } = this.#options
+    const { url, token, signal, timeoutMs } = this.#options
     return await fetch(`${url.replace(/\/+$/, '')}${path}`, {
       method, redirect: 'error', signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
       headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },

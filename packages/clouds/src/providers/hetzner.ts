@@ -1,7 +1,16 @@
-/** Hetzner Cloud servers. Labels identify them. */
+/** Hetzner Cloud servers and floating IPs. Labels identify servers. */
+
 import * as z from 'zod'
-import { type HttpClient, readPages } from './http-client.ts'
-import { CLUSTER_LABEL, type Instance, MACHINE_LABEL, type Provider } from './provider.ts'
+import {
+  type Addresses,
+  CLUSTER_LABEL,
+  type Cloud,
+  type Instance,
+  MACHINE_LABEL,
+  only,
+  type Provider
+} from '../cloud.ts'
+import { type HttpClient, readPages } from '../http-client.ts'
 
 const server = z.object({ id: z.int(), labels: z.record(z.string(), z.string()) })
 const list = z.object({
@@ -13,8 +22,14 @@ const pricing = z.object({ pricing: z.object({ server_types: z.array(z.object({
   name: z.string(), prices: z.array(z.object({ location: z.string(), price_monthly: z.object({ gross: amount }) }))
 })) }) })
 const created = z.object({ server })
+const named = z.object({ servers: z.array(z.object({ id: z.int() })) })
+const floating = z.object({
+  floating_ips: z.array(z.object({ id: z.int(), ip: z.string(), server: z.int().nullable() }))
+})
 
-export function hetzner (http: HttpClient): Provider {
+export const hetzner: Cloud = { title: 'Hetzner Cloud', url: 'https://api.hetzner.cloud/v1', servers, addresses }
+
+function servers (http: HttpClient): Provider {
   return {
     list: async cluster => await readPages<Instance, number>(1, async page => {
       const selector = encodeURIComponent(`${CLUSTER_LABEL}==${cluster}`)
@@ -32,11 +47,24 @@ export function hetzner (http: HttpClient): Provider {
       const { server: { id } } = await http.request('POST', '/servers', created, body)
       return { id: String(id), machine: name }
     },
-    delete: async id => await http.delete(`/servers/${encodeURIComponent(id)}`, z.unknown()),
+    delete: async id => await http.delete(`/servers/${encodeURIComponent(id)}`),
     async price (size, region) {
       const { server_types: types } = (await http.request('GET', '/pricing', pricing)).pricing
       const found = types.find(({ name }) => name === size)?.prices.find(({ location }) => location === region)
       return found === undefined ? null : Math.ceil(found.price_monthly.gross * 100)
     }
+  }
+}
+
+function addresses (http: HttpClient): Addresses {
+  return {
+    async find (ip, name) {
+      const { floating_ips: rows } = await http.request('GET', '/floating_ips?per_page=50', floating)
+      const { id, server: present } = only(rows.filter(one => one.ip === ip), `floating IPs ${ip}`)
+      const found = await http.request('GET', `/servers?name=${encodeURIComponent(name)}`, named)
+      const wanted = String(only(found.servers, `servers named ${name}`).id)
+      return { id: String(id), present: present === null ? null : String(present), wanted }
+    },
+    assign: async ({ id, wanted }) => await http.post(`/floating_ips/${id}/actions/assign`, { server: Number(wanted) })
   }
 }

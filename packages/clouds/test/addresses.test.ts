@@ -1,12 +1,14 @@
 /** A provider sends the traffic of a reserved address to the server that has it. */
-import t from 'tap'
-import { assignAddress, PROVIDERS } from '../src/providers/provider.ts'
-import { FakeAccount, RESERVED, TOKEN } from './fake-account.ts'
 
-for (const provider of PROVIDERS) {
+import t from 'tap'
+import { assignAddress } from '../src/index.ts'
+import { FakeAccount, RESERVED } from './fake-account.ts'
+import { accountAt, FAKED, TOKEN } from './fake-provider.ts'
+
+for (const provider of FAKED) {
   const open = async (token = TOKEN) => {
     const fake = await new FakeAccount(provider).listen()
-    const account = { url: fake.url, token, signal: new AbortController().signal }
+    const account = accountAt(provider, fake, token)
     return {
       fake, [Symbol.asyncDispose]: async () => await fake[Symbol.asyncDispose](),
       assign: async (server: string, { ip = RESERVED, confirm = () => {} } = {}) =>

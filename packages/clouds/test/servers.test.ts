@@ -1,14 +1,10 @@
 /** The clients of all providers create, list and delete machines, and cope with pages, errors and lost answers. */
-import t from 'tap'
-import { CLOUDS } from '../src/pool.ts'
-import { digitalocean } from '../src/providers/digitalocean.ts'
-import { hetzner } from '../src/providers/hetzner.ts'
-import { HttpClient, retryMsOf } from '../src/providers/http-client.ts'
-import { type Provider, ProviderError } from '../src/providers/provider.ts'
-import { vultr } from '../src/providers/vultr.ts'
-import { FakeProvider, TOKEN } from './fake-provider.ts'
 
-const CLIENTS = { digitalocean, hetzner, vultr }
+import t from 'tap'
+import { retryMsOf } from '../src/http-client.ts'
+import { openServers, type Provider, ProviderError } from '../src/index.ts'
+import { accountAt, FAKED, FakeProvider, TOKEN } from './fake-provider.ts'
+
 const CLUSTER = 'C0ffee-1'
 const order = (machine: string, cluster = CLUSTER) =>
   ({ cluster, machine, region: 'ams3', size: 'small', image: '2136', userData: '#!/bin/sh\necho hällo' })
@@ -19,13 +15,13 @@ const failure = async (promise: Promise<unknown>): Promise<ProviderError> => {
   throw new Error(`expected a ProviderError, found ${String(error)}`)
 }
 
-for (const name of CLOUDS) {
-  const open = (fake: FakeProvider, token = TOKEN, timeoutMs = 30_000): Provider =>
-    CLIENTS[name](new HttpClient({ url: fake.url, token, timeoutMs, signal: new AbortController().signal }))
+for (const name of FAKED) {
+  const open = async (fake: FakeProvider, token = TOKEN, timeoutMs = 30_000): Promise<Provider> =>
+    await openServers(name, accountAt(name, fake, token), timeoutMs)
 
   t.test(`${name}: all pages of the own cluster are listed, and a deleted machine is gone`, async t => {
     await using fake = await new FakeProvider(name).listen()
-    const provider = open(fake)
+    const provider = await open(fake)
     const names = Array.from({ length: 8 }, (_, at) => `px-${at}`)
     for (const machine of names) await provider.create(order(machine))
     await provider.create(order('px-0', 'C0ffee-2'))
@@ -40,32 +36,35 @@ for (const name of CLOUDS) {
 
   t.test(`${name}: errors say whether a machine may have been created`, async t => {
     await using fake = await new FakeProvider(name).listen()
-    const denied = await failure(open(fake, 'another').create(order('px-1')))
+    const denied = await failure((await open(fake, 'another')).create(order('px-1')))
     t.match(denied, { refused: true, status: 401, message: /POST .* 401/ })
     fake.faults.push({ status: 429, headers: { 'retry-after': '7' } }, { status: 502 })
-    t.match(await failure(open(fake).create(order('px-1'))), { refused: true, retryMs: 7_000 })
-    t.match(await failure(open(fake).create(order('px-1'))), { refused: false, status: 502 })
+    t.match(await failure((await open(fake)).create(order('px-1'))), { refused: true, retryMs: 7_000 })
+    t.match(await failure((await open(fake)).create(order('px-1'))), { refused: false, status: 502 })
     t.equal(fake.machines.size, 0)
   })
 
   t.test(`${name}: a machine is found by its label when the answer was lost`, async t => {
     await using fake = await new FakeProvider(name).listen()
     fake.faults.push('lost')
-    t.match(await failure(open(fake, TOKEN, 300).create(order('px-1'))), { refused: false, message: /no answer/ })
-    t.match(await open(fake).list(CLUSTER), [{ id: '100', machine: 'px-1' }])
+    t.match(await failure((await open(fake, TOKEN, 300)).create(order('px-1'))), {
+      refused: false,
+      message: /no answer/
+    })
+    t.match(await (await open(fake)).list(CLUSTER), [{ id: '100', machine: 'px-1' }])
   })
 
   t.test(`${name}: the price comes from the list of the provider`, async t => {
     await using fake = await new FakeProvider(name).listen()
-    t.equal(await open(fake).price?.('small', 'ams3'), 451)
-    t.equal(await open(fake).price?.('huge', 'ams3'), null)
+    t.equal(await (await open(fake)).price?.('small', 'ams3'), 451)
+    t.equal(await (await open(fake)).price?.('huge', 'ams3'), null)
   })
 
   t.test(`${name}: the token is not sent to where a redirect points`, async t => {
     await using fake = await new FakeProvider(name).listen()
     await using other = await new FakeProvider(name).listen()
     fake.faults.push({ status: 307, headers: { location: `${other.url}/elsewhere` } })
-    t.match(await failure(open(fake).list(CLUSTER)), { message: /no answer/ })
+    t.match(await failure((await open(fake)).list(CLUSTER)), { message: /no answer/ })
     t.same(other.requests, [])
   })
 }

@@ -1,7 +1,8 @@
-/** DigitalOcean droplets. Tags identify them, as names need not be unique. */
+/** DigitalOcean droplets and reserved IPs. Tags identify droplets, as names need not be unique. */
+
 import * as z from 'zod'
-import { type HttpClient, readPages } from './http-client.ts'
-import { type Instance, machineOnTags, type Provider, tagsOf } from './provider.ts'
+import { type Addresses, type Cloud, type Instance, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
+import { type HttpClient, readPages } from '../http-client.ts'
 
 const droplet = z.object({ id: z.int(), tags: z.array(z.string()).nullish() })
 const list = z.object({
@@ -10,8 +11,12 @@ const list = z.object({
 })
 const sizes = z.object({ sizes: z.array(z.object({ slug: z.string(), price_monthly: z.number().min(0) })) })
 const created = z.object({ droplet })
+const named = z.object({ droplets: z.array(z.object({ id: z.int(), name: z.string() })) })
+const reserved = z.object({ reserved_ip: z.object({ droplet: z.object({ id: z.int() }).nullable() }) })
 
-export function digitalocean (http: HttpClient): Provider {
+export const digitalocean: Cloud = { title: 'DigitalOcean', url: 'https://api.digitalocean.com/v2', servers, addresses }
+
+function servers (http: HttpClient): Provider {
   return {
     list: async cluster => await readPages<Instance, number>(1, async page => {
       const tag = encodeURIComponent(tagsOf({ cluster, machine: '' })[0])
@@ -30,10 +35,23 @@ export function digitalocean (http: HttpClient): Provider {
       const { droplet: { id } } = await http.request('POST', '/droplets', created, body)
       return { id: String(id), machine: name }
     },
-    delete: async id => await http.delete(`/droplets/${encodeURIComponent(id)}`, z.unknown()),
+    delete: async id => await http.delete(`/droplets/${encodeURIComponent(id)}`),
     async price (size) {
       const found = (await http.request('GET', '/sizes?per_page=200', sizes)).sizes.find(({ slug }) => slug === size)
       return found === undefined ? null : Math.ceil(found.price_monthly * 100)
     }
+  }
+}
+
+function addresses (http: HttpClient): Addresses {
+  return {
+    async find (ip, name) {
+      const { droplet: present } = (await http.request('GET', `/reserved_ips/${ip}`, reserved)).reserved_ip
+      const { droplets } = await http.request('GET', `/droplets?name=${encodeURIComponent(name)}`, named)
+      const { id } = only(droplets.filter(one => one.name === name), `droplets named ${name}`)
+      return { id: ip, present: present === null ? null : String(present.id), wanted: String(id) }
+    },
+    assign: async ({ id, wanted }) =>
+      await http.post(`/reserved_ips/${id}/actions`, { type: 'assign', droplet_id: Number(wanted) })
   }
 }

@@ -2,10 +2,11 @@
  * Fake APIs of DigitalOcean, Hetzner Cloud and Vultr on 127.0.0.1, after their published descriptions: they keep their
  * machines, answer in pages, check what they get, and fail when they are told to.
  */
+
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as z from 'zod'
-import type { CloudName } from '../src/pool.ts'
+import type { AccountContext } from '../src/accounts.ts'
 
 export const TOKEN = 'a-test-token'
 
@@ -40,7 +41,10 @@ function pageOf<Row> (
 const tagged = ({ body }: Machine, tag: string | null): boolean =>
   tag === null || (body['tags'] as readonly string[]).includes(tag)
 
-const APIS: Readonly<Record<CloudName, Api>> = {
+export const FAKED = ['digitalocean', 'hetzner', 'vultr'] as const
+export type FakedName = typeof FAKED[number]
+
+const APIS: Readonly<Record<FakedName, Api>> = {
   digitalocean: {
     path: '/droplets',
     order: z.strictObject({
@@ -113,7 +117,7 @@ export class FakeProvider implements AsyncDisposable {
   readonly #server = createServer((request, response) => void this.#serve(request, response))
   #ids = 100
 
-  constructor (name: CloudName) { this.#api = APIS[name] }
+  constructor (name: FakedName) { this.#api = APIS[name] }
 
   async listen (): Promise<this> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))
@@ -163,3 +167,9 @@ export class FakeProvider implements AsyncDisposable {
     return created(machine)
   }
 }
+
+/** The context of a role with an account at a fake. */
+export const accountAt = (name: FakedName, { url }: { readonly url: string }, token = TOKEN): AccountContext => ({
+  config: { providers: { [name]: { url } } }, signal: new AbortController().signal,
+  secret: async secret => secret === `${name}-token` ? `${token}\n` : ''
+})

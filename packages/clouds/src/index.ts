@@ -1,0 +1,11 @@
+/**
+ * Clients of cloud providers, for the roles `fleet` and `floating-ip`.
+ *
+ * To add a provider, write a `Cloud` in `providers/` and export it from `providers/index.ts`. Settings, schemas, the
+ * name of its secret and help texts follow from that list.
+ */
+export {
+  accountSettings, assignAddress, CLOUD_NAMES, type CloudName, openServers, TOKEN_SECRETS
+} from './accounts.ts'
+export type { Instance, Order, Provider } from './cloud.ts'
+export { ProviderError } from './http-client.ts'
