@@ -3,7 +3,7 @@
 import { isAbsolute } from 'node:path'
 import { accountSettings, TOKEN_SECRETS } from '@hivemind/clouds'
 import * as z from 'zod'
-import { isolationSetting } from './providers/local/isolation.ts'
+import { isolationSetting } from './local/isolation.ts'
 
 const localProvider = z.strictObject({
   directory: z.string().max(80).refine(isAbsolute, 'expected an absolute path')

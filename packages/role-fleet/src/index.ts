@@ -3,8 +3,8 @@
  * deletes them when nobody needs them. See README.md.
  */
 import { openServers } from '@hivemind/clouds'
-import { notify } from './notifier.ts'
-import { local } from './providers/local/local.ts'
+import { notify } from './budgets/notifier.ts'
+import { local } from './local/local.ts'
 import { fleetRole } from './role.ts'
 
 export const role = fleetRole({

@@ -3,7 +3,7 @@ import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type DefinitionOf, defineKind, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { nextStart } from './announcements.ts'
+import { nextStart } from './scaling/announcements.ts'
 
 /** The providers that pools can name. */
 export const PROVIDERS = [...CLOUD_NAMES, 'local'] as const

@@ -1,7 +1,7 @@
 /** Announced machines are there in time, and no longer than necessary. */
 import type { Announcement } from '@hivemind/contracts'
 import t from 'tap'
-import { announcedAt, nextStart, startMsOf } from '../src/announcements.ts'
+import { announcedAt, nextStart, startMsOf } from '../src/scaling/announcements.ts'
 
 const at = (text: string): number => Date.parse(`2027-01-05T${text}Z`)
 const SALE: Announcement = { name: 'sale', machines: 4, at: '2027-01-05T08:00Z', zone: 'UTC', minutes: 60 }

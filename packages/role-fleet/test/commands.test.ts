@@ -3,7 +3,7 @@ import { CONNECTIONS, MACHINE } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import type { BudgetNotice } from '../src/budget-notices.ts'
+import type { BudgetNotice } from '../src/budgets/budget-notices.ts'
 import { fleetRole } from '../src/role.ts'
 import { ProviderDouble } from './provider-double.ts'
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Order, Provider } from '@hivemind/clouds'
 import t from 'tap'
-import { local } from '../src/providers/local/local.ts'
+import { local } from '../src/local/local.ts'
 
 /** Starts a process that loses its parent, and one with a cleared environment, as roles and their programs do. */
 const PROGRAM = `

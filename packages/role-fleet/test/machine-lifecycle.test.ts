@@ -1,6 +1,6 @@
 /** Goal: no machine is deleted while people may be connected to it. */
 import t from 'tap'
-import { nextStep, PROVISION_MS } from '../src/machine-lifecycle.ts'
+import { nextStep, PROVISION_MS } from '../src/machines/machine-lifecycle.ts'
 
 const machine = (state: 'joined' | 'failed' | 'deleting') => ({ state, since: 0, instance: '7' })
 const joined = { instance: '7', node: 'reachable' as const, report: null, drainMs: 0 }

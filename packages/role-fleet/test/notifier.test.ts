@@ -2,11 +2,11 @@
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import t from 'tap'
-import type { BudgetNotice } from '../src/budget-notices.ts'
-import { BudgetWatch } from '../src/budget-watch.ts'
-import { notify } from '../src/notifier.ts'
-import type { FleetContext } from '../src/provisioner.ts'
-import { ledger } from '../src/spending.ts'
+import type { BudgetNotice } from '../src/budgets/budget-notices.ts'
+import { BudgetWatch } from '../src/budgets/budget-watch.ts'
+import { notify } from '../src/budgets/notifier.ts'
+import type { FleetContext } from '../src/machines/provisioner.ts'
+import { ledger } from '../src/budgets/spending.ts'
 
 const NOTICE: BudgetNotice = {
   id: 'C1.2026-12.px.80', cluster: 'prod', month: '2026-12', pool: 'px', percent: 80, spent: 800, budget: 1_000,

@@ -1,8 +1,8 @@
 /** Goal: no budget is exceeded, whatever machines come and go, and a crash counts no cost twice. */
 import fc from 'fast-check'
 import t from 'tap'
-import { dueNotices, withNotified } from '../src/budget-notices.ts'
-import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from '../src/spending.ts'
+import { dueNotices, withNotified } from '../src/budgets/budget-notices.ts'
+import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from '../src/budgets/spending.ts'
 
 const DAY = 86_400_000
 const START = Date.UTC(2026, 10, 1)

@@ -3,8 +3,8 @@
  *
  * Each machine answers a known number of requests a second. If there are more, all of them are slow.
  */
-import { decide, type Policy, type ScaledMachine, type Statistic } from '../scaling.ts'
-import type { SimulatedStep } from '../simulation.ts'
+import { decide, type Policy, type ScaledMachine, type Statistic } from '../scaling/policy.ts'
+import type { SimulatedStep } from '../scaling/simulation.ts'
 import type { Growth, Waits } from './wait-policy.ts'
 
 export interface SimulatedService {

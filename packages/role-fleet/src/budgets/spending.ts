@@ -5,7 +5,7 @@
  * end of the month, so it is never exceeded while they stay.
  */
 import * as z from 'zod'
-import type { MachineDefinition, Pool } from './pool.ts'
+import type { MachineDefinition, Pool } from '../pool.ts'
 
 /** Costs of machines that are gone. It is in the log, as the resource `spending/fleet`. */
 export const ledger = z.object({

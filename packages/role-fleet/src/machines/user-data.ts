@@ -3,9 +3,9 @@
  * cluster, with a token for this machine alone.
  */
 
-import { USER_DATA_SECRET } from './config.ts'
+import { USER_DATA_SECRET } from '../config.ts'
 import { PROVISION_MS } from './machine-lifecycle.ts'
-import type { MachineRow } from './pool.ts'
+import type { MachineRow } from '../pool.ts'
 import type { FleetContext } from './provisioner.ts'
 
 /** Used unless there is a secret `fleet-user-data`. */

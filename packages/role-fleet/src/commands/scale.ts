@@ -1,19 +1,19 @@
 /** Requests and commands about decisions: `hivemind scale`. */
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { announcementCommands, announcementQueries } from './announcement-queries.ts'
-import { usesOf } from './budget-watch.ts'
+import { announcementCommands, announcementQueries } from './announce.ts'
+import { usesOf } from '../budgets/budget-watch.ts'
 import {
   changeText, DECISION_EVENT, decideOn, growthIn, type Inputs, type RecordedDecision, readDecision
-} from './decision-log.ts'
-import type { Fleet } from './fleet.ts'
-import { type PoolRow, poolProblem } from './pool.ts'
-import type { FleetContext } from './provisioner.ts'
-import { findPool } from './queries.ts'
-import type { Decision } from './scaling.ts'
-import { type SimulatedStep, simulate } from './simulation.ts'
-import { spendingOf } from './spending.ts'
-import { type SimulatedService, simulateService } from './waits/wait-simulation.ts'
+} from '../scaling/decision-log.ts'
+import type { Fleet } from '../fleet.ts'
+import { type PoolRow, poolProblem } from '../pool.ts'
+import type { FleetContext } from '../machines/provisioner.ts'
+import { findPool } from './fleet.ts'
+import type { Decision } from '../scaling/policy.ts'
+import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
+import { spendingOf } from '../budgets/spending.ts'
+import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
 
 const HISTORY_MAX = 1_000
 const poolName = z.string().describe('Name of the pool.')

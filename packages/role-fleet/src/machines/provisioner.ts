@@ -3,16 +3,16 @@
 import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
-import type { Config } from './config.ts'
+import type { Config } from '../config.ts'
 import { nextStep, type Observation } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
-import type { MachineRow, PoolRow } from './pool.ts'
+import type { MachineRow, PoolRow } from '../pool.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
-import type { ReportLog } from './report-log.ts'
+import type { ReportLog } from '../scaling/report-log.ts'
 import { StartBackoff } from './start-backoff.ts'
 import { userDataOf } from './user-data.ts'
-import type { FleetView } from './view.ts'
-import { serviceProblem } from './waits/service-load.ts'
+import type { FleetView } from '../view.ts'
+import { serviceProblem } from '../waits/service-load.ts'
 
 export type FleetContext = Context<Config, FleetView>
 

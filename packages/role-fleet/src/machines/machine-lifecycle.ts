@@ -5,7 +5,7 @@
  * is found by its label, or given up.
  */
 import type { MachineState } from '@hivemind/contracts'
-import type { MachineDefinition } from './pool.ts'
+import type { MachineDefinition } from '../pool.ts'
 
 export interface Observation {
   /** The provider's id of the machine with its label; null when there is none; undefined while that is not known. */

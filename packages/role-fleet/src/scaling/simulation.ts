@@ -1,5 +1,5 @@
 /** Shows how a policy follows a number of connections, with machines that are ready at once. Pure. */
-import { decide, type Policy, type ScaledMachine, type Statistic } from './scaling.ts'
+import { decide, type Policy, type ScaledMachine, type Statistic } from './policy.ts'
 
 export interface SimulatedStep {
   readonly connections: number

@@ -6,7 +6,7 @@
  */
 import type { Announcement } from '@hivemind/contracts'
 import { parseSchedule } from '@hivemind/role/cron'
-import { PROVISION_MS } from './machine-lifecycle.ts'
+import { PROVISION_MS } from '../machines/machine-lifecycle.ts'
 
 const MINUTE_MS = 60_000
 
