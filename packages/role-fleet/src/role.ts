@@ -2,12 +2,12 @@
 
 import { CONNECTIONS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
 import { defineRole, type ResourceRow } from '@hivemind/role'
-import { config, SECRETS } from './config.ts'
-import { DECISION_EVENT } from './scaling/decision-log.ts'
-import { Fleet, type FleetNeeds } from './fleet.ts'
-import { MACHINES, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { commands, queriesOf } from './commands/fleet.ts'
 import { scaleCommands, scaleQueries } from './commands/scale.ts'
+import { config, SECRETS } from './config.ts'
+import { Fleet, type FleetNeeds } from './fleet.ts'
+import { MACHINES, POOLS, type PoolRow, poolProblem } from './pool.ts'
+import { DECISION_EVENT } from './scaling/decision-log.ts'
 import { SPENDING_KIND, selectView } from './view.ts'
 
 const WATCHED = [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name]

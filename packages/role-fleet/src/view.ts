@@ -14,8 +14,8 @@ import {
   type WaitReport
 } from '@hivemind/contracts'
 import { addressesOf, type FeedRow, type MemberRow, type ResourceRow, type RoleState } from '@hivemind/role'
-import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 import { type Ledger, ledger } from './budgets/spending.ts'
+import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
 
 /** A node that sends requests to services. */
 export interface Balancer {

@@ -5,8 +5,8 @@ import t from 'tap'
 import type { BudgetNotice } from '../src/budgets/budget-notices.ts'
 import { BudgetWatch } from '../src/budgets/budget-watch.ts'
 import { notify } from '../src/budgets/notifier.ts'
-import type { FleetContext } from '../src/machines/provisioner.ts'
 import { ledger } from '../src/budgets/spending.ts'
+import type { FleetContext } from '../src/machines/provisioner.ts'
 
 const NOTICE: BudgetNotice = {
   id: 'C1.2026-12.px.80', cluster: 'prod', month: '2026-12', pool: 'px', percent: 80, spent: 800, budget: 1_000,

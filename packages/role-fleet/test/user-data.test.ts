@@ -2,9 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
 import { config } from '../src/config.ts'
-import type { MachineRow } from '../src/pool.ts'
 import type { FleetContext } from '../src/machines/provisioner.ts'
 import { fillIn, userDataOf } from '../src/machines/user-data.ts'
+import type { MachineRow } from '../src/pool.ts'
 
 const PACKAGE = { url: 'https://example.org/hivemind_0.1.1_amd64.deb', sha256: 'a'.repeat(64) }
 

@@ -1,8 +1,9 @@
 /** `hivemind address`: commands that add, show, move and remove addresses. */
+
 import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { ADDRESS_KIND, parseAddress, readAddress } from './address.ts'
+import { ADDRESS, parseAddress, readAddress, storedCheck } from './address.ts'
 import { LEASE_MS } from './decisions.ts'
 import type { AddressView, View } from './view.ts'
 
@@ -53,10 +54,10 @@ export const addressAsks: Readonly<Record<string, Ask>> = {
   }), async ({ address: text, name, ...rest }, given) => {
     const context = typed(given)
     const { ip, prefix } = parseAddress(text)
-    const definition = { ip, prefix, ...rest }
+    const definition = { ip, prefix, ...rest, ...rest.check === undefined ? {} : { check: storedCheck(rest.check) } }
     const read = readAddress({ id: '', name: '', version: 0, definition })
     if (typeof read === 'string') throw new Error(read)
-    const row = await context.resources.create(ADDRESS_KIND, name ?? ip.replaceAll(':', '-'), { definition })
+    const row = await context.resources.create(ADDRESS.name, name ?? ip.replaceAll(':', '-'), { definition })
     return { name: row.name, address: `${ip}/${prefix}`, state: 'added' }
   }),
   'address-move': defineAsk(z.strictObject({
@@ -79,7 +80,7 @@ export const addressAsks: Readonly<Record<string, Ask>> = {
   'address-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
     await given.refresh()
     const { row } = find(name, typed(given))
-    const present = await given.resources.find(ADDRESS_KIND, row.name)
+    const present = await given.resources.find(ADDRESS.name, row.name)
     if (present !== null) await given.resources.remove(present)
     return { name: row.name, state: 'removed' }
   }),

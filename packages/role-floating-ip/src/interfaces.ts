@@ -3,17 +3,15 @@
  *
  * Addresses of the role have a lifetime of seconds. Others are never touched.
  */
-import { execFile } from 'node:child_process'
+
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { promisify } from 'node:util'
 import { ipFamily } from '@hivemind/role'
+import { type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import type { Address } from './address.ts'
 import { announcement } from './announcement.ts'
 import { COMMAND_MS, LIFETIME_S } from './decisions.ts'
-
-const run = promisify(execFile)
 
 /** Numbers of the system call setitimer(2): Perl's own timers take whole seconds. */
 const SETITIMER: Readonly<Record<string, number>> = {
@@ -108,7 +106,7 @@ export async function runUntil (untilMs: number, command: readonly string[]): Pr
     await run('perl', ['-e', RUN_UNTIL, String(untilMs / 1_000), ...command])
     return true
   } catch (error) {
-    const { signal, stderr = '', message } = error as Error & { readonly signal?: string, readonly stderr?: string }
+    const { signal, stderr = '', message } = error as Partial<ProgramError>
     if (signal === 'SIGALRM' || stderr.endsWith(TOO_LATE)) return false
     throw new Error(`${command.slice(0, 4).join(' ')}: ${stderr.trim() || message}`)
   }

@@ -1,7 +1,8 @@
 /** Whether this node is ready for each address, as it publishes it for the others. */
+
 import type { Context } from '@hivemind/role'
+import { parseProbe, runProbe } from '@hivemind/system'
 import { interfaceProblem } from './interfaces.ts'
-import { runCheck } from './readiness-check.ts'
 import { type AddressView, READINESS, type Readiness, type View } from './view.ts'
 
 /** A check has failed when it fails so often in a row. */
@@ -10,6 +11,9 @@ const FAILURES = 2
 const STANDBY_ROUNDS = 5
 /** A node that could not add an address is not ready for it for so long. */
 const REJECTED_MS = 5_000
+
+/** Errors of the client, such as 404, are answers: a web server without a page for the check works. */
+const PROBE = { timeoutMs: 500, accepts: (status: number): boolean => status < 500 }
 
 export class ReadinessReports {
   /** By IP address. */
@@ -57,10 +61,10 @@ export class ReadinessReports {
 
   async #run (check: string): Promise<string> {
     if (check === '') return ''
-    const problem = await runCheck(check)
-    const failures = problem === '' ? 0 : (this.#failures.get(check) ?? FAILURES - 1) + 1
+    const { ok, reason } = await runProbe(parseProbe(check), PROBE)
+    const failures = ok ? 0 : (this.#failures.get(check) ?? FAILURES - 1) + 1
     this.#failures.set(check, failures)
-    return failures < FAILURES ? '' : problem
+    return failures < FAILURES ? '' : `${check}: ${reason}`.slice(0, 200)
   }
 
   #forget (addresses: readonly AddressView[]): void {

@@ -1,7 +1,8 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
+
 import { hash } from 'node:crypto'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
-import { ADDRESS_KIND, type Address, readAddress } from './address.ts'
+import { ADDRESS, type Address, ANYBODY, readAddress } from './address.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
@@ -30,7 +31,7 @@ export interface View {
 export function selectView ({ self, members, resources, feeds }: RoleState): View {
   const running = members.filter(({ reachable, publishes }) => reachable && publishes?.includes(READINESS) === true)
   const facts = new Map(feeds.filter(({ topic }) => topic === READINESS).map(({ origin, facts }) => [origin, facts]))
-  const read = resources.filter(({ kind }) => kind === ADDRESS_KIND)
+  const read = resources.filter(({ kind }) => kind === ADDRESS.name)
     .sort((one, other) => one.name < other.name ? -1 : 1)
     .map(row => ({ row, address: readAddress(row) }))
   return {
@@ -66,4 +67,23 @@ function byPreference ({ id: address, nodes }: Address): (one: MemberRow, other:
     return `${String(listed).padStart(3, '0')} ${hash('sha256', `${address} ${id}`)}`
   }
   return (one, other) => place(one) < place(other) ? -1 : 1
+}
+
+/** Fields that only the role may change: on them depends that no two nodes have an address. */
+const HELD = ['holder', 'former'] as const
+/** Each node publishes whether it is ready for each of them. */
+const ADDRESSES_MAX = 100
+const NEW = { holder: '', former: ANYBODY }
+
+/** Why an operator may not write an address so; null if nothing is wrong. */
+export function writeProblem (row: ResourceRow, { addresses }: View): string | null {
+  const address = readAddress(row)
+  if (typeof address === 'string') return address
+  const present = addresses.find(({ row: { id } }) => id === row.id)?.address ?? { ...NEW, ip: address.ip }
+  // A node may still have the other one, from a resource that was removed.
+  if (address.ip !== present.ip) return 'ip cannot be changed; remove this address, and add the other one'
+  if (addresses.length >= ADDRESSES_MAX && !addresses.some(({ row: { id } }) => id === row.id))
+    return `there are ${ADDRESSES_MAX} addresses already, the most that there can be`
+  return HELD.every(field => address[field] === present[field]) ? null
+    : `${HELD.join(', ')} are written by the role; use hivemind address move`
 }

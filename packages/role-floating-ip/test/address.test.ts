@@ -1,6 +1,7 @@
 /** What operators write about an address, and what is refused. */
+
 import t from 'tap'
-import { ANYBODY, parseAddress, readAddress } from '../src/address.ts'
+import { ANYBODY, parseAddress, readAddress, storedCheck } from '../src/address.ts'
 
 t.test('an address is read with the length of its prefix', async t => {
   t.same(parseAddress('203.0.113.10/24'), { ip: '203.0.113.10', prefix: 24 })
@@ -16,7 +17,13 @@ t.test('a resource that cannot be used tells why', async t => {
   const read = (definition: object): unknown =>
     readAddress({ id: 'R1', name: 'web', version: 1, definition: { ip: '203.0.113.10', prefix: 24, ...definition } })
   t.match(read({}), { ip: '203.0.113.10', holder: '', former: ANYBODY, nodes: [], check: '' })
-  for (const check of ['http://127.0.0.1:80/', 'https://localhost/healthz', 'tcp://[::1]:443'])
+  for (const check of [
+    'http://127.0.0.1:80/',
+    'https://localhost/healthz',
+    'tcp://[::1]:443',
+    'tcp:[::1]:443',
+    'tcp://my_host:80/'
+  ])
     t.match(read({ check }), { check })
   for (const [definition, problem] of [
     [{ ip: 'x' }, /^ip: expected an IPv4/], [{ prefix: 64 }, /^prefix: expected at most 32/],
@@ -24,4 +31,11 @@ t.test('a resource that cannot be used tells why', async t => {
     [{ check: 'tcp://127.0.0.1' }, /^check: expected/], [{ check: 'file:///etc/passwd' }, /^check: expected/],
     [{ check: 'nginx' }, /^check: expected/], [{ nodes: ['a b'] }, /^nodes\.0: /], [{ other: 1 }, /other/]
   ] as const) t.match(read(definition), problem)
+})
+
+t.test('each spelling of a TCP check is stored as release 0.1.1 reads it', async t => {
+  for (const check of ['tcp:80', 'tcp:127.0.0.1:80', 'tcp://127.0.0.1:80'])
+    t.equal(storedCheck(check), 'tcp://127.0.0.1:80')
+  t.equal(storedCheck('tcp:[::1]:443'), 'tcp://[::1]:443')
+  t.equal(storedCheck('http://127.0.0.1/'), 'http://127.0.0.1/')
 })

@@ -1,8 +1,9 @@
 /** Watches the budgets, and sends each notice once a month, whoever holds the role. */
-import { type BudgetUse, CHANNELS, dueNotices, withNotified } from './budget-notices.ts'
+
 import type { FleetNeeds } from '../fleet.ts'
 import { changeLedger } from '../machines/machine-records.ts'
 import type { FleetContext } from '../machines/provisioner.ts'
+import { type BudgetUse, CHANNELS, dueNotices, withNotified } from './budget-notices.ts'
 import { budgetsOf, presentLedger, spendingOf } from './spending.ts'
 
 /** After a notice could not be sent. */

@@ -1,7 +1,8 @@
 /** Sends notices to a web hook, and by e-mail. */
-import type { BudgetNotice, Channel } from './budget-notices.ts'
+
 import { MAIL_SECRET, WEBHOOK_SECRET } from '../config.ts'
 import type { FleetContext } from '../machines/provisioner.ts'
+import type { BudgetNotice, Channel } from './budget-notices.ts'
 
 export type Notifier = (channel: Channel, notice: BudgetNotice, context: FleetContext) => Promise<boolean>
 

@@ -2,11 +2,11 @@
 import { type Announcement, announcement } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { nextStart, startMsOf } from '../scaling/announcements.ts'
-import type { PoolRow } from '../pool.ts'
 import type { FleetContext } from '../machines/provisioner.ts'
-import { findPool } from './fleet.ts'
+import type { PoolRow } from '../pool.ts'
+import { nextStart, startMsOf } from '../scaling/announcements.ts'
 import type { FleetView } from '../view.ts'
+import { findPool } from './fleet.ts'
 
 const ANNOUNCEMENTS_MAX = 32
 const announcementList = z.array(announcement).default([])

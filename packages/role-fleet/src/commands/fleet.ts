@@ -1,11 +1,11 @@
 /** Requests and commands of the role: `hivemind fleet`. */
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { changeText } from '../scaling/decision-log.ts'
 import type { Fleet, FleetNeeds } from '../fleet.ts'
 import { deletionStateOf, enterState } from '../machines/machine-records.ts'
-import { type PoolRow, PROVIDERS } from '../pool.ts'
 import { type FleetContext, orphansOf } from '../machines/provisioner.ts'
+import { type PoolRow, PROVIDERS } from '../pool.ts'
+import { changeText } from '../scaling/decision-log.ts'
 import { isLost, limitOf, roomOf } from '../scaling/policy.ts'
 import { simulate } from '../scaling/simulation.ts'
 import type { FleetView } from '../view.ts'

@@ -1,19 +1,19 @@
 /** Requests and commands about decisions: `hivemind scale`. */
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { announcementCommands, announcementQueries } from './announce.ts'
 import { usesOf } from '../budgets/budget-watch.ts'
+import { spendingOf } from '../budgets/spending.ts'
+import type { Fleet } from '../fleet.ts'
+import type { FleetContext } from '../machines/provisioner.ts'
+import { type PoolRow, poolProblem } from '../pool.ts'
 import {
   changeText, DECISION_EVENT, decideOn, growthIn, type Inputs, type RecordedDecision, readDecision
 } from '../scaling/decision-log.ts'
-import type { Fleet } from '../fleet.ts'
-import { type PoolRow, poolProblem } from '../pool.ts'
-import type { FleetContext } from '../machines/provisioner.ts'
-import { findPool } from './fleet.ts'
 import type { Decision } from '../scaling/policy.ts'
 import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
-import { spendingOf } from '../budgets/spending.ts'
 import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
+import { announcementCommands, announcementQueries } from './announce.ts'
+import { findPool } from './fleet.ts'
 
 const HISTORY_MAX = 1_000
 const poolName = z.string().describe('Name of the pool.')

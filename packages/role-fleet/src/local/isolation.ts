@@ -2,7 +2,7 @@
  * How machines are separated from this computer: by namespaces of the kernel, or only as processes with an address of
  * their own.
  */
-import { spawnSync } from 'node:child_process'
+import { runSync } from '@hivemind/system'
 import * as z from 'zod'
 import { isLocalhost, type JoinCommand } from './join-command.ts'
 import { SYSTEM_PATH } from './network.ts'
@@ -33,8 +33,8 @@ function namespaceProblem (peers: readonly string[]): string | null {
   if (process.getuid?.() !== 0) return 'that needs root'
   const hidden = peers.find(isLocalhost)
   if (hidden !== undefined) return `they would not reach the voter at ${hidden}`
-  const { error, status, stderr } = spawnSync(
-    'unshare', [...NAMESPACES, 'ip', 'link', 'set', 'lo', 'up'], { encoding: 'utf8', env: { PATH: SYSTEM_PATH } }
-  )
-  return status === 0 ? null : error?.message ?? stderr.trim()
+  try {
+    runSync('unshare', [...NAMESPACES, 'ip', 'link', 'set', 'lo', 'up'], { env: { PATH: SYSTEM_PATH } })
+    return null
+  } catch (error) { return (error as Error).message }
 }

@@ -1,6 +1,8 @@
 /** Records of the machines, in files, so that they are found again after a restart of the role and on another node. */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 
 /** A machine is recorded before it is started, until nothing is left of it. */
@@ -31,9 +33,7 @@ export class MachineDirectory {
 
   add (record: MachineRecord): void {
     if (!NAME.test(record.machine)) throw new Error(`"${record.machine}" is no name of a machine`)
-    const path = this.#fileOf(record.machine)
-    writeFileSync(`${path}.new`, JSON.stringify(record), { mode: 0o600 })
-    renameSync(`${path}.new`, path)
+    replaceFileSync(this.#fileOf(record.machine), JSON.stringify(record))
   }
 
   remove (machine: string): void {

@@ -1,10 +1,13 @@
 /** Starts the agent of a machine, and kills everything that runs on it. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { closeSync, mkdirSync, openSync, readlinkSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { environmentOf, findProgram, processIds, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import { NAMESPACES } from './isolation.ts'
 import type { JoinCommand } from './join-command.ts'
 import { type Bridge, interfaceOf, SYSTEM_PATH } from './network.ts'
@@ -64,7 +67,7 @@ export async function startMachine (machine: NewMachine): Promise<void> {
   const outside = network === null ? null : openSync(OWN_NETWORK, 'r')
   try {
     const child = spawn(program, words, {
-      cwd: home, env: environmentOf(machine), detached: true,
+      cwd: home, env: machineVariables(machine), detached: true,
       stdio: ['pipe', log, log, ...outside === null ? [] : [outside]]
     })
     child.unref()
@@ -79,14 +82,25 @@ async function commandOf (
 ): Promise<readonly string[]> {
   const port = network === null ? await freePort(address) : PORT
   const place = ['--name', machine, '--data-dir', home, '--listen', `${address}:${port}`]
-  const joining = [...command, 'join', ...peers, ...place, '--token-file', '-', '--detach']
+  const joining = [...resolveProgram(command), 'join', ...peers, ...place, '--token-file', '-', '--detach']
   if (network === null) return joining
   const { bridge, gateway } = network
   const given = [home, machine, address, gateway, bridge, interfaceOf(home)]
   return ['unshare', ...NAMESPACES, 'sh', '-euc', BOOT, 'machine', ...given, ...joining]
 }
 
-const environmentOf = ({ home, network }: NewMachine): NodeJS.ProcessEnv => ({
+/**
+ * Roles have a plain PATH, on which a checkout or a user's npm prefix is not. Then `hivemind` is the installation that
+ * runs this role, from its sources if the role is.
+ */
+function resolveProgram (command: readonly string[]): readonly string[] {
+  const [program, ...words] = command
+  if (program !== 'hivemind' || findProgram(program) !== undefined) return command
+  const launcher = fileURLToPath(new URL('../bin/hivemind.js', import.meta.resolve('@hivemind/cli')))
+  return [process.execPath, ...process.execArgv.filter(word => word.startsWith('--conditions')), launcher, ...words]
+}
+
+const machineVariables = ({ home, network }: NewMachine): NodeJS.ProcessEnv => ({
   PATH: network === null ? process.env['PATH'] : SYSTEM_PATH, HOME: home, [MACHINE_VARIABLE]: home,
   // Machines of the same program start faster when they share compiled code.
   NODE_COMPILE_CACHE: join(dirname(home), 'compile-cache')
@@ -110,23 +124,16 @@ export async function killProcesses (home: string): Promise<void> {
   try {
     for (;;) {
       for (const pid of processesOf(home, networks)) {
-        kill(pid)
+        const problem = sendSignal(pid, 'SIGKILL')
+        if (problem !== '') throw new Error(`process ${pid} of ${home}: ${problem}`)
         killed.add(pid)
       }
-      const left = [...killed].filter(pid => parentOf(pid) !== null)
+      const left = [...killed].filter(pid => statOf(pid) !== null)
       if (left.length === 0) return
       if (performance.now() > endMs) throw new Error(`processes of ${home} cannot be killed: ${left.join(', ')}`)
       await delay(POLL_MS)
     }
   } finally { for (const file of networks.values()) closeSync(file) }
-}
-
-function kill (pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-  }
 }
 
 /**
@@ -135,12 +142,12 @@ function kill (pid: number): void {
  */
 function processesOf (home: string, networks: Map<string, number>): readonly number[] {
   const children = new Map<number, number[]>()
-  const living = readdirSync('/proc').map(Number).filter(pid => pid > 1 && parentOf(pid) !== null)
+  const living = processIds().filter(pid => pid > 1 && statOf(pid) !== null)
   const marked = living.filter(pid => isMarked(pid, home))
-  const own = readIfAny(join(home, NETWORK_FILE)).trim()
+  const own = readIfAny(join(home, NETWORK_FILE))?.trim() ?? ''
   for (const pid of marked) if (networkIdOf(pid) === own) openNetwork(pid, own, networks)
   for (const pid of living) {
-    const parent = parentOf(pid) ?? 0
+    const parent = statOf(pid)?.parent ?? 0
     children.set(parent, [...children.get(parent) ?? [], pid])
   }
   const all = new Set([...marked, ...living.filter(pid => networks.has(networkIdOf(pid)))])
@@ -162,19 +169,5 @@ function networkIdOf (pid: number): string {
   } catch { return '' }
 }
 
-/** Parent of a process that runs (proc(5)); null for a dead one. */
-function parentOf (pid: number): number | null {
-  const stat = readIfAny(`/proc/${pid}/stat`)
-  const [state, parent] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return stat === '' || state === 'Z' || state === 'X' ? null : Number(parent)
-}
-
-const isMarked = (pid: number, home: string): boolean => readIfAny(`/proc/${pid}/environ`).split('\0').some(text =>
+const isMarked = (pid: number, home: string): boolean => environmentOf(pid).some(text =>
   text === `${MACHINE_VARIABLE}=${home}` || text.startsWith(`${PROGRAM_VARIABLE}=${home}/`))
-
-/** Processes end at any time, and those of other accounts cannot be read. */
-function readIfAny (path: string): string {
-  try {
-    return readFileSync(path, 'latin1')
-  } catch { return '' }
-}

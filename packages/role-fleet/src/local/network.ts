@@ -2,9 +2,10 @@
  * The network of machines that have namespaces of their own: a bridge on this computer, whose name says to which
  * directory it belongs. Only this computer reaches it.
  */
-import { spawnSync } from 'node:child_process'
+
 import { createHash, randomInt } from 'node:crypto'
 import { networkInterfaces } from 'node:os'
+import { ProgramError, runSync } from '@hivemind/system'
 import * as z from 'zod'
 
 /** `gateway` is the address of the bridge, in a network of 254 addresses. */
@@ -51,8 +52,11 @@ export function makeBridge ({ bridge, gateway }: Bridge): void {
 
 /** It may be gone already. */
 export function removeBridge (bridge: string): void {
-  const { stderr = '' } = runIp('link', 'delete', bridge)
-  if (stderr !== '' && !/Cannot find device/.test(stderr)) throw new Error(stderr.trim())
+  try {
+    ip('link', 'delete', bridge)
+  } catch (error) {
+    if (!(error instanceof ProgramError && error.stderr.includes('Cannot find device'))) throw error
+  }
 }
 
 export const networkOf = (address: string): string => address.slice(0, address.lastIndexOf('.'))
@@ -63,12 +67,4 @@ export const loopbackAddresses = (): ReadonlySet<string> => new Set(
     .map(({ address }) => address)
 )
 
-const runIp = (...words: readonly string[]) =>
-  spawnSync('ip', words, { encoding: 'utf8', env: { PATH: SYSTEM_PATH } })
-
-function ip (...words: readonly string[]): string {
-  const { error, status, stdout, stderr } = runIp(...words)
-  if (error !== undefined) throw error
-  if (status !== 0) throw new Error(`ip ${words.join(' ')}: ${stderr.trim()}`)
-  return stdout
-}
+const ip = (...words: readonly string[]): string => runSync('ip', words, { env: { PATH: SYSTEM_PATH } }).stdout

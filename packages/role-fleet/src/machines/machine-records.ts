@@ -1,10 +1,10 @@
 /** What the role writes about its machines: their states, and their costs when they are gone. */
 
 import type { ResourceRow } from '@hivemind/role'
-import { MACHINES, type MachineDefinition, type MachineRow } from '../pool.ts'
-import type { FleetContext } from './provisioner.ts'
 import { countMachine, type Ledger, ledger } from '../budgets/spending.ts'
+import { MACHINES, type MachineDefinition, type MachineRow } from '../pool.ts'
 import { SPENDING_KIND, SPENDING_NAME } from '../view.ts'
+import type { FleetContext } from './provisioner.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &
   Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired'>>

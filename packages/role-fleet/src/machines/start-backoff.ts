@@ -2,12 +2,13 @@
  * Delays the machines of a pool while the provider refuses them, or while they do not start: each that was created
  * costs a started hour. Changing the pool ends the delay, since pools are known by their version.
  */
+import { backoffMs } from '@hivemind/system'
 import { PROVISION_MS } from './machine-lifecycle.ts'
 
 interface Delay {
   readonly until: number
-  /** The next one is twice as long; 0 while no machine has failed to start. */
-  readonly delayMs: number
+  /** Rounds of machines that did not start. */
+  readonly failures: number
   readonly failedAt: number
 }
 
@@ -16,7 +17,7 @@ const REFUSED_MS = 300_000
 const FAILED_MS = 300_000
 const FAILED_MS_MAX = 86_400_000
 
-const NONE: Delay = { until: 0, delayMs: 0, failedAt: 0 }
+const NONE: Delay = { until: 0, failures: 0, failedAt: 0 }
 
 export class StartBackoff {
   readonly #delays = new Map<string, Delay>()
@@ -26,7 +27,7 @@ export class StartBackoff {
     const delay = this.#delays.get(pool) ?? NONE
     if (now < delay.until) return false
     // By then it is ready, or has failed.
-    if (delay.delayMs > 0) this.#delays.set(pool, { ...delay, until: now + 2 * PROVISION_MS })
+    if (delay.failures > 0) this.#delays.set(pool, { ...delay, until: now + 2 * PROVISION_MS })
     return true
   }
 
@@ -40,10 +41,10 @@ export class StartBackoff {
    * @returns how long the pool waits
    */
   failed (pool: string, ordered: number, now: number): number {
-    const { failedAt, delayMs: before } = this.#delays.get(pool) ?? NONE
-    if (ordered < failedAt) return before
-    const delayMs = before === 0 ? FAILED_MS : Math.min(before * 2, FAILED_MS_MAX)
-    this.#delays.set(pool, { until: now + delayMs, delayMs, failedAt: now })
+    const before = this.#delays.get(pool) ?? NONE
+    const failures = ordered < before.failedAt ? before.failures : before.failures + 1
+    const delayMs = backoffMs(failures, FAILED_MS, FAILED_MS_MAX)
+    if (failures > before.failures) this.#delays.set(pool, { until: now + delayMs, failures, failedAt: now })
     return delayMs
   }
 

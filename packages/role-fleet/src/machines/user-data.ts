@@ -4,8 +4,8 @@
  */
 
 import { USER_DATA_SECRET } from '../config.ts'
-import { PROVISION_MS } from './machine-lifecycle.ts'
 import type { MachineRow } from '../pool.ts'
+import { PROVISION_MS } from './machine-lifecycle.ts'
 import type { FleetContext } from './provisioner.ts'
 
 /** Used unless there is a secret `fleet-user-data`. */

@@ -5,8 +5,8 @@
  */
 import { MACHINE_STATES } from '@hivemind/contracts'
 import * as z from 'zod'
-import { type Decision, decide, type Policy, type ScaledMachine, type Statistic } from './policy.ts'
 import type { Growth, Waits } from '../waits/wait-policy.ts'
+import { type Decision, decide, type Policy, type ScaledMachine, type Statistic } from './policy.ts'
 
 /** The event that contains a decision. */
 export const DECISION_EVENT = 'fleet-scaled'

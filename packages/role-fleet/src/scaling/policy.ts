@@ -4,10 +4,10 @@
  * Pure. Unknown is not zero: nothing is decided while a report is missing.
  */
 import type { MachineState } from '@hivemind/contracts'
-import type { Announced } from './announcements.ts'
 import { PROVISION_MS } from '../machines/machine-lifecycle.ts'
 import type { Pool } from '../pool.ts'
 import { proposeByWaits, type WaitPolicy, type Waits } from '../waits/wait-policy.ts'
+import type { Announced } from './announcements.ts'
 
 export type Policy = Pick<
   Pool, 'minimum' | 'maximum' | 'connections' | 'freeLow' | 'freeHigh' | 'idleSeconds' | 'price' | 'budget'

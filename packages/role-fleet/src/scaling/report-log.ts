@@ -1,6 +1,7 @@
 /** When each node reported last, by the clock of this node, since those of other nodes may be wrong. */
-import type { Statistic } from './policy.ts'
+
 import type { FleetView, Report } from '../view.ts'
+import type { Statistic } from './policy.ts'
 
 /** Connections of a node, and when the report arrived. */
 interface CurrentReport { readonly active: number, readonly capacity: number, readonly at: number }

@@ -1,7 +1,7 @@
 /** Remembers what a decision on response times needs besides the newest reports: since when a route has been slow. */
 
-import { growthIn, type RecordedDecision } from '../scaling/decision-log.ts'
 import type { PoolRow } from '../pool.ts'
+import { growthIn, type RecordedDecision } from '../scaling/decision-log.ts'
 import { ReportLog } from '../scaling/report-log.ts'
 import type { Balancer, FleetView, Report } from '../view.ts'
 import { serviceLoad } from './service-load.ts'
