@@ -3,6 +3,7 @@ import t from 'tap'
 import { fixLayout, layoutProblems } from '../tidy/layout.ts'
 import { leakProblems } from '../tidy/leaks.ts'
 import { manifest } from '../tidy/repository.ts'
+import { sharedCodeProblems } from '../tidy/shared-code.ts'
 import { type Problem, type Source, source } from '../tidy/source.ts'
 import { unreachableFiles } from '../tidy/unreachable-files.ts'
 import { nameProblems } from '../tidy/vague-names.ts'
@@ -40,6 +41,14 @@ t.test('a TODO comment needs an issue number', async t => {
   const [later, broken] = ['TO' + 'DO', 'FIX' + 'ME']
   t.same(lines(leakProblems(code(`// ${later} tidy up`, '/* a', ` * ${broken} */`, `// ${later} #12: tidy up`,
     `const a = '// ${later}'`, `const b = \`\${c} // ${later}\``))), [1, 3])
+})
+
+t.test('copies of shared code are rejected', async t => {
+  const found = (...rows: string[]): number[] => lines(sharedCodeProblems(code(...rows)))
+  t.same(found(
+    "import { execFile } from 'node:child_process'", 'writeFileSync(next, text)', 'renameSync(next, path)',
+    'read(`/proc/$' + '{pid}/stat`)', 'Math.min(FIRST_MS * 2 ** (failures - 1), MAX_MS)'), [1, 2, 4, 5])
+  t.same(found("import type { ChildProcess } from 'node:child_process'", 'renameSync(log, old)'), [])
 })
 
 t.test('layout errors are found and corrected', async t => {

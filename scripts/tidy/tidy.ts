@@ -11,6 +11,7 @@ import { oldNameProblems } from './old-names.ts'
 import { importProblems, manifestProblems } from './package-imports.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
+import { sharedCodeProblems } from './shared-code.ts'
 import { type Ratchet, sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { unreachableFiles } from './unreachable-files.ts'
@@ -25,6 +26,7 @@ export function tidy ({ sources, manifests, started }: Repository, ratchet: Ratc
       ...nameProblems(source),
       ...oldNameProblems(source),
       ...leakProblems(source),
+      ...sharedCodeProblems(source),
       ...layoutProblems(source)
     ]),
     ...manifests.flatMap(manifest => manifestProblems(manifest, sources)),

@@ -1,7 +1,7 @@
 import t from 'tap'
-import { formatBytes, formatCount, formatDuration } from '../src/output/units.ts'
+import { formatCount, formatDuration } from '../src/output/units.ts'
 
-t.test('durations, counts and sizes are formatted briefly', async t => {
+t.test('durations and counts are formatted briefly', async t => {
   t.equal(formatDuration(340.4), '340 ms')
   t.equal(formatDuration(12_430), '12.4 s')
   t.equal(formatDuration(200_000), '3 m 20 s')
@@ -9,6 +9,4 @@ t.test('durations, counts and sizes are formatted briefly', async t => {
   t.equal(formatDuration(-5), '0 ms')
   t.equal(formatCount(1_234_567), '1 234 567')
   t.equal(formatCount(999), '999')
-  t.equal(formatBytes(512), '512 B')
-  t.equal(formatBytes(84.2 * 1024 * 1024), '84.2 MiB')
 })

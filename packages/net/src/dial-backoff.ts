@@ -5,6 +5,8 @@
  * found soon. A peer that accepts connections but does not finish the handshake is busy, and each dial makes it
  * busier: there the pause grows to 40 seconds.
  */
+
+import { backoffMs } from '@hivemind/base'
 import { NET_LIMITS } from './limits.ts'
 
 export interface DialBackoff {
@@ -23,7 +25,7 @@ export function recordAttempt (backoff: DialBackoff): void {
 export function recordFailure (backoff: DialBackoff, tookMs: number): void {
   backoff.timeouts = tookMs < NET_LIMITS.dialTimedOutMs ? 0 : backoff.timeouts + 1
   if (backoff.timeouts < 2) return
-  backoff.pauseMs = Math.min(NET_LIMITS.dialTimeoutMs * 2 ** (backoff.timeouts - 1), NET_LIMITS.busyBackoffMsMax)
+  backoff.pauseMs = backoffMs(backoff.timeouts, NET_LIMITS.dialTimeoutMs, NET_LIMITS.busyBackoffMsMax)
 }
 
 /** A connect probe got no response either: the peer is unreachable, not busy. */

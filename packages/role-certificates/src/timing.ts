@@ -1,5 +1,6 @@
 /** When certificates are ordered, renewed and tried again. Pure. */
 import { createHash } from 'node:crypto'
+import { backoffMs } from '@hivemind/system'
 import type { Certificate } from './certificate.ts'
 
 const MINUTE_MS = 60_000
@@ -33,7 +34,7 @@ export function renewalTime (
 export function retryDelayMs (failures: number, isReached: boolean): number {
   return isReached
     ? Math.min(FAILED_MS_MAX, FAILED_MS * FAILED_FACTOR ** (failures - 1))
-    : Math.min(UNREACHABLE_MS_MAX, UNREACHABLE_MS * 2 ** (failures - 1))
+    : backoffMs(failures, UNREACHABLE_MS, UNREACHABLE_MS_MAX)
 }
 
 /** Milliseconds until the role may order again, by the limits of CAs. */

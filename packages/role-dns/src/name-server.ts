@@ -5,9 +5,9 @@
  * Reads key files, and keeps `serials.json` in its working directory, so that serials never go back.
  */
 import { randomInt } from 'node:crypto'
-import { renameSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { Context } from '@hivemind/role'
+import { replaceFileSync } from '@hivemind/system'
 import { nodesOf, rangesOf } from './clients.ts'
 import type { Config } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
@@ -169,8 +169,7 @@ export class NameServer {
   /** If this fails, serials still rise after a restart, unless the clock was set back: they start at the time. */
   #saveSerials (): void {
     try {
-      writeFileSync(`${SERIALS}.next`, JSON.stringify(Object.fromEntries(this.#serials)))
-      renameSync(`${SERIALS}.next`, SERIALS)
+      replaceFileSync(SERIALS, JSON.stringify(Object.fromEntries(this.#serials)), { durable: false })
     } catch (error) {
       this.#context.log('warn', 'the zone serials cannot be saved', { error: String(error) })
     }

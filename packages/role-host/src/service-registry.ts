@@ -3,7 +3,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Context, SERVICES } from '@hivemind/role'
-import { runCheck } from './health-check.ts'
+import { runProbe } from '@hivemind/system'
 import { factOf, type Health, initialHealth, nextHealth, SERVICES_MAX, type Service } from './service.ts'
 import { readServices, writeServices } from './services-file.ts'
 
@@ -75,7 +75,7 @@ export class ServiceRegistry {
   async #check (registered: RegisteredService, check: NonNullable<Service['check']>): Promise<void> {
     const { service, cancel: { signal } } = registered
     while (!signal.aborted) {
-      const result = await runCheck(check, service.timeoutMs, signal)
+      const result = await runProbe(check, { timeoutMs: service.timeoutMs, signal })
       if (signal.aborted) return
       const before = registered.health.state
       registered.health = nextHealth(registered.health, result, service, Date.now())

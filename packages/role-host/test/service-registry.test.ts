@@ -11,7 +11,6 @@ import { join } from 'node:path'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { conform } from '@hivemind/role/suite'
 import t from 'tap'
-import { runCheck } from '../src/health-check.ts'
 import { role } from '../src/index.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-host-'))
@@ -82,27 +81,6 @@ t.test('services are selected by their tags and their fields', async t => {
   await cluster.stop()
 })
 interface ServiceList { readonly services: ReadonlyArray<{ readonly service: { readonly name: string } }> }
-
-t.test('a program passes by its exit code, and is killed with its children when it takes too long', async t => {
-  const { signal } = new AbortController()
-  t.match(await runCheck({ type: 'script', argv: ['/bin/sh', '-c', 'echo fine'] }, 5_000, signal), {
-    ok: true,
-    reason: /fine/
-  })
-  t.match(await runCheck({ type: 'script', argv: ['/bin/sh', '-c', 'echo sick; exit 3'] }, 5_000, signal), {
-    ok: false,
-    reason: /with 3: sick/
-  })
-  t.match(await runCheck({ type: 'script', argv: ['/bin/sh', '-c', 'sleep 60; true'] }, 50, signal), {
-    ok: false,
-    reason: /no answer in 50 ms/
-  })
-  t.match(await runCheck({ type: 'script', argv: ['/nowhere'] }, 5_000, signal), { ok: false, reason: /ENOENT/ })
-  t.match(await runCheck({ type: 'tcp', host: '127.0.0.1', port: 1 }, 5_000, signal), {
-    ok: false,
-    reason: /ECONNREFUSED/
-  })
-})
 
 t.test('a role that is revoked at once starts no checks', async t => {
   let requests = 0

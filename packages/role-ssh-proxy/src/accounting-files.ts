@@ -5,9 +5,10 @@
  * role counts both, and deletes a file only after the ledger with its last bytes is on disk.
  */
 import { appendFileSync, mkdirSync } from 'node:fs'
-import { open, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
+import { readIfAny, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
 import { countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from './accounting.ts'
 import { connectionName, measureSockets } from './accounting-session.ts'
@@ -43,27 +44,14 @@ function readRecord (text: string): SessionRecord & { readonly isDamaged: boolea
 }
 
 /** @throws when the file is damaged, because counting from zero would give everybody a new quota */
-async function readLedger (): Promise<Ledger> {
-  const text = await readFile(LEDGER, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null
-    throw error
-  })
+function readLedger (): Ledger {
+  const text = readIfAny(LEDGER)
   if (text === null) return EMPTY_LEDGER
   try {
     return ledgerSchema.parse(JSON.parse(text))
   } catch {
     throw new Error(`${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to begin at zero`)
   }
-}
-
-/** It is on disk before it replaces the present one. */
-async function writeLedger (text: string): Promise<void> {
-  const file = await open(`${LEDGER}.new`, 'w', 0o600)
-  try {
-    await file.writeFile(text)
-    await file.sync()
-  } finally { await file.close() }
-  await rename(`${LEDGER}.new`, LEDGER)
 }
 
 /** How often the ledger is saved. Only a crash of the whole machine loses what was counted since then. */
@@ -78,7 +66,7 @@ export class Accounting {
 
   /** Count what all sessions have moved until now. */
   async count (users: ReadonlySet<string>, now: number, log: Context<unknown>['log']): Promise<Ledger> {
-    this.#ledger ??= await readLedger()
+    this.#ledger ??= readLedger()
     // In this order: a session that has a file and is not open any more has written everything.
     const ids = await readdir(DIRECTORY).catch(() => [])
     const connections = new Map((readState()?.connections ?? []).map(one => [one.id, one]))
@@ -91,7 +79,7 @@ export class Accounting {
 
   async #save (ledger: Ledger, ended: readonly string[]): Promise<void> {
     const text = JSON.stringify(ledger)
-    if (text !== this.#saved) await writeLedger(text)
+    if (text !== this.#saved) await replaceFile(LEDGER, text)
     this.#saved = text
     this.#savedMs = performance.now()
     for (const id of ended) {

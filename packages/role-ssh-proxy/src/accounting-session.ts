@@ -5,16 +5,12 @@
  * socket: the kernel keeps the counters until the last process closes it, also when the client has reset the
  * connection. So they are complete whichever of our own processes was restarted, and no privileges are needed.
  */
-import { execFile } from 'node:child_process'
 import { resolve } from 'node:path'
-import { promisify } from 'node:util'
+import { run } from '@hivemind/system'
 
 export const SHELL = '/bin/sh'
 export const PERL = '/usr/bin/perl'
 export const SS = '/usr/bin/ss'
-
-const run = promisify(execFile)
-const OUTPUT_BYTES_MAX = 64 << 20
 
 /** `tcpi_bytes_acked` and `tcpi_bytes_received` of linux/tcp.h, by getsockopt(IPPROTO_TCP, TCP_INFO). */
 const REPORT = `my ($sent, $received) = unpack 'x120 Q2', getsockopt STDIN, 6, 11;
@@ -56,6 +52,6 @@ export function parseSockets (output: string): ReadonlyMap<string, number> {
 export async function measureSockets (ports: ReadonlySet<number>): Promise<ReadonlyMap<string, number>> {
   if (ports.size === 0) return new Map()
   const filter = [...ports].flatMap((port, at) => [...at === 0 ? [] : ['or'], 'sport', '=', `:${port}`])
-  const { stdout } = await run(SS, ['-tniHO', ...filter], { maxBuffer: OUTPUT_BYTES_MAX })
+  const { stdout } = await run(SS, ['-tniHO', ...filter])
   return parseSockets(stdout)
 }

@@ -1,13 +1,11 @@
 /** How users log in on this node: all as one account, or each as one that the role creates for him. */
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
+
+import { run } from '@hivemind/system'
 import { type SyncedAccounts, syncAccounts } from './accounts-sync.ts'
 import type { Config } from './config.ts'
 import { loginOf, SSHD } from './config-check.ts'
 import { PAM_SERVICE, removePamService, writePamService } from './pam.ts'
 import type { Login } from './sshd-files.ts'
-
-const run = promisify(execFile)
 
 /** Who may log in; `names` is null for everybody. */
 export interface PreparedAccounts extends Pick<SyncedAccounts, 'problem'> {

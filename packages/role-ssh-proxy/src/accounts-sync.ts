@@ -1,24 +1,18 @@
 /** Keeps the system accounts of this node as the users are, with vipw(8), which locks them against other programs. */
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import { NAMES } from '@hivemind/role'
+import { type ProgramError, readIfAny, replaceFileSync, run } from '@hivemind/system'
 import { ownAccounts, type WantedAccounts } from './accounts.ts'
-import { readIfAny, replaceFile } from './sessions.ts'
+import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 
 export const VIPW = '/usr/sbin/vipw'
 const PASSWD = '/etc/passwd'
 const WANTED_FILE = 'accounts.json'
-const EDITOR = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? './accounts-editor.ts' : './accounts-editor.js', import.meta.url)
-)
+const EDITOR = scriptPath(new URL('./accounts-editor.ts', import.meta.url))
 
 /** A directory service may not answer, and another program may keep the accounts locked. */
 const TIMEOUT_MS = 30_000
-
-const run = promisify(execFile)
 
 /** The comment of our accounts names the directory of the role, so that several agents of a computer have their own. */
 export const commentOf = (): string => `hivemind ssh-proxy ${encodeURI(resolve('.')).replaceAll(':', '%3A')}`
@@ -53,13 +47,13 @@ async function editPasswd (names: readonly string[]): Promise<void> {
   const wanted = possible.filter(name => !others.has(name))
   if (present.size === wanted.length && wanted.every(name => present.has(name))) return
   const { lastUid } = JSON.parse(readIfAny(WANTED_FILE) ?? '{}') as Partial<WantedAccounts>
-  replaceFile(WANTED_FILE, JSON.stringify({ names: wanted, lastUid } satisfies WantedAccounts))
+  replaceFileSync(WANTED_FILE, JSON.stringify({ names: wanted, lastUid } satisfies WantedAccounts))
   await run(VIPW, ['-q'], {
-    timeout: TIMEOUT_MS,
+    timeoutMs: TIMEOUT_MS,
     env: {
       PATH: process.env['PATH'], EDITOR: '"$ACCOUNTS_NODE" "$ACCOUNTS_EDITOR" "$ACCOUNTS_COMMENT" "$ACCOUNTS_NAMES"',
       ACCOUNTS_NODE: process.execPath, ACCOUNTS_EDITOR: EDITOR, ACCOUNTS_COMMENT: comment,
-      ACCOUNTS_NAMES: resolve(WANTED_FILE)
+      ACCOUNTS_NAMES: resolve(WANTED_FILE), NODE_OPTIONS: NODE_OPTIONS.join(' ')
     }
   })
 }
@@ -68,9 +62,9 @@ async function editPasswd (names: readonly string[]): Promise<void> {
 async function foreignAccounts (names: readonly string[]): Promise<ReadonlySet<string>> {
   const found = new Set<string>()
   for (let at = 0; at < names.length; at += 500) {
-    const { stdout } = await run('getent', ['passwd', '--', ...names.slice(at, at + 500)], { timeout: TIMEOUT_MS })
-      .catch((error: { readonly code?: unknown, readonly stdout: string }) => {
-        if (error.code !== 2) throw error // 2: some were not found.
+    const { stdout } = await run('getent', ['passwd', '--', ...names.slice(at, at + 500)], { timeoutMs: TIMEOUT_MS })
+      .catch((error: ProgramError) => {
+        if (error.exitCode !== 2) throw error // 2: some were not found.
         return error
       })
     for (const line of stdout.split('\n')) found.add(line.slice(0, line.indexOf(':')))

@@ -3,8 +3,10 @@
  *
  * Pure: a node and the holder of the role `accounts` decide alike.
  */
+
+import { formatDecimalSize } from '@hivemind/system'
 import { expiryTime } from './expiry.ts'
-import { bytesIn, type DailyBytes, parseQuota, periodAt, sizeText } from './quota.ts'
+import { bytesIn, type DailyBytes, parseQuota, periodAt } from './quota.ts'
 import type { User } from './user.ts'
 
 /** `until`: when that ends by itself, in milliseconds; Infinity for never. */
@@ -30,7 +32,7 @@ export function isAdmitted (
   if (limit === 'invalid') return refuse('quota', `quota is "${quota}", expected one such as 50GB/month`)
   const used = limit === null ? 0 : bytesIn(limit.period, usage, now)
   if (limit === null || used < limit.bytes) return { admitted: true }
-  return refuse('quota', `quota of ${quota} used up: ${sizeText(used)}`, periodAt(limit.period, now).end)
+  return refuse('quota', `quota of ${quota} used up: ${formatDecimalSize(used)}`, periodAt(limit.period, now).end)
 }
 
 /** Somebody may have written it without the commands. */

@@ -1,9 +1,8 @@
 /** Checks settings beyond their schema on a node that runs the role: its programs, the account, and the port. */
-import { execFile } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { userInfo } from 'node:os'
-import { promisify } from 'node:util'
 import { type ConfigCheck, portProblem } from '@hivemind/role'
+import { run } from '@hivemind/system'
 import { PERL, SS } from './accounting-session.ts'
 import { VIPW } from './accounts-sync.ts'
 import { addressOf, type Config } from './config.ts'
@@ -16,7 +15,6 @@ const PROGRAMS: ReadonlyArray<readonly [path: string, name: string]> = [
   [SSHD, 'openssh-server'], [SSH_KEYGEN, 'openssh-client'], [GREP, 'grep'],
   [SS, 'iproute2'], [PERL, 'perl-base']
 ]
-const run = promisify(execFile)
 
 /** The account that everybody logs in as. Only root can let users log in as another one. */
 export const loginOf = ({ login }: Pick<Config, 'login'>): string => {

@@ -3,7 +3,6 @@
  * to permitted targets. See docs/ssh-proxy.md.
  */
 
-import { fileURLToPath } from 'node:url'
 import { CONNECTIONS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { userProblem } from './access.ts'
@@ -12,17 +11,13 @@ import { SESSIONS } from './candidates.ts'
 import { config } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { SshProxy } from './proxy.ts'
+import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 import { readState } from './sessions.ts'
 import { PROGRAM } from './statistics.ts'
 import { userOf } from './user.ts'
 import { reportAsks, reportCommands } from './user-reports.ts'
 import { trackView, USERS } from './view.ts'
 import { WITHDRAWN } from './withdrawals.ts'
-
-/** The program that accepts connections and starts sshd. */
-const LISTENER = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? './listener.ts' : './listener.js', import.meta.url)
-)
 
 const proxy = new SshProxy()
 
@@ -43,7 +38,7 @@ export const role = defineRole({
   processes: {
     [PROGRAM]: {
       lifetime: 'role',
-      command: [process.execPath, LISTENER],
+      command: [process.execPath, ...NODE_OPTIONS, scriptPath(new URL('./listener.ts', import.meta.url))],
       ready: async ({ process }) => readState()?.pid === (await process(PROGRAM).status()).pid,
       outlives: ['updating', 'stopping', 'degraded']
     }

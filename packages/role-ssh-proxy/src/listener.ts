@@ -9,11 +9,10 @@ import { createHash, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
+import { replaceFileSync } from '@hivemind/system'
 import { makeSessionDirectory, recordUser, sessionFile } from './accounting-files.ts'
 import { endpointOf, SHELL, sessionArguments } from './accounting-session.ts'
-import {
-  type Connection, digestOf, endSession, FILES, type ListenerSettings, readState, replaceFile, startOf
-} from './sessions.ts'
+import { type Connection, digestOf, endSession, FILES, type ListenerSettings, readState, startOf } from './sessions.ts'
 
 /** Clients that have not logged in yet; sshd limits them to the same number by default. */
 const PENDING_MAX = 100
@@ -195,7 +194,7 @@ class Listener {
     const state = {
       pid: process.pid, applied: this.#applied, problem: this.#problem, connections: [...this.#connections.values()]
     }
-    replaceFile(FILES.state, JSON.stringify(state))
+    replaceFileSync(FILES.state, JSON.stringify(state), { durable: false })
   }
 }
 

@@ -5,8 +5,9 @@
  */
 import { rm } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { commentOf } from './accounts-sync.ts'
-import { FILES, readIfAny, replaceFile } from './sessions.ts'
+import { FILES } from './sessions.ts'
 
 /** sshd takes its own name for that of the service, until release 9.8; since then the name is a setting. */
 export const PAM_SERVICE = basename(FILES.sshd)
@@ -26,7 +27,7 @@ const headOf = (): string => `${FIRST_LINE}\n# ${commentOf()}\n`
 export function writePamService (): void {
   const present = readIfAny(FILE)
   if (present === null || (present.startsWith(FIRST_LINE) && !present.endsWith(RULES)))
-    replaceFile(FILE, `${headOf()}${RULES}`)
+    replaceFileSync(FILE, `${headOf()}${RULES}`)
 }
 
 /** Remove the file if this role has written it. One that it may not read is that of another agent, which is root. */

@@ -1,20 +1,19 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
 
-import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Context, Self } from '@hivemind/role'
+import { readIfAny, replaceFileSync, run } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from './access.ts'
 import { loginFor, prepareAccounts, removeAccounts } from './accounts-login.ts'
 import { addressOf, type Config, groupsWithTargets } from './config.ts'
 import { GREP, SSH_KEYGEN, SSHD } from './config-check.ts'
-import { digestOf, endSession, FILES, readIfAny, readState, replaceFile } from './sessions.ts'
+import { digestOf, endSession, FILES, readState } from './sessions.ts'
 import { authorizedKeys, linesOf, linesOfPresentKeys, sshdConfigText } from './sshd-files.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { USERS, type View } from './view.ts'
@@ -28,7 +27,6 @@ const POLL_MS = 10
 /** When accounts that could not be created are tried again. */
 const ACCOUNTS_RETRY_MS = 60_000
 
-const run = promisify(execFile)
 type ProxyContext = Context<Config, View>
 
 /** What a node has applied. */
@@ -170,7 +168,7 @@ export class SshProxy {
     const text = this.#textOf(lines)
     this.#written = { text, lines }
     for (const [path, content] of [[FILES.authorizedKeys, text], [FILES.settings, settings]] as const)
-      if (readIfAny(path) !== content) replaceFile(path, content)
+      if (readIfAny(path) !== content) replaceFileSync(path, content, { durable: false })
     const program = context.process(PROGRAM)
     const { pid } = await program.status()
     const started = await program.start()
@@ -190,7 +188,7 @@ export class SshProxy {
     if (userInfo().uid === 0) mkdirSync(RUNTIME_DIRECTORY, { recursive: true, mode: 0o755 })
     await writeHostKey(context)
     if (!existsSync(FILES.sshd)) symlinkSync(SSHD, FILES.sshd)
-    if (view.isDraining) replaceFile(FILES.notice, noticeText(self.name))
+    if (view.isDraining) replaceFileSync(FILES.notice, noticeText(self.name), { durable: false })
     const paths = {
       hostKey: resolve(FILES.hostKey), authorizedKeys: resolve(FILES.authorizedKeys), grep: GREP,
       notice: view.isDraining ? resolve(FILES.notice) : null
@@ -199,9 +197,9 @@ export class SshProxy {
     const files = `${text}${readIfAny(FILES.hostKey)}`
     if (files === this.#testedFiles) return
     const next = `${FILES.sshdConfig}.next`
-    replaceFile(next, text)
+    replaceFileSync(next, text, { durable: false })
     await run(SSHD, ['-t', '-f', resolve(next)])
-    replaceFile(FILES.sshdConfig, text)
+    replaceFileSync(FILES.sshdConfig, text)
     await rm(next)
     this.#testedFiles = files
   }
@@ -216,7 +214,7 @@ async function writeHostKey ({ secret }: ProxyContext): Promise<void> {
   const present = readIfAny(FILES.hostKey)
   try {
     const shared = `${(await secret(HOST_KEY_SECRET)).trim()}\n`
-    if (shared !== present) replaceFile(FILES.hostKey, shared)
+    if (shared !== present) replaceFileSync(FILES.hostKey, shared)
   } catch (error) {
     if (present !== null) return
     if ((error as { readonly code?: string }).code !== 'HIVE_SECRET_UNKNOWN') throw error

@@ -6,10 +6,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { logSchemas, USER } from '@hivemind/contracts'
 import { type Context, defineAsk, defineRole, type RoleFact } from '@hivemind/role'
+import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { USAGE } from './accounting.ts'
 import { type AccountsView, trackAccounts } from './accounts-view.ts'
-import { bytesIn, type DailyBytes, parseQuota, periodAt, sizeText } from './quota.ts'
+import { bytesIn, type DailyBytes, parseQuota, periodAt } from './quota.ts'
 import { suspensionChange } from './suspension.ts'
 import { USAGE_KIND } from './usage-log.ts'
 import { type User, userOf } from './user.ts'
@@ -97,8 +98,8 @@ function usageRow (user: User, { present }: AccountsView, now: number) {
   const period = quota?.period ?? 'month'
   const bytes = bytesIn(period, days, now)
   return {
-    name: user.name, used: sizeText(bytes), bytes, quota: user.quota,
-    left: quota === null ? '' : sizeText(Math.max(0, quota.bytes - bytes)), period,
+    name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota,
+    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
     until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
     days: Object.fromEntries(Object.entries(days).sort())
   }

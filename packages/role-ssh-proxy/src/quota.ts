@@ -4,6 +4,7 @@
  * Pure.
  */
 import { parseSize } from '@hivemind/role'
+import { formatExactSize } from '@hivemind/system'
 
 export type Period = 'day' | 'week' | 'month'
 export interface Quota { readonly bytes: number, readonly period: Period }
@@ -36,18 +37,7 @@ export function parseQuota (text: string): Quota | null {
 /** As it is stored: `50GB/month`; empty for no limit. */
 export function quotaText (quota: Quota | null): string {
   if (quota === null) return ''
-  return `${sizeText(quota.bytes, true)}/${quota.period}`
-}
-
-/** @param exact - whether it must be read again as the same size */
-export function sizeText (bytes: number, exact = false): string {
-  const units = exact ? ['TiB', 'TB', 'GiB', 'GB', 'MiB', 'MB', 'KiB', 'KB'] : ['TB', 'GB', 'MB', 'KB']
-  for (const unit of units) {
-    const size = (unit.includes('i') ? 1024 : 1000) ** ('KMGT'.indexOf(unit[0] ?? '') + 1)
-    if (exact ? bytes > 0 && bytes % size === 0 : bytes >= size)
-      return `${exact ? bytes / size : Number((bytes / size).toPrecision(3))}${unit}`
-  }
-  return `${bytes}B`
+  return `${formatExactSize(quota.bytes)}/${quota.period}`
 }
 
 /** The period that contains a time: its first day, and the first one after it. In milliseconds. */

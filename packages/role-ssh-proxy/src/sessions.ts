@@ -1,6 +1,6 @@
 /** Connections of this node, which the listener saves in a file and the role reads. */
 import { createHash } from 'node:crypto'
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readIfAny, sendSignal, statOf } from '@hivemind/system'
 
 export interface Connection {
   /** Unique, also over restarts. */
@@ -48,45 +48,19 @@ export interface ListenerSettings {
   readonly connectionsMax: number
 }
 
-/** Replace a file at once, readable for its owner only. */
-export function replaceFile (path: string, text: string): void {
-  writeFileSync(`${path}.new`, text, { mode: 0o600 })
-  renameSync(`${path}.new`, path)
-}
-
-/** @returns null when the file does not exist */
-export function readIfAny (path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-    throw error
-  }
-}
-
 /** @returns null before the first listener has started */
 export function readState (): ListenerState | null {
   const text = readIfAny(FILES.state)
   return text === null ? null : JSON.parse(text) as ListenerState
 }
 
-/** Start time of a process (proc(5)); null when it does not run. */
-export function startOf (pid: number): string | null {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    return fields[0] === 'Z' ? null : fields[19] ?? null
-  } catch { return null }
-}
+/** Start time of a process; null when it does not run. */
+export const startOf = (pid: number): string | null => statOf(pid)?.start ?? null
 
 /** End the sshd of a connection. @returns whether it was still running */
 export function endSession ({ pid, start }: Pick<Connection, 'pid' | 'start'>): boolean {
   if (startOf(pid) !== start) return false
-  try {
-    process.kill(-pid, 'SIGTERM')
-    return true
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false
-    throw error
-  }
+  const problem = sendSignal(-pid, 'SIGTERM')
+  if (problem !== '') throw new Error(`session ${pid}: ${problem}`)
+  return true
 }

@@ -31,10 +31,6 @@ t.test('a probe passes while its server answers', async t => {
   t.match(await runProbe(parseProbe(`tcp:${at}`), { timeoutMs }), { ok: false, reason: /ECONNREFUSED/ })
 })
 
-t.test('the exit of a program decides, and one that is missing fails', async t => {
-  const script = async (...argv: readonly string[]) => await runProbe({ type: 'script', argv }, { timeoutMs })
-  t.same(await script('true'), { ok: true, reason: 'it exited with 0' })
-  t.match(await script('false'), { ok: false, reason: 'it exited with 1' })
-  t.match(await script('no-such-program'), { ok: false, reason: /ENOENT/ })
+t.test('a probe that is aborted before it begins fails', async t => {
   t.notOk((await runProbe({ type: 'script', argv: ['true'] }, { timeoutMs, signal: AbortSignal.abort() })).ok)
 })

@@ -3,10 +3,10 @@
  * (kernel/membership/failure-age.ts). A crash loses the time since the last save.
  */
 import { readFileSync } from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { nodeId, index as toIndex } from '@hivemind/base'
 import type { FailureAge } from '@hivemind/kernel'
+import { replaceFile } from '@hivemind/system'
 
 const FILE = 'failures.json'
 const SAVE_MS = 600_000
@@ -50,9 +50,6 @@ export class FailureAgeFile {
     const text = JSON.stringify(this.#ages())
     if (text === this.#saved) return
     this.#saved = text
-    try {
-      await writeFile(`${this.#path}.new`, text, { mode: 0o600 })
-      await rename(`${this.#path}.new`, this.#path)
-    } catch { /* The previous file remains. */ }
+    await replaceFile(this.#path, text).catch(() => {}) // The previous file remains.
   }
 }

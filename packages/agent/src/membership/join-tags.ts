@@ -4,13 +4,14 @@
  * A file keeps them until the log has them, since the token is deleted when the node becomes a member.
  */
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeJoinToken } from '@hivemind/api'
 import type { NodeId, Tags } from '@hivemind/base'
 import type { Control, Draft } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
+import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../logging.ts'
 
 export interface JoinTagsNeeds {
@@ -57,8 +58,7 @@ function pendingTags (dataDirectory: string, path: string): Tags | null {
   if (!existsSync(token)) return null
   const { tags } = decodeJoinToken(readFileSync(token, 'utf8'))
   if (tags === undefined) return null
-  writeFileSync(`${path}.new`, JSON.stringify(tags), { mode: 0o600 })
-  renameSync(`${path}.new`, path)
+  replaceFileSync(path, JSON.stringify(tags))
   return tags
 }
 

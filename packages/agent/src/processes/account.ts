@@ -3,12 +3,11 @@
  *
  * An agent that is not root runs everything as itself, and changes no owner or mode.
  */
-import { execFile } from 'node:child_process'
 import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { promisify } from 'node:util'
 import { HivemindError } from '@hivemind/base'
 import { roleErrorOf } from '@hivemind/role/protocol'
+import { run } from '@hivemind/system'
 import { SHARED_DIRECTORIES } from '../storage/permissions.ts'
 
 /** Directory for the code of roles, in the data directory. */
@@ -28,7 +27,6 @@ export interface Places {
 
 /** `id` may ask a remote directory service, which may not answer. */
 const ID_MS = 5_000
-const runFile = promisify(execFile)
 const agentUid = (): number => process.getuid?.() ?? -1
 const accountError = (message: string): HivemindError => new HivemindError(roleErrorOf('HIVE_ROLE_USER', message))
 
@@ -57,7 +55,7 @@ export async function accountFor (user: string, places: Places): Promise<Account
 async function idOf (which: '-u' | '-g', user: string): Promise<number> {
   let text: string
   try {
-    text = (await runFile('id', [which, '--', user], { timeout: ID_MS })).stdout
+    text = (await run('id', [which, '--', user], { timeoutMs: ID_MS })).stdout
   } catch (error) {
     const { message, stderr = '' } = error as Error & { readonly stderr?: string }
     throw accountError(`there is no account "${user}" on this node: ${(stderr || message).trim().slice(0, 200)}`)

@@ -1,9 +1,8 @@
 /** Health checks of processes: its port on 127.0.0.1 accepts a connection, or its pid file names a running process. */
 import { constants } from 'node:fs'
 import { open } from 'node:fs/promises'
-import { connect } from 'node:net'
 import type { ProcessDefinition } from '@hivemind/control'
-import { identityOf } from './process-identity.ts'
+import { identityOf, runProbe } from '@hivemind/system'
 
 export interface CheckResult { readonly verdict: 'up' | 'down' | 'dead', readonly problem: string }
 
@@ -21,14 +20,8 @@ export async function checkHealth (check: ProcessDefinition['check']): Promise<C
 }
 
 async function checkTcp (port: number): Promise<CheckResult> {
-  const problem = await new Promise<string | null>(resolve => {
-    const socket = connect({ host: '127.0.0.1', port, timeout: CONNECT_MS })
-    const finish = (problem: string | null): void => { socket.destroy(); resolve(problem) }
-    socket.once('connect', () => finish(null))
-    socket.once('timeout', () => finish('it does not answer'))
-    socket.once('error', error => finish((error as NodeJS.ErrnoException).code ?? error.message))
-  })
-  return problem === null ? UP : { verdict: 'down', problem: `port ${port}: ${problem}` }
+  const { ok, reason } = await runProbe({ type: 'tcp', host: '127.0.0.1', port }, { timeoutMs: CONNECT_MS })
+  return ok ? UP : { verdict: 'down', problem: `port ${port}: ${/\bE[A-Z]+\b/.exec(reason)?.[0] ?? reason}` }
 }
 
 /** Without a file, it stopped cleanly or never started. A file that names no running process is left from a crash. */

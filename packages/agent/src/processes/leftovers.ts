@@ -3,8 +3,9 @@ import { readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { StopPolicy } from '@hivemind/control'
+import { isAlive, type ProcessIdentity } from '@hivemind/system'
 import type { Logger } from '../logging.ts'
-import { findByHome, isAlive, type ProcessIdentity, signalGroup } from './process-identity.ts'
+import { findByHome, signalGroup } from './process-identity.ts'
 import { loadState, removeHome, saveState } from './saved-state.ts'
 
 /** On a fenced node, processes have this long to stop before they are killed. */

@@ -3,10 +3,10 @@
  *
  * The file is replaced as a whole, and not flushed: after a power failure no process runs that it could describe.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { StopPolicy } from '@hivemind/control'
-import type { ProcessIdentity } from './process-identity.ts'
+import { type ProcessIdentity, replaceFileSync } from '@hivemind/system'
 import type { Phase } from './state-machine.ts'
 
 export interface SavedState {
@@ -30,8 +30,7 @@ const FILE = 'process.json'
 export function saveState (home: string, state: SavedState): void {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const path = join(home, FILE)
-  writeFileSync(`${path}.new`, JSON.stringify(state), { mode: 0o600 })
-  renameSync(`${path}.new`, path)
+  replaceFileSync(path, JSON.stringify(state), { durable: false })
 }
 
 /** @returns null when there is no readable file */

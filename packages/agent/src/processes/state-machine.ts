@@ -5,7 +5,7 @@
  * something runs; an unmanaged process is only checked, never started, signalled or killed.
  */
 import type { ProcessState, StopPolicy } from '@hivemind/control'
-import { backoffMs, countExits } from '../roles/restart-backoff.ts'
+import { countExits, restartDelayMs } from '../roles/restart-backoff.ts'
 
 export interface DesiredState {
   readonly wanted: 'online' | 'offline' | 'watched'
@@ -122,7 +122,7 @@ function handleExit (lifecycle: Lifecycle, reason: string, nowMs: number): void 
   const problem = `${reason} (${lifecycle.ends} in a row)`
   if (lifecycle.ends > lifecycle.desired.restarts)
     return enter(lifecycle, 'spent', 'FAILED', `${problem}; it is not started again`)
-  lifecycle.deadlineMs = nowMs + backoffMs(lifecycle.ends)
+  lifecycle.deadlineMs = nowMs + restartDelayMs(lifecycle.ends)
   enter(lifecycle, 'pausing', 'STARTING', problem)
 }
 

@@ -2,10 +2,11 @@
  * Records which roles have worked on this node and must clean up. If a role is lost while its process or the agent does
  * not run, its code is started once more for that.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Index } from '@hivemind/base'
+import { backoffMs, type Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
+import { replaceFileSync } from '@hivemind/system'
 
 export interface WorkedRole { readonly role: Role, readonly fence: Index }
 
@@ -54,8 +55,7 @@ export class CleanupRecords {
   record (worked: WorkedRole): void {
     const { id } = worked.role
     const path = join(this.#directory, id)
-    writeFileSync(`${path}.new`, JSON.stringify(worked), { mode: 0o600 })
-    renameSync(`${path}.new`, path)
+    replaceFileSync(path, JSON.stringify(worked))
     this.#worked.set(id, worked)
     this.#failures.delete(id)
   }
@@ -70,7 +70,7 @@ export class CleanupRecords {
   /** The role could not clean up. */
   fail (role: string, problem: string): void {
     const count = (this.#failures.get(role)?.count ?? 0) + 1
-    const retryMs = performance.now() + Math.min(RETRY_MS * 2 ** (count - 1), RETRY_MS_MAX)
+    const retryMs = performance.now() + backoffMs(count, RETRY_MS, RETRY_MS_MAX)
     this.#failures.set(role, { count, retryMs, problem })
   }
 }

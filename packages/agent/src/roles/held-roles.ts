@@ -4,10 +4,10 @@
  *
  * The files are not flushed: after a power failure no process runs that they could describe.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Publication } from '@hivemind/feed'
-import { identityOf, isAlive, type ProcessIdentity } from '../processes/process-identity.ts'
+import { identityOf, isAlive, type ProcessIdentity, replaceFileSync } from '@hivemind/system'
 
 /** Nobody waits for a lease that long. */
 const RELEASED_MS = 30_000
@@ -44,8 +44,7 @@ export class HeldRoles {
     if (pid === 0 || (known?.fence === fence && known.process?.pid === pid)) return
     const held = { fence, process: identityOf(pid) }
     const path = join(this.#directory, role)
-    writeFileSync(`${path}.new`, JSON.stringify(held), { mode: 0o600 })
-    renameSync(`${path}.new`, path)
+    replaceFileSync(path, JSON.stringify(held), { durable: false })
     this.#held.set(role, held)
   }
 

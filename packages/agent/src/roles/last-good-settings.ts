@@ -2,11 +2,12 @@
  * The settings of a role on this node. While it cannot use new ones, it keeps the last with which it was ready, also
  * over a restart of the agent.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { canonical } from '@hivemind/base'
+import { backoffMs, canonical } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import type { FromAgent, FromRole } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 
 type Settings = Pick<Role, 'revision' | 'config'>
 type Begin = FromAgent & { readonly type: 'begin' }
@@ -41,7 +42,7 @@ export class LastGoodSettings {
     const good = this.#good
     if (good === null || good.revision >= revision || canonical(good.config) === canonical(config))
       return { config: { ...config } }
-    const checkAgainMs = Math.min(CHECK_AGAIN_MS * 2 ** this.#refusals, CHECK_AGAIN_MS_MAX)
+    const checkAgainMs = backoffMs(this.#refusals + 1, CHECK_AGAIN_MS, CHECK_AGAIN_MS_MAX)
     return { config: { ...config }, lastGood: { config: { ...good.config }, checkAgainMs } }
   }
 
@@ -61,8 +62,7 @@ export class LastGoodSettings {
     this.#good = { revision, config }
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-      writeFileSync(`${this.#path}.new`, JSON.stringify(this.#good), { mode: 0o600 })
-      renameSync(`${this.#path}.new`, this.#path)
+      replaceFileSync(this.#path, JSON.stringify(this.#good))
     } catch { /* On a full disk, they are kept until the agent restarts. */ }
   }
 

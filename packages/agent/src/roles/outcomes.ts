@@ -3,9 +3,10 @@
  *
  * One small file an attempt, replaced as a whole. An unreadable file counts as a missing one.
  */
-import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ActionResult } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 
 export class Outcomes {
   readonly #directory: string
@@ -16,13 +17,7 @@ export class Outcomes {
 
   write (task: string, attempt: number, outcome: ActionResult): void {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    const path = this.#path(task, attempt)
-    const file = openSync(`${path}.new`, 'w', 0o600)
-    try {
-      writeSync(file, JSON.stringify(outcome))
-      fsyncSync(file)
-    } finally { closeSync(file) }
-    renameSync(`${path}.new`, path)
+    replaceFileSync(this.#path(task, attempt), JSON.stringify(outcome))
   }
 
   /** The result of an attempt; null when it is unknown. */

@@ -3,9 +3,10 @@
  *
  * The file is not flushed: after a power failure no program runs that it could describe.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ProgramSpec } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 import type { SupervisedProcess } from '../processes/process-supervisor.ts'
 
 export interface ProgramState {
@@ -28,8 +29,7 @@ const FILE = 'program.json'
 export function saveProgram (home: string, state: ProgramState): void {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const path = join(home, FILE)
-  writeFileSync(`${path}.new`, JSON.stringify(state), { mode: 0o600 })
-  renameSync(`${path}.new`, path)
+  replaceFileSync(path, JSON.stringify(state))
 }
 
 /** @returns null for a directory of another kind of process, or an unreadable file */

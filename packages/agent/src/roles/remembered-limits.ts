@@ -2,9 +2,10 @@
  * Memory and priority of a role's process. Its code declares them, and they must be known before it is loaded; so the
  * agent remembers them, and starts the process again when they have changed.
  */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { DEFAULT_LIMITS, type ProcessLimits, processLimits } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 
 export class RememberedLimits {
   readonly #path: string
@@ -38,8 +39,7 @@ export class RememberedLimits {
   #save (): void {
     try {
       mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-      writeFileSync(`${this.#path}.new`, JSON.stringify(this.#limits), { mode: 0o600 })
-      renameSync(`${this.#path}.new`, this.#path)
+      replaceFileSync(this.#path, JSON.stringify(this.#limits))
     } catch { /* On a full disk, they are kept until the agent restarts. */ }
   }
 }

@@ -3,6 +3,8 @@
  *
  * The first restart comes after 250 ms; each further one waits twice as long, up to a minute.
  */
+import { backoffMs } from '@hivemind/base'
+
 const BACKOFF_MS_MIN = 250
 const BACKOFF_MS_MAX = 60_000
 /** After running for this long, the next exit counts as the first one again. */
@@ -12,5 +14,4 @@ export const BACKOFF_RESET_MS = 60_000
 export const countExits = (exits: number, runMs: number): number => runMs >= BACKOFF_RESET_MS ? 1 : exits + 1
 
 /** Milliseconds until the next start, after so many exits in a row. */
-export const backoffMs = (exits: number): number =>
-  Math.min(BACKOFF_MS_MIN * 2 ** Math.max(0, exits - 1), BACKOFF_MS_MAX)
+export const restartDelayMs = (exits: number): number => backoffMs(exits, BACKOFF_MS_MIN, BACKOFF_MS_MAX)

@@ -5,9 +5,10 @@
  * Instances are saved, so that they stay in DNS while an agent that was killed starts again. The file is not flushed:
  * after a power failure the roles offer them again.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { HivemindError } from '@hivemind/base'
 import { roleErrorOf, SERVICES, type ServedInstance, serveRequest } from '@hivemind/role/protocol'
+import { replaceFileSync } from '@hivemind/system'
 import type { Logger } from '../logging.ts'
 import type { RoleCaller } from './role-requests.ts'
 
@@ -120,8 +121,7 @@ export class RoleFacts {
     this.#publishTopic(SERVICES)
     const { file, log } = this.#needs
     try {
-      writeFileSync(`${file}.new`, JSON.stringify([...this.#served]), { mode: 0o600 })
-      renameSync(`${file}.new`, file)
+      replaceFileSync(file, JSON.stringify([...this.#served]), { durable: false })
     } catch (error) { log.warn({ file }, `cannot save the services of this node: ${String(error)}`) }
   }
 

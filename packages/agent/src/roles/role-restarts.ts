@@ -1,6 +1,6 @@
 /** Restarts of a role's process: how it exited, how often in a row, and when it is started again. */
 import type { LocalRoleStatus } from './local-status.ts'
-import { backoffMs, countExits } from './restart-backoff.ts'
+import { countExits, restartDelayMs } from './restart-backoff.ts'
 
 export class RoleRestarts {
   readonly #restart: () => void
@@ -31,7 +31,7 @@ export class RoleRestarts {
 
   /** Restart it after a backoff. @returns what happens, for the agent's log */
   schedule (): string {
-    const ms = backoffMs(this.#exits)
+    const ms = restartDelayMs(this.#exits)
     this.#restartAt = performance.now() + ms
     this.#timer = setTimeout(() => { this.#timer = null; this.#restart() }, ms).unref()
     return `role process exited (${this.#exits} in a row), restart in ${ms} ms: ${this.#lastExit}`

@@ -3,25 +3,13 @@
  * `repair.json`, `last-error.json` and the join token. Each is replaced atomically.
  */
 import { randomInt } from 'node:crypto'
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync
-} from 'node:fs'
-import { rename, writeFile } from 'node:fs/promises'
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeText, type ErrorDetails, HivemindError, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes } from '@hivemind/net'
 import type { Repair } from '@hivemind/raft'
+import { replaceFile, replaceFileSync } from '@hivemind/system'
 import { errorOf, mayPass } from '../errors.ts'
 import { decodePeerCache, encodePeerCache } from './peer-cache.ts'
 import { closeToOthers } from './permissions.ts'
@@ -143,10 +131,8 @@ export class DataDirectory {
   async #writePeers (): Promise<void> {
     if (!this.#takePeers()) return
     const path = this.file('peers.json')
-    try {
-      await writeFile(`${path}.saving`, this.#peerCache, { mode: 0o600, flush: true })
-      await rename(`${path}.saving`, path)
-    } catch { /* The previous file remains. */ }
+    // The previous file remains after an error. `#flushPeers` may write at the same time.
+    await replaceFile(path, this.#peerCache, { temporary: `${path}.saving` }).catch(() => {})
   }
 
   /**
@@ -206,20 +192,11 @@ export class DataDirectory {
   #write (name: string, content: string | Uint8Array, durable = true): void {
     const path = this.file(name)
     try {
-      this.#replace(path, content, durable)
+      replaceFileSync(path, content, { durable })
     } catch (cause) {
       const { message } = cause as Error
       throw new HivemindError(errorOf('HIVE_AGENT_DISK', `${path} cannot be written: ${message}`), { cause })
     }
-  }
-
-  #replace (path: string, content: string | Uint8Array, durable: boolean): void {
-    writeFileSync(`${path}.new`, content, { mode: 0o600, flush: durable })
-    chmodSync(`${path}.new`, 0o600)
-    renameSync(`${path}.new`, path)
-    if (!durable) return
-    const folder = openSync(this.path, 'r')
-    try { fsyncSync(folder) } finally { closeSync(folder) }
   }
 }
 

@@ -10,7 +10,7 @@ import { PATHS } from '../paths.ts'
 import type { AppendResult } from '../schemas/log.ts'
 import type { CallOptions } from '../types.ts'
 import { unreachable } from './call.ts'
-import { backoffMs, Deadline, pause } from './deadline.ts'
+import { Deadline, pause, retryDelayMs } from './deadline.ts'
 import { ConnectionFailed, errorIn, malformed } from './response-errors.ts'
 import type { Transport } from './transport.ts'
 
@@ -174,7 +174,7 @@ export class Appender {
     for (let attempt = 0; ; attempt++) {
       for (const run of contiguous(batch.filter(event => !event.settled))) await this.#attempt(run)
       if (batch.every(event => event.settled)) break
-      await pause(backoffMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), this.#closing)
+      await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), this.#closing)
     }
     this.#batches.delete(batch)
     this.#schedule()

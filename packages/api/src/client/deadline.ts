@@ -1,6 +1,7 @@
 /** Combines the deadline of a call and the signals of its caller; and backoff between retries. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { backoffMs } from '@hivemind/base'
 
 export class Deadline {
   readonly #controller = new AbortController()
@@ -49,5 +50,5 @@ export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   sleep(ms, undefined, { signal }).catch(() => {})
 
 /** Exponential backoff with jitter. */
-export const backoffMs = (attempt: number, firstMs: number, mostMs: number): number =>
-  Math.min(mostMs, firstMs * 2 ** Math.min(attempt, 16)) * (0.5 + Math.random() / 2)
+export const retryDelayMs = (attempt: number, firstMs: number, mostMs: number): number =>
+  backoffMs(attempt + 1, firstMs, mostMs) * (0.5 + Math.random() / 2)

@@ -9,7 +9,7 @@ import type { Broadcast } from '../schemas/broadcasts.ts'
 import type { Joining } from '../schemas/joins.ts'
 import type { LogRow } from '../schemas/log.ts'
 import { requestFor, unreachable } from './call.ts'
-import { backoffMs, pause } from './deadline.ts'
+import { pause, retryDelayMs } from './deadline.ts'
 import { readLines, type ServerEvent, serverEvents } from './event-stream.ts'
 import { ConnectionFailed, malformed } from './response-errors.ts'
 import { mediaOf, type Transport } from './transport.ts'
@@ -48,7 +48,7 @@ export async function * followLog (
     } catch (fault) {
       await throwIfFinal(transport, fault, stop)
     }
-    if (!stop.aborted) await pause(backoffMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
+    if (!stop.aborted) await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
   }
 }
 
@@ -71,7 +71,7 @@ export async function * followJoining (
     } catch (fault) {
       await throwIfFinal(transport, fault, stop)
     }
-    if (!stop.aborted) await pause(backoffMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
+    if (!stop.aborted) await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
   }
 }
 
@@ -90,7 +90,7 @@ export async function * watchBroadcasts (
     } catch (fault) {
       await throwIfFinal(transport, fault, stop)
     }
-    if (!stop.aborted) await pause(backoffMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
+    if (!stop.aborted) await pause(retryDelayMs(attempt, API_TIMES.backoffMs, API_TIMES.backoffMsMax), stop)
   }
 }
 

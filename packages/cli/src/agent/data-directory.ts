@@ -1,7 +1,8 @@
 /** The agent's data directory: its settings (agent.json), its last error and the pid of its process. */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeText, type ErrorDetails, EXIT, HivemindError, LIMITS, parseJson } from '@hivemind/base'
+import { commandLineOf, replaceFileSync, runSync } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 
 /** Contents of `agent.json`, which the agent reads when it starts. */
@@ -116,12 +117,9 @@ export const waitingPid = (dataDir: string): number | null =>
 /** Whether the agent has ever been a member of a cluster. */
 const wasMember = (dataDir: string): boolean => existsSync(file(dataDir, 'member.json'))
 
-function writePrivately (path: string, text: string): void {
-  const beside = `${path}.${process.pid}.new`
-  rmSync(beside, { force: true })
-  writeFileSync(beside, text, { mode: 0o600, flag: 'wx', flush: true })
-  renameSync(beside, path)
-}
+/** Several commands may write at the same time. */
+const writePrivately = (path: string, text: string): void =>
+  replaceFileSync(path, text, { temporary: `${path}.${process.pid}.new` })
 
 /** @throws {HivemindError} HIVE_CLI_CONFIGURATION */
 export function readSettings (dataDir: string): AgentSettings {
@@ -185,16 +183,13 @@ export function runningPid (dataDir: string): number | null {
 
 /** The command line of a process on systems without `/proc`. */
 const commandLineFromPs = (pid: number): string[] =>
-  process.getBuiltinModule('node:child_process')
-    .execFileSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)], { encoding: 'utf8' }).trim().split(/\s+/)
+  runSync('ps', ['-ww', '-o', 'command=', '-p', String(pid)]).stdout.trim().split(/\s+/)
 
 /** Whether the process is an agent of this directory. */
 export function isAgentOf (dataDir: string, pid: number): boolean {
   try {
     process.kill(pid, 0)
-    const words = process.platform === 'linux'
-      ? readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
-      : commandLineFromPs(pid)
+    const words = process.platform === 'linux' ? commandLineOf(pid) : commandLineFromPs(pid)
     const at = words.indexOf('--data-dir')
     return words.includes('run') && at !== -1 && words[at + 1] === dataDir
   } catch {

@@ -1,8 +1,9 @@
 /** JSON files in `~/.hivemind` that only their owner can read. */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { replaceFileSync } from '@hivemind/system'
 import { errorOf } from '../errors.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -26,6 +27,5 @@ export function readPrivate<Content extends object> (env: Environment, name: str
 export function writePrivate (env: Environment, name: string, content: object): void {
   const path = pathOf(env, name)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  writeFileSync(`${path}.new`, `${JSON.stringify(content, null, 2)}\n`, { mode: 0o600 })
-  renameSync(`${path}.new`, path)
+  replaceFileSync(path, `${JSON.stringify(content, null, 2)}\n`)
 }

@@ -1,8 +1,9 @@
 /** The text form of `hivemind status`. */
 import type { ControlPlaneLoad, ControlPlanePeer, Joining, Meta, Status } from '@hivemind/api'
+import { formatSize } from '@hivemind/base'
 import { hasNoQuorum, healthOf } from './health.ts'
 import { type Paint, paint, printable, type Style, sign } from './terminal.ts'
-import { formatBytes, formatCount, formatDuration } from './units.ts'
+import { formatCount, formatDuration } from './units.ts'
 
 const HEALTH_PAINT: Readonly<Record<Status['health'], Paint>> = {
   healthy: 'green',
@@ -23,7 +24,7 @@ export function statusText (
     ['nodes', nodesLine(status, style)],
     ['agent', `${printable(status.name)}  pid ${status.agent.pid}  up ` +
       `${formatDuration(Math.max(0, Date.now() - Date.parse(status.agent.startedAt)))}  memory ` +
-      `${formatBytes(status.agent.rssBytes)}  log ${formatBytes(status.agent.logBytes)}`],
+      `${formatSize(status.agent.rssBytes)}  log ${formatSize(status.agent.logBytes)}`],
     ...notes(status, meta, style)
   ]
   return rows.map(([name, text]) => `${paint(style, 'bold', name.padEnd(9))}${text}`).join('\n')

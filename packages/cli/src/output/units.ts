@@ -1,4 +1,4 @@
-/** Formats durations, counts and sizes. @hivemind/base parses them. */
+/** Formats durations and counts. @hivemind/base parses them. */
 
 /** `340 ms`, `12.4 s`, `3 m 20 s` or `2 d 4 h`. */
 export function formatDuration (ms: number): string {
@@ -11,15 +11,3 @@ export function formatDuration (ms: number): string {
 
 /** An amount, with its digits in groups of three: `81 234`. Not for indexes, ids and ports, which users copy. */
 export const formatCount = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ' ')
-
-/** `84.2 MiB`. */
-export function formatBytes (bytes: number): string {
-  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
-  let rest = bytes
-  let unit = 0
-  while (rest >= 1024 && unit < units.length - 1) {
-    rest /= 1024
-    unit++
-  }
-  return `${unit === 0 ? rest : rest.toFixed(1)} ${units[unit]}`
-}

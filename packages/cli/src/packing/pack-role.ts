@@ -6,9 +6,8 @@
 import { hash } from 'node:crypto'
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
-import { HivemindError, LIMITS } from '@hivemind/base'
+import { formatSize, HivemindError, LIMITS } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
-import { formatBytes } from '../output/units.ts'
 import { type ArchiveEntry, writeArchive } from './archive.ts'
 import { type PackedPackage, productionDependencies } from './dependencies.ts'
 import { selectFiles, selectInstalled } from './file-selection.ts'
@@ -36,12 +35,12 @@ export async function packRole (path: string): Promise<PackedRole> {
   for (const one of packages) files.push(...await filesOf(one))
   const total = files.reduce((sum, { bytes }) => sum + bytes, 0)
   if (files.length > LIMITS.codeFilesMax || total > LIMITS.codeBytesMax)
-    throw tooLarge(files, `has ${files.length} files with ${formatBytes(total)}, at most ${LIMITS.codeFilesMax} files ` +
-      `with ${formatBytes(LIMITS.codeBytesMax)} are allowed`)
+    throw tooLarge(files, `has ${files.length} files with ${formatSize(total)}, at most ${LIMITS.codeFilesMax} files ` +
+      `with ${formatSize(LIMITS.codeBytesMax)} are allowed`)
   const links = packages.flatMap(({ at, link }) => link === null ? [] : [linkTo(at, link)])
   const archive = await writeArchive([...files, ...links], LIMITS.codeArchiveBytesMax)
   if (archive === null)
-    throw tooLarge(files, `has more than ${formatBytes(LIMITS.codeArchiveBytesMax)} when it is packed`)
+    throw tooLarge(files, `has more than ${formatSize(LIMITS.codeArchiveBytesMax)} when it is packed`)
   return { sha256: hash('sha256', archive, 'hex'), archive, notes: notesOn(own.leftOut, files) }
 }
 
@@ -92,7 +91,7 @@ function tooLarge (files: readonly FoundFile[], found: string): HivemindError {
   }
   const largest = [...folders].sort(([, one], [, other]) => other - one).slice(0, FOLDERS_NAMED)
   return new HivemindError(errorOf('HIVE_CLI_PACK',
-    `the role ${found}; the largest are ${largest.map(([name, bytes]) => `${name} (${formatBytes(bytes)})`).join(', ')}`, {
+    `the role ${found}; the largest are ${largest.map(([name, bytes]) => `${name} (${formatSize(bytes)})`).join(', ')}`, {
       hint: 'Leave out what the role does not need, with "files" in package.json or .npmignore; or use --in-place.'
     }))
 }

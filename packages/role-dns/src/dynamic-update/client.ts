@@ -8,6 +8,7 @@
  * transfer for every change.
  */
 import { randomInt } from 'node:crypto'
+import { backoffMs } from '@hivemind/system'
 import type { Key } from '../tsig.ts'
 import { RCODE, rcodeText, TYPE } from '../wire/constants.ts'
 import { keyOf, type Name, type NameKey, nameText } from '../wire/name.ts'
@@ -95,14 +96,14 @@ export class DynamicUpdateClient {
 
   async #run (): Promise<void> {
     const { signal } = this.#abort
-    for (let waitMs: number = BACKOFF_MS.min; !signal.aborted;) {
+    for (let failures = 0; !signal.aborted;) {
       const zone = this.#desired
       const soa = zone?.soa
       try {
         if (zone !== null) await this.#synchronise(zone)
         if (this.#problem !== null) this.#options.log('dynamic updates work again', {})
         this.#problem = null
-        waitMs = BACKOFF_MS.min
+        failures = 0
         if (this.#desired === zone && zone?.soa === soa) await this.#sleep(CHECK_INTERVAL_MS)
       } catch (error) {
         if (signal.aborted) return
@@ -111,8 +112,7 @@ export class DynamicUpdateClient {
         const problem = error instanceof Error ? error.message : String(error)
         if (this.#problem === null) this.#options.log('dynamic updates fail', { problem })
         this.#problem = problem
-        await this.#sleep(waitMs)
-        waitMs = Math.min(waitMs * 2, BACKOFF_MS.max)
+        await this.#sleep(backoffMs(++failures, BACKOFF_MS.min, BACKOFF_MS.max))
       }
     }
   }

@@ -3,7 +3,8 @@
  *
  * Every node with the role tests for itself, so this needs no quorum, and includes the way to the instance.
  */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../nginx/files.ts'
 import { hostHeader } from '../nginx/location.ts'
@@ -156,8 +157,7 @@ export class InstanceTests {
   /** Not after each test: there may be thousands. */
   #save (): void {
     this.#isSaved = true
-    writeFileSync(`${FILES.baselines}.new`, JSON.stringify(Object.fromEntries(this.#results)))
-    renameSync(`${FILES.baselines}.new`, FILES.baselines)
+    replaceFileSync(FILES.baselines, JSON.stringify(Object.fromEntries(this.#results)), { durable: false })
   }
 }
 

@@ -1,7 +1,8 @@
 /** Makes nginx load routes: tests the configuration, and keeps the last one that worked. */
-import { existsSync, readFileSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl } from '@hivemind/role'
+import { replaceFileSync } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
 import { testConfig } from './config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from './config-text.ts'
@@ -74,8 +75,7 @@ export class ConfigLoader {
 
   async #replace (text: string, generation: string, program: ProcessControl, signal: AbortSignal): Promise<void> {
     const before = existsSync(FILES.config) ? readFileSync(FILES.config, 'utf8') : null
-    writeFileSync(FILES.next, text, { mode: 0o600 })
-    renameSync(FILES.next, FILES.config)
+    replaceFileSync(FILES.config, text)
     try {
       if (existsSync(FILES.errorLog)) truncateSync(FILES.errorLog)
       const { pid } = await program.status()

@@ -1,17 +1,15 @@
 /** Tests a configuration with `nginx -t`, and finds the routes that it refuses. */
-import { execFile } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
-import { promisify } from 'node:util'
+import { run } from '@hivemind/system'
 import { FILES, NGINX } from './files.ts'
 
-const run = promisify(execFile)
 const TEST_MS = 60_000
 
 /** @returns why nginx refuses a configuration, or null */
 export async function testConfig (text: string, file: string = FILES.next): Promise<string | null> {
   writeFileSync(file, text, { mode: 0o600 })
   try {
-    await run(NGINX, ['-t', '-q', '-p', '.', '-c', file, '-e', 'stderr'], { timeout: TEST_MS })
+    await run(NGINX, ['-t', '-q', '-p', '.', '-c', file, '-e', 'stderr'], { timeoutMs: TEST_MS })
     return null
   } catch (error) {
     const { stderr = '', message } = error as Error & { readonly stderr?: string }

@@ -1,11 +1,11 @@
 /** The directory of the role, in which nginx works: its Lua code, and files that grow. */
-import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
   chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { runSync } from '@hivemind/system'
 import { addressOf, type Config, portOf } from '../config.ts'
 import type { Settings } from './config-text.ts'
 import { FILES } from './files.ts'
@@ -30,7 +30,7 @@ export function prepareDirectory (config: Config, node: string): Settings {
 function letWorkersEnter (directory: string): void {
   const { gid, mode } = statSync(directory)
   if (gid !== 0 && (mode & 0o777) === 0o710) return
-  execFileSync('chgrp', [WORKERS, directory])
+  runSync('chgrp', [WORKERS, directory])
   chmodSync(directory, 0o710)
 }
 

@@ -1,5 +1,6 @@
 /** Sends instances to nginx, which needs no reload for them. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { replaceFileSync } from '@hivemind/system'
 import type { PurgePatterns } from '../cache/purge-list.ts'
 import type { Instance, Pools } from '../view.ts'
 import { askNginx } from './control-client.ts'
@@ -73,8 +74,7 @@ export class InstanceSender {
     const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)}`
     if (fields === this.#sent) return
     const text = `{"writer":${WRITER},"index":${++this.#count},${fields}}`
-    writeFileSync(`${FILES.instances}.new`, text)
-    renameSync(`${FILES.instances}.new`, FILES.instances)
+    replaceFileSync(FILES.instances, text, { mode: 0o644, durable: false })
     this.#saved = pools
     const answer = await askNginx('PUT', '/instances', text).catch(() => null)
     if (answer === null) return

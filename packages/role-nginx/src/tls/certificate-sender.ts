@@ -3,7 +3,8 @@
  * can read, so that nginx starts with them when no voter can be reached.
  */
 import { X509Certificate } from 'node:crypto'
-import { readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
+import { replaceFileSync } from '@hivemind/system'
 import { askNginx } from '../nginx/control-client.ts'
 import { FILES } from '../nginx/files.ts'
 import type { ProxyContext } from '../proxy.ts'
@@ -32,8 +33,7 @@ export class CertificateSender {
     await this.#readKeys(certificates, secret)
     const text = JSON.stringify({ ...byName(certificates, this.#keys, Date.now()), keys: [...this.#keys] })
     if (text === this.#sent) return true
-    writeFileSync(`${FILES.certificates}.new`, text, { mode: 0o600 })
-    renameSync(`${FILES.certificates}.new`, FILES.certificates)
+    replaceFileSync(FILES.certificates, text)
     try {
       const { status, text: answer } = await askNginx('PUT', '/certificates', text)
       if (status !== 200) throw new Error(answer.slice(0, 200))

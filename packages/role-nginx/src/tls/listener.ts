@@ -1,7 +1,7 @@
 /** Where nginx accepts HTTPS, if the cluster has certificates. */
-import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { portProblem } from '@hivemind/role'
+import { runSync } from '@hivemind/system'
 import { addressOf, type Config } from '../config.ts'
 import { FILES } from '../nginx/files.ts'
 import type { TlsSettings } from './config-lines.ts'
@@ -31,8 +31,8 @@ export async function prepareTls (
 /** nginx needs one for clients that ask for no name, or for one without a certificate. */
 export function createDefaultCertificate (): void {
   if (existsSync(FILES.defaultCertificate)) return
-  execFileSync('openssl', [
+  runSync('openssl', [
     'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '7300',
     '-subj', `/CN=${DEFAULT_NAME}`, '-keyout', FILES.defaultKey, '-out', FILES.defaultCertificate
-  ], { stdio: ['ignore', 'ignore', 'pipe'] })
+  ])
 }

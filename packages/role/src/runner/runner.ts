@@ -4,7 +4,7 @@
  *
  * The role process and the test harness use the same runner.
  */
-import { HivemindError } from '@hivemind/base'
+import { backoffMs, HivemindError } from '@hivemind/base'
 import { namedAsks } from '../context/broadcasts.ts'
 import { type Context, makeContext, roleError } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
@@ -261,7 +261,7 @@ export class Runner {
     const at = sourceLocation(error)
     this.#needs.emit({ type: 'failed', message, tries: this.#tries, ...at === null ? {} : { at } })
     const { retryMs = RETRY_MS, retryMsMax = RETRY_MS_MAX } = this.#needs
-    this.#scheduleRetry(Math.min(retryMs * 2 ** (this.#tries - 1), retryMsMax))
+    this.#scheduleRetry(backoffMs(this.#tries, retryMs, retryMsMax))
   }
 
   #scheduleRetry (ms: number | null): void {

@@ -1,10 +1,11 @@
 /** Checks a backup file and shows its contents. */
 
+import { formatSize } from '@hivemind/base'
 import { runOffline } from '../../agent/offline.ts'
 import type { Context } from '../../framework/context.ts'
 import { fields } from '../../output/reply.ts'
 import type { Style } from '../../output/terminal.ts'
-import { formatBytes, formatCount } from '../../output/units.ts'
+import { formatCount } from '../../output/units.ts'
 
 export interface BackupCheck {
   readonly meta: {
@@ -35,7 +36,7 @@ export function backupText ({ meta, done, bytes, replayed }: BackupCheck, style:
   return fields(style, [
     ['cluster', `${cluster.name} (${cluster.id}) epoch ${meta.epoch}`],
     ['created', `${meta.createdAt} by ${from.name}, hivemind ${meta.software}`],
-    ['size', formatBytes(bytes)],
+    ['size', formatSize(bytes)],
     ['log', `${formatCount(done.entries)} entries, ${base.index + 1} to ` +
       `${index}${base.index === 0 ? '' : '; older ones had been compacted'}`],
     ['state', `${formatCount(meta.members)} members, ${formatCount(meta.events)} events, hash ${meta.stateHash}`],

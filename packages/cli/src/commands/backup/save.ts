@@ -2,13 +2,12 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, formatSize, HivemindError } from '@hivemind/base'
 import { runningPid } from '../../agent/data-directory.ts'
 import { runOffline } from '../../agent/offline.ts'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
-import { formatBytes } from '../../output/units.ts'
 import { backupText, checkBackup } from './backup-text.ts'
 
 export const backupSave = defineCommand({
@@ -54,7 +53,7 @@ async function save (context: Context, part: string): Promise<void> {
     for await (const piece of client.backup({ signal: context.io.stop })) {
       await out.writeFile(piece)
       bytes += piece.length
-      context.progress.step(`saving, ${formatBytes(bytes)}`)
+      context.progress.step(`saving, ${formatSize(bytes)}`)
     }
     await out.sync()
   } finally {

@@ -2,10 +2,10 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Meta, Status } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { formatSize, HivemindError } from '@hivemind/base'
 import { lastError, readSettings, runningPid } from '../../agent/data-directory.ts'
 import { hasNoQuorum } from '../../output/health.ts'
-import { formatBytes, formatDuration } from '../../output/units.ts'
+import { formatDuration } from '../../output/units.ts'
 import { VERSION } from '../../version.ts'
 
 export type Verdict = 'ok' | 'warning' | 'failing'
@@ -115,8 +115,8 @@ function diskCheck (dataDir: string): Row[] {
     [
       'disk',
       free >= FREE_DISK_MIN ? 'ok' : 'failing',
-      `${formatBytes(free)} free`,
-      `Free at least ${formatBytes(FREE_DISK_MIN)}. An agent that cannot write its log stops.`
+      `${formatSize(free)} free`,
+      `Free at least ${formatSize(FREE_DISK_MIN)}. An agent that cannot write its log stops.`
     ]
   ]
 }

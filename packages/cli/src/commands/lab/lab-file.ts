@@ -1,8 +1,9 @@
 /** `lab.json`, which lists the agents of a lab. */
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { replaceFileSync } from '@hivemind/system'
 import { runningPid } from '../../agent/data-directory.ts'
 import { defaultLabDir, type Environment } from '../../agent/discovery.ts'
 import type { RunningAgent } from '../../agent/stop.ts'
@@ -43,8 +44,7 @@ export function requireLab (dir: string): Lab {
 
 export function writeLab (dir: string, lab: Lab): void {
   mkdirSync(dir, { recursive: true, mode: 0o700 })
-  writeFileSync(join(dir, 'lab.json.new'), `${JSON.stringify(lab, null, 2)}\n`, { mode: 0o600 })
-  renameSync(join(dir, 'lab.json.new'), join(dir, 'lab.json'))
+  replaceFileSync(join(dir, 'lab.json'), `${JSON.stringify(lab, null, 2)}\n`)
 }
 
 /** Delete the data of a lab, but no other files in its directory. */

@@ -1,8 +1,8 @@
 /** Facts about the host of a node as text. All values come from that node and are not trusted. */
 import type { HostFacts, Seen } from '@hivemind/api'
+import { formatSize } from '@hivemind/base'
 import { ageText } from '../../output/reply.ts'
 import { printable, type Style } from '../../output/terminal.ts'
-import { formatBytes } from '../../output/units.ts'
 
 type Row = readonly [name: string, value: string]
 
@@ -21,9 +21,9 @@ export function factRows (style: Style, facts: HostFacts | null): readonly Row[]
       `${threads} x ${model === '' ? 'unknown' : model}${usable === threads ? '' : `, ${usable} usable`}`),
     ...row('memory', memory, memoryText),
     ...rows('disk', disks, ({ name, bytes, rotational, model }) =>
-      `${name}  ${formatBytes(bytes)}  ${rotational ? 'HDD' : 'SSD'}${model === '' ? '' : `  ${model}`}`),
+      `${name}  ${formatSize(bytes)}  ${rotational ? 'HDD' : 'SSD'}${model === '' ? '' : `  ${model}`}`),
     ...rows('file system', filesystems, ({ mount, bytes, type, device }) =>
-      `${mount}  ${formatBytes(bytes)}  ${type}  ${device}`),
+      `${mount}  ${formatSize(bytes)}  ${type}  ${device}`),
     ...rows('interface', interfaces, ({ name, mac, addresses }) => `${name}  ${mac}  ${addresses.join(', ')}`),
     ...row('agent', agent, ({ version, nodeVersion, startedAt }) =>
       `hivemind ${version}, Node ${nodeVersion}, started ${ageText(style, startedAt)}`)
@@ -54,6 +54,6 @@ function platformText ({ virtualisation, container, vendor, product }: NonNullab
 }
 
 function memoryText ({ totalBytes, swapBytes, limitBytes }: NonNullable<HostFacts['memory']>): string {
-  const limit = limitBytes === null ? '' : `, limited to ${formatBytes(limitBytes)}`
-  return `${formatBytes(totalBytes)}${limit}, swap ${formatBytes(swapBytes)}`
+  const limit = limitBytes === null ? '' : `, limited to ${formatSize(limitBytes)}`
+  return `${formatSize(totalBytes)}${limit}, swap ${formatSize(swapBytes)}`
 }

@@ -1,7 +1,7 @@
 /** Health checks of a role for `hivemind role doctor`. */
 import type { Reply, Role, Status } from '@hivemind/api'
-import type { HivemindError } from '@hivemind/base'
-import { formatBytes, formatDuration } from '../../output/units.ts'
+import { formatSize, type HivemindError } from '@hivemind/base'
+import { formatDuration } from '../../output/units.ts'
 import { type Check, check, type Row } from '../cluster/checks.ts'
 
 export type Examined = Reply<'role-describe'>['item'] | HivemindError
@@ -103,7 +103,7 @@ function processChecks ({ here }: Role): Row[] {
       'Its last output is in hivemind role show NAME, all output in agent.log.'
     ],
     [
-      'memory', rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok', formatBytes(rssBytes),
+      'memory', rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok', formatSize(rssBytes),
       'The agent kills it at 512 MiB. Look for a memory leak.'
     ]
   ]

@@ -2,11 +2,10 @@
 import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { formatSize, HivemindError } from '@hivemind/base'
 import { errorOf } from '../../errors.ts'
 import type { Context } from '../../framework/context.ts'
 import { throwIfInterrupted } from '../../framework/context.ts'
-import { formatBytes } from '../../output/units.ts'
 import type { PackedRole } from '../../packing/pack-role.ts'
 
 export type RoleSource = Role['source']
@@ -88,6 +87,6 @@ async function sendArchive (
     // Without progress, the agent reports why the role cannot be enabled.
     if (enough || (sent === before && copies.some(({ problem }) => problem !== ''))) return
     before = sent
-    progress.step(`distributing the code: ${formatBytes(sent)} of ${formatBytes(bytes * copies.length)}`)
+    progress.step(`distributing the code: ${formatSize(sent)} of ${formatSize(bytes * copies.length)}`)
   }
 }

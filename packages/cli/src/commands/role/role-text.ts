@@ -1,9 +1,10 @@
 /** Roles as text. */
 import type { Role, RoleHere, RoleNode } from '@hivemind/api'
+import { formatSize } from '@hivemind/base'
 import { ageText, fields } from '../../output/reply.ts'
 import { renderTable } from '../../output/table.ts'
 import { type Paint, printable, type Style } from '../../output/terminal.ts'
-import { formatBytes, formatDuration } from '../../output/units.ts'
+import { formatDuration } from '../../output/units.ts'
 
 /** Consecutive crashes that count as a crash loop. */
 const CRASH_LOOP = 3
@@ -72,9 +73,9 @@ const sourceText = ({ type, at, packedFrom }: Role['source']): string =>
 
 /** Code that is distributed, and the disk space that it needs. */
 function codeRows ({ code, previous }: Role): ReadonlyArray<readonly [string, string]> {
-  const size = code == null ? '' : code.bytes === 0 ? 'not on this node' : formatBytes(code.bytes)
+  const size = code == null ? '' : code.bytes === 0 ? 'not on this node' : formatSize(code.bytes)
   return [
-    ...code == null ? [] : [['code', `${size}; this node stores ${formatBytes(code.storedBytes)} of role code`] as const],
+    ...code == null ? [] : [['code', `${size}; this node stores ${formatSize(code.storedBytes)} of role code`] as const],
     ...previous == null ? [] : [['kept', `version ${previous.version}, for --rollback`] as const]
   ]
 }
@@ -90,7 +91,7 @@ function hereRows (here: RoleHere | null, on = 'here'): ReadonlyArray<readonly [
   if (here === null) return [[on, 'not running on this node']]
   const { pid, rssBytes, fence, crashes, lastEnd, againMs, problem, report, words, reconciledIndex } = here
   const held = fence === null ? '' : `, fence ${fence}`
-  const process = pid === null ? '' : `, pid ${pid}, ${formatBytes(rssBytes)}${held}`
+  const process = pid === null ? '' : `, pid ${pid}, ${formatSize(rssBytes)}${held}`
   return [
     [on, `${hereText(here).text}${process}`],
     ['reconciled', reconciledIndex === 0 ? '-' : `index ${reconciledIndex}`],
@@ -111,7 +112,7 @@ export const nodesText = (style: Style, nodes: readonly RoleNode[]): readonly st
       { title: 'REPORT' }
     ],
     rows: nodes.map(({ node, here, problem }) => [
-      node, here === null ? '-' : hereText(here), here?.pid ?? '-', here === null ? '-' : formatBytes(here.rssBytes),
+      node, here === null ? '-' : hereText(here), here?.pid ?? '-', here === null ? '-' : formatSize(here.rssBytes),
       problem ?? (here?.problem || here?.report || '-')
     ]),
     empty: ''

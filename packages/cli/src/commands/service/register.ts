@@ -1,5 +1,6 @@
 /** `hivemind service register NAME`. */
-import { EXIT, parseHostPort, parseJson, parsePort } from '@hivemind/base'
+import { EXIT, parseJson } from '@hivemind/base'
+import { parseProbe } from '@hivemind/system'
 import { askRole, type CheckDefinition } from '../../agent/role-queries.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
@@ -59,12 +60,7 @@ export const serviceRegister = defineCommand({
 
 function checkFrom (text: string): CheckDefinition {
   if (/^https?:\/\//.test(text)) return { type: 'http', url: text }
-  const [, at] = /^tcp:(?:\/\/)?(.*)$/.exec(text) ?? []
-  if (at !== undefined) {
-    return parsedBy('--check tcp:', () => /^\d+$/.test(at)
-      ? { type: 'tcp', port: parsePort(at, 1) }
-      : { type: 'tcp', ...parseHostPort(at) })
-  }
+  if (text.startsWith('tcp:')) return parsedBy('--check tcp:', () => parseProbe(text))
   return { type: 'script', argv: wordsFrom(text) }
 }
 

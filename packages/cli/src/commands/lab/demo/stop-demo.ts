@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import { runOffline } from '../../../agent/offline.ts'
 import { stopAgents } from '../../../agent/stop.ts'
 import { errorOf } from '../../../errors.ts'
@@ -39,11 +40,8 @@ export function releaseDirectory (dir: string, demo: string): void {
   rmdirSync(dir)
 }
 
-function isDemo (pid: number, demo: string): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`\0lab\0${demo}\0`)
-  } catch { return false }
-}
+const isDemo = (pid: number, demo: string): boolean =>
+  commandLineOf(pid).some((word, at, words) => word === 'lab' && words[at + 1] === demo)
 
 export async function stopDemo (context: Context, dir: string): Promise<void> {
   const lab = readLab(dir)
@@ -65,21 +63,15 @@ export async function stopDemo (context: Context, dir: string): Promise<void> {
 async function killAll (dir: string): Promise<void> {
   for (let pids = commandsBelow(dir); pids.length > 0; pids = commandsBelow(dir)) {
     for (const pid of pids) {
-      try {
-        process.kill(pid, 'SIGKILL')
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
-      }
+      const problem = sendSignal(pid, 'SIGKILL')
+      if (problem !== '') throw new Error(`process ${pid}: ${problem}`)
     }
     await new Promise(resolve => { setTimeout(resolve, POLL_MS) })
   }
 }
 
 /** Agents, commands that start some, and virtual machines, whose directory is below another one (proc(5)). */
-const commandsBelow = (dir: string): readonly number[] => readdirSync('/proc').map(Number).filter(pid => {
-  if (!(pid > 1)) return false
-  try {
-    const words = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
-    return ['--data-dir', '-pidfile'].some(option => words[words.indexOf(option) + 1]?.startsWith(`${dir}/`) === true)
-  } catch { return false } // It has ended.
+const commandsBelow = (dir: string): readonly number[] => processIds().filter(pid => {
+  const words = pid > 1 ? commandLineOf(pid) : []
+  return ['--data-dir', '-pidfile'].some(option => words[words.indexOf(option) + 1]?.startsWith(`${dir}/`) === true)
 })

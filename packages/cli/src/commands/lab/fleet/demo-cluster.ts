@@ -1,10 +1,10 @@
 /** The cluster of the demo: voters, and the roles that run ssh proxies on machines of a pool. */
 
-import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { HOST_KEY_SECRET, type InputOf, USER } from '@hivemind/contracts'
+import { runSync } from '@hivemind/system'
 import type { Context } from '../../../framework/context.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'
@@ -72,7 +72,7 @@ function createKeys (dir: string): { readonly user: string, readonly host: strin
   mkdirSync(dir, { mode: 0o700 })
   const [user, host, knownHosts] = [join(dir, 'user'), join(dir, 'host'), join(dir, 'known_hosts')]
   for (const path of [user, host])
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path])
+    runSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path])
   writeFileSync(knownHosts, `* ${readFileSync(`${host}.pub`, 'utf8')}`)
   return { user, host, knownHosts }
 }

@@ -2,8 +2,8 @@
  * A network for the demo alone. In it, each machine can have a network, an /etc and a host name of its own. The network
  * of this computer stays as it is, its firewall is not in the way, and the new one goes with its last process.
  */
-import { spawnSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
+import { runSync } from '@hivemind/system'
 import { usageError } from '../../../framework/options.ts'
 
 export const ISOLATIONS = ['auto', 'namespaces', 'processes'] as const
@@ -49,10 +49,10 @@ export const isOwnNetwork = (interfaces: NodeJS.Dict<ReadonlyArray<{ readonly ad
 
 function problemWith (env: NodeJS.ProcessEnv): string | null {
   if (process.getuid?.() !== 0) return 'that needs root'
-  const { error, status, stderr } = spawnSync('/usr/bin/unshare', commandIn(NAMESPACES, ['true']), {
-    encoding: 'utf8', env
-  })
-  return status === 0 ? null : error?.message ?? stderr.trim()
+  try {
+    runSync('/usr/bin/unshare', commandIn(NAMESPACES, ['true']), { env })
+    return null
+  } catch (error) { return (error as Error).message }
 }
 
 export function networkText ({ isolation, problem }: DemoNetwork): string {

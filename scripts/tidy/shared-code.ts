@@ -1,0 +1,50 @@
+/**
+ * Reports copies of what `@hivemind/system` and `@hivemind/base` have for all packages.
+ *
+ * Pure.
+ */
+import { isTest, type Problem, type Source } from './source.ts'
+
+interface SharedCode {
+  /** How a copy is recognised. */
+  readonly copy: RegExp
+  readonly use: string
+  /** Files below `packages/` that need their own. */
+  readonly except: readonly string[]
+}
+
+const SHARED: readonly SharedCode[] = [
+  {
+    copy: /^import (?!type )[^']*'node:child_process'|\('node:child_process'\)/m,
+    use: 'run or runSync of @hivemind/system, unless the process lives on or its output is a stream',
+    except: [
+      'agent/src/audit/syslog.ts', 'agent/src/processes/spawn.ts', 'agent/src/readiness.ts', 'cli/src/agent/offline.ts',
+      'cli/src/agent/start.ts', 'cli/src/commands/lab/fleet/ssh-clients.ts', 'cli/src/commands/role/role-tool.ts',
+      'db/src/crash-on-open.ts', 'role-nginx/src/cache/empty-cache.ts', 'role-ssh-proxy/src/listener.ts'
+    ]
+  },
+  {
+    copy: /\bwriteFile(?:Sync)?\((?:.*\n){1,6}.*\brename(?:Sync)?\(/,
+    use: 'replaceFile or replaceFileSync of @hivemind/system',
+    except: []
+  },
+  { copy: /\/proc\/\$\{[^}]+\}\/(?:stat|cmdline|environ)`/, use: 'processes.ts of @hivemind/system', except: [] },
+  { copy: /Math\.min\([^()]*\b2 \*\* /, use: 'backoffMs of @hivemind/base', except: ['base/src/backoff.ts'] }
+]
+
+/** The SDK and the client are published with `base` alone. */
+const WITHOUT_SYSTEM: readonly string[] = ['role', 'api']
+const NOT_CONVERTED: readonly string[] = ['role-fleet', 'role-floating-ip', 'role-hypervisor']
+
+export function sharedCodeProblems (source: Source): Problem[] {
+  const { path, packageName, folder, text } = source
+  if (packageName === undefined || packageName === 'system' || folder !== 'src' || isTest(source)) return []
+  if (NOT_CONVERTED.includes(packageName)) return []
+  return SHARED.flatMap(({ copy, use, except }) => {
+    if (except.includes(path.slice('packages/'.length))) return []
+    if (WITHOUT_SYSTEM.includes(packageName) && use.includes('@hivemind/system')) return []
+    const at = text.search(copy)
+    const reason = `use ${use} (exceptions: scripts/tidy/shared-code.ts)`
+    return at < 0 ? [] : [{ path, line: text.slice(0, at).split('\n').length, reason }]
+  })
+}
