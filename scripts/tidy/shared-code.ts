@@ -18,9 +18,17 @@ const SHARED: readonly SharedCode[] = [
     copy: /^import (?!type )[^']*'node:child_process'|\('node:child_process'\)/m,
     use: 'run or runSync of @hivemind/system, unless the process lives on or its output is a stream',
     except: [
-      'agent/src/audit/syslog.ts', 'agent/src/processes/spawn.ts', 'agent/src/readiness.ts', 'cli/src/agent/offline.ts',
-      'cli/src/agent/start.ts', 'cli/src/commands/lab/fleet/ssh-clients.ts', 'cli/src/commands/role/role-tool.ts',
-      'db/src/crash-on-open.ts', 'role-nginx/src/cache/empty-cache.ts', 'role-ssh-proxy/src/listener.ts'
+      'agent/src/audit/syslog.ts',
+      'agent/src/processes/spawn.ts',
+      'agent/src/readiness.ts',
+      'cli/src/agent/offline.ts',
+      'cli/src/agent/start.ts',
+      'cli/src/commands/lab/fleet/ssh-clients.ts',
+      'cli/src/commands/role/role-tool.ts',
+      'db/src/crash-on-open.ts',
+      'role-fleet/src/local/machine-processes.ts',
+      'role-nginx/src/cache/empty-cache.ts',
+      'role-ssh-proxy/src/listener.ts'
     ]
   },
   {
@@ -34,7 +42,7 @@ const SHARED: readonly SharedCode[] = [
 
 /** The SDK and the client are published with `base` alone. */
 const WITHOUT_SYSTEM: readonly string[] = ['role', 'api']
-const NOT_CONVERTED: readonly string[] = ['role-fleet', 'role-floating-ip', 'role-hypervisor']
+const NOT_CONVERTED: readonly string[] = ['role-hypervisor']
 
 export function sharedCodeProblems (source: Source): Problem[] {
   const { path, packageName, folder, text } = source
