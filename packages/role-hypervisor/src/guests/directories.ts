@@ -4,10 +4,11 @@
  * Directories are often on disks of their own, and one that is not mounted looks empty: all guests would be installed
  * afresh there. So a directory gets a mark when it is first used, and must have it from then on.
  */
+
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
-import { replaceFile } from './replace-file.ts'
 
 /** In the working directory of the role, which the agent needs, too. */
 const FILE = 'directories.json'
@@ -65,7 +66,7 @@ export class Directories {
   }
 
   #remember (next: Remembered): void {
-    replaceFile(join(this.#home, FILE), JSON.stringify(next))
+    replaceFileSync(join(this.#home, FILE), JSON.stringify(next))
     this.#present = next
   }
 }

@@ -2,8 +2,10 @@
  * Takes care of one guest on this node: looks at it, decides on the next step, and does it, again and again. Guests do
  * not wait for each other.
  */
+
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { backoffMs } from '@hivemind/system'
 import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
 import type { GuestFact, MoveFact } from '../facts.ts'
 import { isChangedSince, restoreVm, startDefinition, type Vm } from '../vm.ts'
@@ -274,7 +276,7 @@ export class GuestWorker {
     if (vm === null) this.#report.complain(error.message)
     else this.#report.complainUnknown(error.message)
     if (vm !== null && vm.moveTo !== '') this.#mover.noteFailure(vm, error)
-    return Math.min(RETRY_MS.first * 2 ** (this.#failures - 1), RETRY_MS.most)
+    return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
 
   #show (place: GuestPlace, local: LocalGuest, around: Surroundings, state: GuestFact['state']): void {

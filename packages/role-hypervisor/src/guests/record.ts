@@ -1,9 +1,10 @@
 /** What a node remembers of a guest, in a file beside its sockets. */
+
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { Vm } from '../vm.ts'
-import { replaceFile } from './replace-file.ts'
 
 const FILE = 'guest.json'
 
@@ -48,11 +49,11 @@ export class GuestFile {
     return this.#present
   }
 
-  /** Change what is given. That disks are complete is on the disk when this returns: others may delete theirs then. */
+  /** Change what is given. It is on the disk when this returns: once disks are complete, others may delete theirs. */
   write ({ name, driver, storage }: Pick<Vm, 'name' | 'driver' | 'storage'>, change: Partial<GuestRecord>): void {
     const next = { ...this.present ?? NEW, removedAt: 0, name, driver, storage, ...change }
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    replaceFile(join(this.#directory, FILE), JSON.stringify(next), change.install !== undefined && change.install > 0)
+    replaceFileSync(join(this.#directory, FILE), JSON.stringify(next))
     this.#present = next
   }
 

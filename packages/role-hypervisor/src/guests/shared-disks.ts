@@ -2,9 +2,10 @@
  * Disks on a shared storage belong to no node. So the number of their installation is in a file beside them, and not
  * in what a node remembers. The file also has the node that used them last, which deletes them when nobody needs them.
  */
+
 import { readFileSync, rmSync } from 'node:fs'
+import { replaceFileSync } from '@hivemind/system'
 import type { Vm } from '../vm.ts'
-import { replaceFile } from './replace-file.ts'
 import type { LocalGuest } from './step.ts'
 
 interface Installation { readonly install: number, readonly node: string }
@@ -25,7 +26,7 @@ function readInstallation (disks: string): Installation {
 
 /** It is on the storage when this returns. */
 export const writeInstallation = (disks: string, install: number, node: string): void =>
-  replaceFile(fileOf(disks), `${install} ${node}`)
+  replaceFileSync(fileOf(disks), `${install} ${node}`)
 
 /** This node has the guest now. */
 export function claimDisks (disks: string, self: string): void {

@@ -6,14 +6,14 @@
  * has one. It takes its address from the kernel parameter `ip=`, shuts down when the power button is pressed, and has a
  * shell at its serial port.
  */
-import { execFile } from 'node:child_process'
-import { copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
+
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { zstdDecompress } from 'node:zlib'
+import { findProgram, replaceFile, run } from '@hivemind/system'
 import { GUEST_FILES } from './demo-guest-files.ts'
 
-const run = promisify(execFile)
 const unzstd = promisify(zstdDecompress)
 
 /** What QEMU needs with `-kernel`, `-initrd` and `-append`. */
@@ -37,10 +37,9 @@ export async function makeDemoGuest (directory: string, root = '/'): Promise<Dem
     await addPrograms(work)
     const kernel = join(directory, 'kernel')
     const initrd = join(directory, 'initrd')
-    await copyFile(join(root, 'boot', `vmlinuz-${version}`), `${kernel}.new`)
-    await rename(`${kernel}.new`, kernel)
-    await run('sh', ['-c', 'cd "$1" && find . | busybox cpio -o -H newc > "$2"', 'sh', work, `${initrd}.new`])
-    await rename(`${initrd}.new`, initrd)
+    await replaceFile(kernel, await readFile(join(root, 'boot', `vmlinuz-${version}`)), { mode: 0o644 })
+    const archive = await run('sh', ['-c', 'find . | busybox cpio -o -H newc'], { cwd: work, encoding: 'latin1' })
+    await replaceFile(initrd, Buffer.from(archive.stdout, 'latin1'), { mode: 0o644 })
     return { kernel, initrd, parameters: PARAMETERS }
   } finally { await rm(work, { recursive: true, force: true }) }
 }
@@ -60,9 +59,8 @@ async function newestKernel (root: string): Promise<string> {
 
 /** BusyBox with the libraries that it needs, and the files of the guest. */
 async function addPrograms (work: string): Promise<void> {
-  const busybox = (await run('sh', ['-c', 'command -v busybox']).catch(() => {
-    throw new Error(`found no program busybox: ${INSTALL}`)
-  })).stdout.trim()
+  const busybox = findProgram('busybox')
+  if (busybox === undefined) throw new Error(`found no program busybox: ${INSTALL}`)
   // A static program has none, and ldd fails.
   const { stdout } = await run('ldd', [busybox]).catch(() => ({ stdout: '' }))
   const libraries = [...stdout.matchAll(/(?:=> |^\s*)(\/\S+)/gm)].flatMap(([, path]) => path ?? [])
@@ -106,6 +104,6 @@ async function readModules (directory: string): Promise<readonly Module[]> {
 async function unpackModule (path: string): Promise<Buffer> {
   if (path.endsWith('.zst')) return await unzstd(await readFile(path))
   if (path.endsWith('.xz'))
-    return (await run('xz', ['-dc', path], { encoding: 'buffer', maxBuffer: 64 * 1_048_576 })).stdout
+    return Buffer.from((await run('xz', ['-dc', path], { encoding: 'latin1' })).stdout, 'latin1')
   return await readFile(path)
 }

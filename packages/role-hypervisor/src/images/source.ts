@@ -1,16 +1,17 @@
 /** Reads what users import: files of this node and downloads, also compressed ones. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { open, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
+import { formatSize } from '@hivemind/system'
 import { type Copied, type Count, copyToFile, readFrom } from './copy-file.ts'
 import { download } from './download.ts'
 import { missingProgram } from './tools.ts'
 
 type Say = (text: string) => void
 
-const GIB = 1_073_741_824
 /** An archive can ask for any amount of memory. */
 const XZ_MEMORY = '--memlimit-decompress=512MiB'
 
@@ -78,5 +79,5 @@ async function * decompressXz (path: string, signal: AbortSignal): AsyncGenerato
 
 /** Tells how far it is, as a percentage if the end is known. */
 export const counter = (what: string, total: number | null, say: Say): Count => bytes => {
-  say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${(bytes / GIB).toFixed(1)} GiB`)
+  say(total ? `${what}, ${Math.floor(100 * Math.min(1, bytes / total))} %` : `${what}, ${formatSize(bytes)}`)
 }

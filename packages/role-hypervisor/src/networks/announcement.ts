@@ -1,6 +1,5 @@
 /** Tells all bridges of a network, and all neighbours, where a guest is now: gratuitous ARP (RFC 5227 3). */
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
+import { run } from '@hivemind/system'
 import { numberOf } from './subnet.ts'
 
 /** A request whose sender and target are the same address, as an Ethernet frame in hexadecimal digits. */
@@ -18,5 +17,5 @@ for my $frame (@ARGV) { send $packet, pack('H*', $frame), 0, pack('SnlSCCx8', 17
 
 /** Send frames from a device, by its index. */
 export async function sendFrames (device: number, frames: readonly string[]): Promise<void> {
-  await promisify(execFile)('perl', ['-e', SEND, String(device), ...frames], { timeout: 10_000 })
+  await run('perl', ['-e', SEND, String(device), ...frames], { timeoutMs: 10_000 })
 }

@@ -1,6 +1,7 @@
 /** Reads and changes the network of this node with ip(8), bridge(8) and nft(8). */
-import { execFile } from 'node:child_process'
+
 import { writeFile } from 'node:fs/promises'
+import { type ProgramError, run as runProgram } from '@hivemind/system'
 import * as z from 'zod'
 
 const linkList = z.array(z.looseObject({
@@ -21,20 +22,16 @@ type Program = keyof typeof PACKAGES
 
 /** Run a program with a text as its input. @throws with what to do */
 async function run (program: Program, given: readonly string[], input = ''): Promise<string> {
-  return await new Promise((resolve, reject) => {
-    const child = execFile(program, given, { timeout: COMMAND_MS, maxBuffer: 64 * 1_048_576 }, (error, out, errors) => {
-      if (error === null) resolve(out)
-      else reject(new Error(explain(program, error, errors.trim())))
-    })
-    child.stdin?.on('error', () => {}) // It has ended before it read all: its exit code says why.
-    child.stdin?.end(input)
+  const { stdout } = await runProgram(program, given, { input, timeoutMs: COMMAND_MS }).catch((error: ProgramError) => {
+    throw new Error(explain(program, error))
   })
+  return stdout
 }
 
-function explain (program: Program, error: Error & { code?: unknown }, errors: string): string {
-  if (error.code === 'ENOENT')
+function explain (program: Program, { code, stderr, message }: ProgramError): string {
+  if (code === 'ENOENT')
     return `networks of guests need the program ${program}; install it on this node: apt install ${PACKAGES[program]}`
-  const text = errors.split('\n').slice(0, 3).join('; ').slice(0, 300) || error.message
+  const text = stderr.trim().split('\n').slice(0, 3).join('; ').slice(0, 300) || message
   if (/not permitted|permission denied/i.test(text))
     return `networks of guests need root; start the agent of this node as root, with CAP_NET_ADMIN (${program}: ${text})`
   if (/unknown device type|not supported/i.test(text))

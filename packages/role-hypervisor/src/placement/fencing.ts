@@ -1,7 +1,7 @@
 /** Switches unreachable nodes off with a command from the settings, so that their guests can start elsewhere. */
-import { spawn } from 'node:child_process'
-import type { Context, ResourceRow } from '@hivemind/role'
-import { addressesOf } from '@hivemind/role'
+
+import { addressesOf, type Context, type ResourceRow } from '@hivemind/role'
+import { run } from '@hivemind/system'
 import { FENCE_KIND, type Fence, mayRestartElsewhere } from '../fence.ts'
 import type { Config } from './config.ts'
 import type { Host, PlacementView } from './view.ts'
@@ -10,7 +10,6 @@ type PlacementContext = Context<Config, PlacementView>
 
 /** A command that fails is run again after this time. */
 const RETRY_MS = 30_000
-const OUTPUT_MAX = 300
 
 /** Guests that start elsewhere when their node is off, by node. */
 function waitingGuests ({ vms, hosts }: PlacementView): ReadonlySet<string> {
@@ -66,14 +65,14 @@ export class Fencing {
     const { config: { fence: { command, timeoutSeconds } }, view, signal } = context
     const row = await orderFence(host, 'it is unreachable', context)
     const [address = ''] = addressesOf(view.members.get(host.id) ?? { addresses: [] })
-    const words = command.map(word =>
+    const [program = '', ...words] = command.map(word =>
       word.replaceAll('{name}', host.name).replaceAll('{id}', host.id).replaceAll('{address}', address))
     // Another node may hold the role by now, and this one may be the one that is cut off.
     await context.refresh()
     await context.confirm(1_000)
     if (context.view.hosts.get(host.id)?.reachable !== false) throw new Error('it is reachable again')
-    await run(words, timeoutSeconds * 1_000, signal)
-    await confirmFence(row, `${words[0]} has switched it off`, context)
+    await run(program, words, { timeoutMs: timeoutSeconds * 1_000, signal })
+    await confirmFence(row, `${program} has switched it off`, context)
   }
 }
 
@@ -94,19 +93,3 @@ export const orderFence = async (
 export const confirmFence = async (
   row: ResourceRow, reason: string, { resources }: Pick<PlacementContext, 'resources'>
 ): Promise<ResourceRow> => await resources.change(row, { definition: { ...row.definition, isOff: true, reason } })
-
-/** @throws {Error} with what it wrote, unless it ends with exit code 0 */
-async function run (words: readonly string[], timeoutMs: number, signal: AbortSignal): Promise<void> {
-  const [program = '', ...rest] = words
-  const child = spawn(program, rest, {
-    stdio: ['ignore', 'pipe', 'pipe'], timeout: timeoutMs, killSignal: 'SIGKILL', signal
-  })
-  let output = ''
-  for (const stream of [child.stdout, child.stderr])
-    stream.on('data', chunk => { output = `${output}${String(chunk)}`.slice(-OUTPUT_MAX) })
-  const end = await new Promise<string | number | null>((resolve, reject) => {
-    child.on('error', reject)
-    child.on('close', (code, ended) => resolve(ended ?? code))
-  })
-  if (end !== 0) throw new Error(`${program} ended with ${end}: ${output.trim() || 'no output'}`)
-}

@@ -1,6 +1,8 @@
 /** `hivemind image`: names images that a hypervisor has, shows and removes them. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { IMAGE_KIND, type Image, imageFields } from '../image.ts'
 import { guestsOf, replacementProblem, useProblem } from './image-checks.ts'
@@ -15,7 +17,6 @@ const name = z.string().min(1).max(63).describe('Name of the image.')
 const IMAGES_MAX = 256
 /** Time until what a hypervisor says has arrived. */
 const SEEN = { limitMs: 10_000, lookMs: 50 } as const
-const UNITS = ['MiB', 'GiB', 'TiB'] as const
 
 function find (name: string, { images }: PlacementView): Image {
   const found = images.find(one => one.name === name)
@@ -26,15 +27,9 @@ function find (name: string, { images }: PlacementView): Image {
 const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] =>
   [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
 
-function sizeText (bytes: number): string {
-  let [size, unit] = [bytes / 1_048_576, 0]
-  while (size >= 1_024 && unit < UNITS.length - 1) [size, unit] = [size / 1_024, unit + 1]
-  return `${size.toFixed(size < 10 ? 1 : 0)} ${UNITS[unit]}`
-}
-
 function describe ({ name, format, bytes, sizeMiB, sha256, parameters }: Image, view: PlacementView) {
   return {
-    name, format, size: sizeText(bytes), disk: sizeMiB === 0 ? '' : sizeText(sizeMiB * 1_048_576),
+    name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
     nodes: nodesWith(sha256, view), guests: guestsOf(name, view), sha256, bytes, parameters
   }
 }

@@ -3,7 +3,9 @@
  *
  * A team can replace `score` by a module of its own; what a node cannot run stays refused.
  */
+
 import { parseSelector, type Selector, selects } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
 import { storageProblem } from '../facts.ts'
 import type { Vm } from '../vm.ts'
 import type { Host } from './view.ts'
@@ -37,8 +39,7 @@ const CPU_LOAD_MAX = 8
 /** What an image is worth that need not be fetched. */
 const IMAGE_POINTS = 5
 
-const sizeText = (mib: number): string =>
-  Math.abs(mib) < 1_024 ? `${Math.round(mib)} MiB` : `${Math.round(mib / 102.4) / 10} GiB`
+const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 const percent = (share: number): string => `${Math.round(100 * share)} %`
 
 export const diskMiB = ({ disks }: Pick<Vm, 'disks'>): number => disks.reduce((sum, { sizeMiB }) => sum + sizeMiB, 0)

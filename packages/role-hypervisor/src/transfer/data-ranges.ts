@@ -1,7 +1,7 @@
 /** Finds the holes of sparse files, so that they cost neither time nor space when a disk is copied. */
-import { execFile } from 'node:child_process'
+
 import { stat } from 'node:fs/promises'
-import { promisify } from 'node:util'
+import { run } from '@hivemind/system'
 import * as z from 'zod'
 
 /** A part of a file that has data: its first byte, and the one behind it. */
@@ -11,7 +11,6 @@ const extents = z.array(z.object({ start: z.int().min(0), length: z.int().min(1)
 
 /** Smaller holes are read: a request for each small range would take longer. */
 const ALIGN = 1_048_576
-const OUTPUT_MAX = 256 * ALIGN
 const BLOCK = 512
 
 /** @returns everything that is not zero, and perhaps some that is */
@@ -21,9 +20,7 @@ export async function dataRanges (path: string): Promise<readonly DataRange[]> {
   const whole: readonly DataRange[] = [[0, size]]
   if (blocks * BLOCK >= size) return whole
   try {
-    const { stdout } = await promisify(execFile)(
-      'qemu-img', ['map', '--force-share', '--format=raw', '--output=json', path], { maxBuffer: OUTPUT_MAX }
-    )
+    const { stdout } = await run('qemu-img', ['map', '--force-share', '--format=raw', '--output=json', path])
     return alignRanges(extents.parse(JSON.parse(stdout)), size)
   } catch { return whole } // Without qemu-img zeros are sent, but still not written.
 }

@@ -1,10 +1,12 @@
 /** Reads files of another hypervisor. */
+
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { Agent, request } from 'node:https'
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
+import { backoffMs } from '@hivemind/system'
 import type * as z from 'zod'
 import { HASH_TRAILER, IDLE_MS } from './protocol.ts'
 import { clientOptions } from './secure-channel.ts'
@@ -13,7 +15,7 @@ import { clientOptions } from './secure-channel.ts'
 export const CONNECTIONS = 2
 
 const ATTEMPTS = 4
-const RETRY_MS = 100
+const RETRY_MS = { first: 100, most: 1_000 } as const
 const ANSWER_MAX = 64 * 1_048_576
 
 /** What the other node answers, as opposed to a broken connection. Trying again does not help. */
@@ -59,7 +61,7 @@ export class FileClient {
         return await read()
       } catch (error) {
         if (this.#signal.aborted || error instanceof RefusedError || attempt === ATTEMPTS) throw error
-        await delay(RETRY_MS * 2 ** (attempt - 1), undefined, { signal: this.#signal })
+        await delay(backoffMs(attempt, RETRY_MS.first, RETRY_MS.most), undefined, { signal: this.#signal })
       }
     }
   }

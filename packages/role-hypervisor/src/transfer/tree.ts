@@ -2,11 +2,12 @@
  * Directories among the disks of a guest, such as the files of a container, as a tar archive: it keeps owners, extended
  * attributes, hard links, devices and holes.
  */
-import { execFile, spawn } from 'node:child_process'
+
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { promisify } from 'node:util'
+import { run } from '@hivemind/system'
 
 const ATTRIBUTES = ['--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*'] as const
 const MESSAGE_MAX = 500
@@ -31,7 +32,7 @@ export async function unpackTree (archive: Readable, directory: string, signal: 
 
 /** Everything in the directory is on the disk when this resolves. Node has no function for a whole file system. */
 export async function syncTree (directory: string): Promise<void> {
-  await promisify(execFile)('sync', ['--file-system', directory])
+  await run('sync', ['--file-system', directory])
 }
 
 async function endOf (tar: ReturnType<typeof spawn>): Promise<void> {

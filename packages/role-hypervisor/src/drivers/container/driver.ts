@@ -1,7 +1,9 @@
 /** The driver `container`: runs containers with runc. See docs/vms.md. */
+
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { statOf } from '@hivemind/system'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { readBundle, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
@@ -10,7 +12,7 @@ import { attachLinks } from './links.ts'
 import { findProblem } from './node-check.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { isFinished, planRestart } from './restart.ts'
-import { forgetExit, forgetRun, readExit, readRun, ticksOf, writeRun } from './run-record.ts'
+import { forgetExit, forgetRun, readExit, readRun, writeRun } from './run-record.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
@@ -58,7 +60,7 @@ async function start (guest: Guest): Promise<void> {
   const pid = await createContainer(guest)
   await attachLinks(pid, links)
   await startContainer(guest)
-  writeRun(guest, { ...record, pid, ticks: ticksOf(pid) ?? '' })
+  writeRun(guest, { ...record, pid, ticks: statOf(pid)?.start ?? '' })
 }
 
 async function stop (place: GuestPlace): Promise<void> {
@@ -86,13 +88,13 @@ async function status (place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
   const running: Process = { ...NONE, process: 'running', run: last.run }
-  if (last.pid > 0 && ticksOf(last.pid) === last.ticks) return running
+  if (last.pid > 0 && statOf(last.pid)?.start === last.ticks) return running
   const exit = readExit(place)
   if (exit !== null) return { ...NONE, ended: isFinished(last, exit) ? last.run : 0 }
   if (last.pid > 0) return hasMonitor(place) ? running : NONE // Its exit code is about to be written.
   // We were interrupted while it was started.
   const { status: found, pid = 0 } = await findContainer(place) ?? {}
-  if (found === 'running') writeRun(place, { ...last, pid, ticks: ticksOf(pid) ?? '' })
+  if (found === 'running') writeRun(place, { ...last, pid, ticks: statOf(pid)?.start ?? '' })
   if (found === 'running' || found === 'paused') return running
   return hasMonitor(place) ? { ...NONE, process: 'incoming' } : NONE
 }

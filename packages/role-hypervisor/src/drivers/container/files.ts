@@ -2,15 +2,16 @@
  * The files of a container: those of its image, with its own changes in an overlay. Where the disk has no overlays, as
  * on some network file systems, it has a complete copy.
  */
+
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { run } from '@hivemind/system'
 import * as z from 'zod'
 import type { Guest, GuestPlace } from '../driver.ts'
 import type { ImageConfig } from './image-config.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
-import { run } from './programs.ts'
 import { type UnpackedImage, UnpackedImages } from './unpack.ts'
 
 const ORIGIN = 'image.json'

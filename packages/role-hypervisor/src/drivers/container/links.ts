@@ -1,6 +1,6 @@
 /** Gives a container its end of each network link: `eth0`, `eth1` and so on. */
+import { run } from '@hivemind/system'
 import type { GuestLink } from '../driver.ts'
-import { run } from './programs.ts'
 
 /** @param pid - its main process, which has not begun yet */
 export async function attachLinks (pid: number, links: readonly GuestLink[]): Promise<void> {

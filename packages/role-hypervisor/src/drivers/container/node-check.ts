@@ -1,7 +1,9 @@
 /** Whether this node can run containers, and how. */
+
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findProgram, run } from './programs.ts'
+import { findProgram, run } from '@hivemind/system'
+import { once } from '../once.ts'
 
 /** Debian packages by program. */
 const PACKAGES = {
@@ -38,13 +40,8 @@ function isWritable (path: string): boolean {
   } catch { return false }
 }
 
-let seccomp: Promise<boolean> | null = null
-
 /** Whether runc can limit system calls. */
-export async function hasSeccomp (): Promise<boolean> {
-  seccomp ??= run('runc', ['--version']).then(text => text.includes('libseccomp'))
-  return await seccomp
-}
+export const hasSeccomp = once(async () => (await run('runc', ['--version'])).stdout.includes('libseccomp'))
 
 /** How many open files this node allows a process. */
 export function openFilesMax (): number {

@@ -1,7 +1,8 @@
 /** What the end of a container means, and when one that failed is started again. Pure. */
+import { backoffMs } from '@hivemind/system'
 import type { Exit, RunRecord } from './run-record.ts'
 
-const PAUSE_MAX_SECONDS = 60
+const PAUSE_MS = { first: 1_000, most: 60_000 } as const
 /** After so long, a container counts as one that works. */
 const STABLE_MS = 600_000
 
@@ -30,12 +31,12 @@ export function planRestart (run: number, last: RunRecord | null, exit: Exit | n
   if (last === null || exit === null || last.run !== run || !hasFailed(last, exit))
     return { failures: 0, atMs: 0, problem: '' }
   const failures = exit.atMs - last.startedAt >= STABLE_MS ? 1 : last.failures + 1
-  const seconds = Math.min(2 ** (failures - 1), PAUSE_MAX_SECONDS)
+  const pauseMs = backoffMs(failures, PAUSE_MS.first, PAUSE_MS.most)
   const reason = exit.code === KILLED && exit.isOutOfMemory
     ? 'was killed, because it needed more memory than the container may use'
     : `has ended with exit code ${exit.code}`
   return {
-    failures, atMs: exit.atMs + seconds * 1_000,
-    problem: `its program ${reason}, and is started again after ${seconds} s`
+    failures, atMs: exit.atMs + pauseMs,
+    problem: `its program ${reason}, and is started again after ${pauseMs / 1_000} s`
   }
 }

@@ -1,6 +1,8 @@
 /** What is known about the last start of a container: a file beside it, and the exit code that conmon leaves. */
-import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
@@ -33,11 +35,9 @@ export function readRun (place: Place): RunRecord | null {
   try { return record.safeParse(JSON.parse(readFileSync(pathOf(place), 'utf8'))).data ?? null } catch { return null }
 }
 
-export function writeRun (place: Place, run: RunRecord): void {
-  const path = pathOf(place)
-  writeFileSync(`${path}.new`, JSON.stringify(run))
-  renameSync(`${path}.new`, path)
-}
+/** It is about a process, so it need not survive a power cut. */
+export const writeRun = (place: Place, run: RunRecord): void =>
+  replaceFileSync(pathOf(place), JSON.stringify(run), { durable: false })
 
 export interface Exit {
   readonly code: number
@@ -59,13 +59,4 @@ export function readExit (place: Place): Exit | null {
 export const forgetRun = (place: Place): void => rmSync(pathOf(place), { force: true })
 export function forgetExit (place: Place): void {
   for (const path of [exitOf(place), outOfMemoryOf(place)]) rmSync(path, { force: true })
-}
-
-/** @returns null if there is no such process */
-export function ticksOf (pid: number): string | null {
-  try {
-    // The name of the program is in parentheses and may contain anything.
-    const [state, ...fields] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? []
-    return state === 'Z' || state === 'X' ? null : fields[18] ?? null
-  } catch { return null }
 }

@@ -2,6 +2,7 @@
  * Runs containers with runc. A process of conmon for each one keeps its terminal, writes down what it prints, and how
  * it ends, so that it depends on no process of ours.
  */
+
 import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
@@ -9,10 +10,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
+import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
-import { findProgram, lastComplaint, run } from './programs.ts'
 
 /** runc has a directory for each guest, so that all can have the same name. */
 const NAME = 'guest'
@@ -23,8 +24,20 @@ type Place = Pick<GuestPlace, 'directory'>
 export const outputOf = (place: Place): string => join(bundleOf(place), 'output.log')
 export const runcOptions = (place: Place): readonly string[] => ['--root', join(bundleOf(place), 'runc')]
 
-const runc = async (place: Place, ...options: readonly string[]): Promise<string> =>
-  await run('runc', [...runcOptions(place), ...options, NAME])
+/** @param after - words behind the name of the container. @throws with what runc has complained about */
+async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
+  const { stdout } = await run('runc', [...runcOptions(place), ...command, NAME, ...after]).catch((cause: ProgramError) => {
+    throw new Error(`runc: ${lastComplaint(cause.stderr) || cause.message}`, { cause })
+  })
+  return stdout
+}
+
+/** runc writes such lines: `time="..." level=error msg="..."`. */
+function lastComplaint (text: string): string {
+  const line = text.trim().split('\n').at(-1) ?? ''
+  const [, message] = / msg=("(?:[^"\\]|\\.)*")/.exec(line) ?? []
+  return (message === undefined ? line : String(parse(message) ?? message)).slice(0, 400)
+}
 
 const created = z.object({ data: z.int(), message: z.string().optional() })
 
@@ -67,33 +80,33 @@ function parse (json: string): unknown {
   try { return JSON.parse(json) } catch { return null }
 }
 
-export const startContainer = async (place: Place): Promise<unknown> => await runc(place, 'start')
+export const startContainer = async (place: Place): Promise<unknown> => await runc(place, ['start'])
 
 export interface ContainerState { readonly status: 'created' | 'running' | 'paused' | 'stopped', readonly pid: number }
 const state = z.object({ status: z.enum(['created', 'running', 'paused', 'stopped']), pid: z.int().default(0) })
 
 /** Null if there is none. */
 export async function findContainer (place: Place): Promise<ContainerState | null> {
-  try { return state.parse(JSON.parse(await runc(place, 'state'))) } catch (error) {
+  try { return state.parse(JSON.parse(await runc(place, ['state']))) } catch (error) {
     if (/does not exist/.test((error as Error).message)) return null
     throw error
   }
 }
 
 export const signalContainer = async (place: Place, signal: string): Promise<unknown> =>
-  await run('runc', [...runcOptions(place), 'kill', NAME, signal])
+  await runc(place, ['kill'], signal)
 
 /** @param program - in the container, without options */
 export const executeInside = async (place: Place, program: string): Promise<void> => {
-  await run('runc', [...runcOptions(place), 'exec', NAME, program])
+  await runc(place, ['exec'], program)
 }
 
 /** End everything in it, and wait until its exit code is written. There may be none, or one that is being made. */
 export async function removeContainer (place: Place): Promise<void> {
-  await runc(place, 'delete', '--force')
+  await runc(place, ['delete', '--force'])
   while (hasMonitor(place)) {
     await delay(10)
-    await runc(place, 'delete', '--force')
+    await runc(place, ['delete', '--force'])
   }
 }
 
@@ -101,6 +114,6 @@ export async function removeContainer (place: Place): Promise<void> {
 export function hasMonitor (place: Place): boolean {
   try {
     const pid = readFileSync(join(bundleOf(place), 'conmon.pid'), 'utf8')
-    return readFileSync(`/proc/${Number(pid)}/cmdline`, 'utf8').split('\0').includes(`--bundle=${bundleOf(place)}`)
+    return commandLineOf(Number(pid)).includes(`--bundle=${bundleOf(place)}`)
   } catch { return false }
 }

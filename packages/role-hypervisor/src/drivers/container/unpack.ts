@@ -3,16 +3,17 @@
  * libraries for Node lose owners, links and special files that a system needs. It strips absolute names, refuses `..`,
  * and makes links that lead outside only after all files.
  */
+
 import { randomUUID } from 'node:crypto'
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statfsSync, writeFileSync
 } from 'node:fs'
 import { basename, join } from 'node:path'
+import { run } from '@hivemind/system'
 import type { ImageFile } from '../driver.ts'
 import { findImage, type ImageConfig, NO_CONFIG, readImageConfig } from './image-config.ts'
 import { addLayer, remove } from './layers.ts'
 import { findInside, readInside } from './paths.ts'
-import { run } from './programs.ts'
 
 const FILES = 'files'
 const CONFIG = 'config.json'

@@ -2,10 +2,12 @@
  * Decides whether guests run with KVM. Inside of some virtual machines it exists, but is many times slower than
  * emulation, so both boot a disk that only ends QEMU, and the first one is used.
  */
-import { spawn } from 'node:child_process'
+
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type ProgramError, run } from '@hivemind/system'
+import { once } from '../once.ts'
 
 export type Accelerator = 'kvm' | 'tcg'
 
@@ -19,8 +21,6 @@ const DISK_BYTES = 1_048_576
 /** Then nothing is known, and guests are emulated. */
 const BOOT_MS = 60_000
 
-let chosen: Promise<Accelerator> | null = null
-
 /** The file of a device may be there without the device. */
 export function canOpen (path: string): boolean {
   try {
@@ -29,8 +29,7 @@ export function canOpen (path: string): boolean {
   } catch { return false }
 }
 
-/** It is tried once. */
-export const chooseAccelerator = (): Promise<Accelerator> => chosen ??= choose()
+export const chooseAccelerator = once(choose)
 
 async function choose (): Promise<Accelerator> {
   if (!canOpen('/dev/kvm')) return 'tcg'
@@ -52,19 +51,14 @@ async function choose (): Promise<Accelerator> {
   }
 }
 
-function boot (accelerator: Accelerator, disk: string, signal: AbortSignal): Promise<Accelerator> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('qemu-system-x86_64', [
-      '-accel', accelerator, '-m', '32M', '-nodefaults', '-display', 'none',
-      '-blockdev', JSON.stringify({
-        driver: 'raw', 'node-name': 'disk', 'read-only': true, file: { driver: 'file', filename: disk }
-      }),
-      '-device', 'virtio-blk-pci,drive=disk', '-device', 'isa-debug-exit,iobase=0xf4,iosize=4'
-    ], { stdio: 'ignore', signal, killSignal: 'SIGKILL' })
-    child.once('error', reject)
-    child.once('exit', code => {
-      if (code === EXIT_CODE) resolve(accelerator)
-      else reject(new Error(`QEMU with ${accelerator} ended with code ${code}`))
-    })
-  })
+async function boot (accelerator: Accelerator, disk: string, signal: AbortSignal): Promise<Accelerator> {
+  const exitCode = await run('qemu-system-x86_64', [
+    '-accel', accelerator, '-m', '32M', '-nodefaults', '-display', 'none',
+    '-blockdev', JSON.stringify({
+      driver: 'raw', 'node-name': 'disk', 'read-only': true, file: { driver: 'file', filename: disk }
+    }),
+    '-device', 'virtio-blk-pci,drive=disk', '-device', 'isa-debug-exit,iobase=0xf4,iosize=4'
+  ], { signal }).then(() => 0, (error: ProgramError) => error.exitCode)
+  if (exitCode !== EXIT_CODE) throw new Error(`QEMU with ${accelerator} ended with code ${exitCode}`)
+  return accelerator
 }

@@ -1,7 +1,9 @@
 /** The serial port of a guest, and the file with what it wrote last. */
-import { closeSync, existsSync, openSync, readSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+
+import { closeSync, existsSync, openSync, readSync, renameSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
+import { replaceFileSync } from '@hivemind/system'
 import type { GuestPlace } from '../driver.ts'
 import { FILES } from './command-line.ts'
 import { connectSocket } from './sockets.ts'
@@ -41,9 +43,9 @@ export function limitConsoleLog ({ directory }: Place, bytesMax = LOG_BYTES_MAX)
   const path = join(directory, FILES.consoleLog)
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size <= bytesMax) return
-  writeFileSync(`${path}.new`, readEnd(path, bytesMax), { mode: 0o600 })
+  const end = readEnd(path, bytesMax)
   truncateSync(path)
-  renameSync(`${path}.new`, `${path}.old`)
+  replaceFileSync(`${path}.old`, end, { durable: false })
 }
 
 function readEnd (path: string, bytes: number): Buffer {

@@ -1,15 +1,12 @@
 /** The disks of a guest: qcow2 files, of which the first one begins as a copy of the image without copying it. */
-import { execFile } from 'node:child_process'
-import {
-  closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync
-} from 'node:fs'
+
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
+import { syncFile } from '../../images/copy-file.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
 import { diskPath, isDisk } from './command-line.ts'
-
-const run = promisify(execFile)
 
 const MIB = 1_048_576
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
@@ -50,10 +47,9 @@ export async function createDisks ({ vm, disks, image, signal }: Guest): Promise
     }
     const bytes = Math.max(await imageBytes(image, signal), sizeMiB * MIB)
     await createFile(diskPath(disks, name), bytes, ['-b', image.path, '-F', image.format], signal)
-    writeFileSync(join(disks, ORIGIN), JSON.stringify({ disk: name, sha256: image.sha256 }), { mode: 0o600 })
-    syncFile(join(disks, ORIGIN))
+    replaceFileSync(join(disks, ORIGIN), JSON.stringify({ disk: name, sha256: image.sha256 }))
   }
-  syncFile(disks)
+  syncDirectory(disks)
 }
 
 const createEmpty = async (path: string, sizeMiB: number, signal: AbortSignal): Promise<void> =>
@@ -63,7 +59,7 @@ async function createFile (
   path: string, bytes: number, options: readonly string[], signal?: AbortSignal
 ): Promise<void> {
   await run('qemu-img', ['create', '-q', '-f', 'qcow2', ...options, path, String(bytes)], { signal })
-  syncFile(path)
+  await syncFile(path)
 }
 
 /** Make an empty file of the same size and with the same image, for what a disk has besides that. */
@@ -106,17 +102,11 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
   }
 }
 
-/** Wait until a file, or the names in a directory, are on the disk. */
-export function syncFile (path: string): void {
-  const file = openSync(path, 'r')
-  try { fsyncSync(file) } finally { closeSync(file) }
-}
-
 /** Give all blocks back to the file system, which never shows their content again, and delete the files. */
 export function wipeDisks ({ disks }: Pick<GuestPlace, 'disks'>): void {
   if (!existsSync(disks)) return
   for (const entry of readdirSync(disks, { withFileTypes: true, recursive: true }))
     if (entry.isFile()) truncateSync(join(entry.parentPath, entry.name))
   for (const name of readdirSync(disks)) rmSync(join(disks, name), { recursive: true })
-  syncFile(disks)
+  syncDirectory(disks)
 }

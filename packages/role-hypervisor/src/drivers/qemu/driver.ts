@@ -1,8 +1,8 @@
 /** The driver `qemu`: virtual machines, each one a QEMU process without a daemon. */
-import { execFile } from 'node:child_process'
-import { accessSync, constants, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
-import { promisify } from 'node:util'
+
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { findProgram, replaceFile, run } from '@hivemind/system'
 import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../driver.ts'
 import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
@@ -14,8 +14,6 @@ import { endProcess, findProcess, processId, startProcess } from './qemu-process
 import { readRun, writeRun } from './run-record.ts'
 import { areDisksBusy, finishRestore, snapshots, useDisks } from './snapshots.ts'
 
-const run = promisify(execFile)
-
 /** The Debian packages of the programs that it uses. */
 const PACKAGES = {
   'qemu-system-x86_64': 'qemu-system-x86', 'qemu-system-aarch64': 'qemu-system-arm', 'qemu-img': 'qemu-utils',
@@ -25,29 +23,20 @@ const PACKAGES = {
 async function problem (): Promise<string | null> {
   const { program, firmware } = architecture()
   const needed = [program, 'qemu-img', 'genisoimage'] as ReadonlyArray<keyof typeof PACKAGES>
-  const missing: string[] = needed.filter(program => !isInstalled(program)).map(program => PACKAGES[program])
+  const missing: string[] = needed.filter(program => findProgram(program) === undefined).map(program => PACKAGES[program])
   if (firmware !== '' && !existsSync(firmware)) missing.push('qemu-efi-aarch64')
   return missing.length === 0 ? null : `install QEMU: apt-get install --no-install-recommends ${missing.join(' ')}`
-}
-
-function isInstalled (program: string): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some(directory => {
-    try {
-      accessSync(join(directory, program), constants.X_OK)
-      return true
-    } catch { return false }
-  })
 }
 
 /** Write the disk for cloud-init. */
 async function define (guest: Guest): Promise<void> {
   const source = join(guest.directory, 'seed')
-  const path = join(guest.directory, FILES.seed)
   rmSync(source, { recursive: true, force: true })
   mkdirSync(source, { mode: 0o700 })
   for (const [name, content] of Object.entries(seedFiles(guest))) writeFileSync(join(source, name), content)
-  await run('genisoimage', ['-quiet', '-volid', 'cidata', '-joliet', '-rock', '-output', `${path}.new`, source])
-  renameSync(`${path}.new`, path)
+  const { stdout } =
+    await run('genisoimage', ['-quiet', '-volid', 'cidata', '-joliet', '-rock', source], { encoding: 'latin1' })
+  await replaceFile(join(guest.directory, FILES.seed), Buffer.from(stdout, 'latin1'))
   rmSync(source, { recursive: true })
 }
 

@@ -2,11 +2,13 @@
  * The QEMU process of a guest. It does not depend on this one, and is found again by its pid file, which QEMU locks: so
  * there is one process for each guest. One connection to it stays open, and its events say when to look again.
  */
+
 import { spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { commandLineOf, sendSignal } from '@hivemind/system'
 import type { GuestPlace } from '../driver.ts'
 import { FILES } from './command-line.ts'
 import { Qmp } from './qmp.ts'
@@ -87,7 +89,7 @@ export function processId ({ directory }: Place): number | null {
   try {
     const pid = Number(readFileSync(file, 'utf8'))
     // After a restart of the node, another process may have the number.
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`\0${file}\0`) ? pid : null
+    return commandLineOf(pid).includes(file) ? pid : null
   } catch { return null }
 }
 
@@ -132,7 +134,7 @@ export async function endProcess (place: Place): Promise<void> {
     const passedMs = performance.now() - since
     if (passedMs > KILL_MS) throw new Error(`process ${pid} of QEMU does not end: it waits for a disk`)
     const next = passedMs > END_MS ? 'SIGKILL' : 'SIGTERM'
-    if (next !== sent) process.kill(pid, next)
+    if (next !== sent) sendSignal(pid, next)
     sent = next
     await delay(LOOK_AGAIN_MS)
   }

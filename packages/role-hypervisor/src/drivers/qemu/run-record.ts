@@ -1,6 +1,8 @@
 /** What the driver remembers of a guest besides its disks: a small file that is replaced as a whole. */
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs'
+
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import type { GuestPlace } from '../driver.ts'
 
@@ -24,11 +26,5 @@ export function readRun ({ directory }: Pick<GuestPlace, 'directory'>): RunRecor
 
 /** Change what is given. It is on the disk when this returns. */
 export function writeRun (place: Pick<GuestPlace, 'directory'>, change: Partial<RunRecord>): void {
-  const path = join(place.directory, FILE)
-  const file = openSync(`${path}.new`, 'w', 0o600)
-  try {
-    writeSync(file, JSON.stringify({ ...readRun(place), ...change }))
-    fsyncSync(file)
-  } finally { closeSync(file) }
-  renameSync(`${path}.new`, path)
+  replaceFileSync(join(place.directory, FILE), JSON.stringify({ ...readRun(place), ...change }))
 }

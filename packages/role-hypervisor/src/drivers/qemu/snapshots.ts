@@ -2,13 +2,16 @@
  * Snapshots: a directory for each one, with a copy of what each disk has besides the image. They are files beside the
  * disks, so that they move with the guest, and appear when they are complete.
  */
+
 import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { copyFile, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { syncDirectory } from '@hivemind/system'
+import { syncFile } from '../../images/copy-file.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
 import { diskNode, diskPath } from './command-line.ts'
-import { createCopyTarget, syncFile } from './disks.ts'
+import { createCopyTarget } from './disks.ts'
 import { dropMirrors } from './mirrors.ts'
 import { findProcess } from './qemu-process.ts'
 import type { Qmp, QmpEvent } from './qmp.ts'
@@ -56,13 +59,13 @@ async function create (place: GuestPlace, name: string): Promise<void> {
     if (running === null) await useDisks(place, async () => await copyDisks(place.disks, next))
     else await backUp(place, next, running.qmp)
     await writeFile(join(next, ABOUT), JSON.stringify({ createdAt }))
-    for (const file of readdirSync(next)) syncFile(join(next, file))
+    for (const file of readdirSync(next)) await syncFile(join(next, file))
   } catch (error) {
     rmSync(next, { recursive: true, force: true })
     throw error
   }
   renameSync(next, path)
-  syncFile(join(place.disks, DIRECTORY))
+  syncDirectory(join(place.disks, DIRECTORY))
 }
 
 /** What was interrupted, under any name. */
@@ -147,7 +150,7 @@ async function restore (place: GuestPlace, name: string): Promise<void> {
     const next = join(place.disks, `${RESTORE}.new`)
     mkdirSync(next, { mode: 0o700 })
     await copyDisks(path, next)
-    for (const file of readdirSync(next)) syncFile(join(next, file))
+    for (const file of readdirSync(next)) await syncFile(join(next, file))
     renameSync(next, join(place.disks, RESTORE))
     finishRestore(place)
   })
@@ -159,7 +162,7 @@ export function finishRestore ({ disks }: Disks): void {
   rmSync(`${from}.new`, { recursive: true, force: true })
   if (!existsSync(from)) return
   for (const name of readdirSync(from)) renameSync(join(from, name), join(disks, name))
-  syncFile(disks)
+  syncDirectory(disks)
   rmSync(from, { recursive: true })
 }
 
