@@ -1,7 +1,8 @@
 /** Fills a folder with the programs of hivemind and all they need. */
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { thirdPartyLicenses } from './licenses.ts'
+import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
+import { withDependencies } from './dependencies.ts'
+import { licensesOf } from './licenses.ts'
 
 export const ROOT = join(import.meta.dirname, '..')
 const MODULES = join(ROOT, 'node_modules')
@@ -9,21 +10,7 @@ const MODULES = join(ROOT, 'node_modules')
 /** Our packages that contain their dependencies, except for these libraries: native code, and colours for terminals. */
 const BUNDLED = ['cli', 'agent', 'db']
 const BESIDE_BUNDLES = ['classic-level', 'pino-pretty']
-const SCOPE = '@hivemind/'
-
-export interface Manifest {
-  readonly name: string
-  readonly version: string
-  readonly description?: string
-  readonly license?: string
-  readonly bin?: Readonly<Record<string, string>>
-  readonly files?: readonly string[]
-  readonly dependencies?: Readonly<Record<string, string>>
-  readonly optionalDependencies?: Readonly<Record<string, string>>
-}
-
-export const readManifest = (folder: string): Manifest =>
-  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest
+const SCOPE = '@hivemind'
 
 /** Programs and types; no maps, since the sources are not in the package. */
 const isShipped = (path: string): boolean => !/\.map$|\.tsbuildinfo$/.test(path)
@@ -42,36 +29,21 @@ export function copyPackage (name: string, to: string): void {
   cpSync(join(from, 'package.json'), join(to, 'package.json'))
 }
 
-/** Copy libraries and their dependencies, as far as they are installed: native code only exists for this platform. */
-function copyLibraries (names: readonly string[], to: string, copied = new Set<string>()): void {
-  for (const name of names) {
-    const from = join(MODULES, name)
-    if (copied.has(name) || !existsSync(from)) continue
-    copied.add(name)
-    cpSync(from, join(to, name), { recursive: true, filter: path => isShipped(path) && isNeeded(path) })
-    const { dependencies = {}, optionalDependencies = {} } = readManifest(from)
-    copyLibraries([...Object.keys(dependencies), ...Object.keys(optionalDependencies)], to, copied)
-  }
-}
+const isOurs = (folder: string): boolean => basename(dirname(folder)) === SCOPE
 
-/** Roles run from files of their own. @returns the shipped ones, our packages that they need, and their libraries */
-function rolesWithDependencies (): { readonly ours: readonly string[], readonly libraries: readonly string[] } {
-  const ours = new Set(readdirSync(join(ROOT, 'packages')).filter(name => name.startsWith('role-')))
-  const libraries: string[] = []
-  for (const name of ours) {
-    for (const dependency of Object.keys(readManifest(join(ROOT, 'packages', name)).dependencies ?? {})) {
-      if (dependency.startsWith(SCOPE)) ours.add(dependency.slice(SCOPE.length))
-      else libraries.push(dependency)
-    }
-  }
-  return { ours: [...ours], libraries }
-}
+/** Roles run from files of their own. @returns folders of the shipped ones, and of all packages that they need */
+export const roleFolders = (modules: string): string[] => withDependencies(modules,
+  readdirSync(join(modules, SCOPE)).filter(name => name.startsWith('role-')).map(name => `${SCOPE}/${name}`))
 
 export function assemble (folder: string): void {
   rmSync(folder, { recursive: true, force: true })
-  const modules = join(folder, 'node_modules')
-  const { ours, libraries } = rolesWithDependencies()
-  for (const name of [...BUNDLED, ...ours]) copyPackage(name, join(modules, SCOPE, name))
-  copyLibraries([...BESIDE_BUNDLES, ...libraries], modules)
-  writeFileSync(join(folder, 'LICENSES'), thirdPartyLicenses(ROOT, [...BUNDLED, ...ours]))
+  const bundled = BUNDLED.map(name => `${SCOPE}/${name}`)
+  const beside = [...roleFolders(MODULES), ...withDependencies(MODULES, BESIDE_BUNDLES)]
+  for (const from of new Set([...bundled.map(name => join(MODULES, name)), ...beside])) {
+    const to = join(folder, relative(ROOT, from))
+    if (isOurs(from)) copyPackage(basename(from), to)
+    else cpSync(from, to, { recursive: true, filter: path => isShipped(path) && isNeeded(path) })
+  }
+  const all = new Set([...withDependencies(MODULES, bundled), ...beside])
+  writeFileSync(join(folder, 'LICENSES'), licensesOf([...all].filter(from => !isOurs(from))))
 }

@@ -10,7 +10,8 @@ import {
 import { dirname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { completionScript, loadAll } from '@hivemind/cli'
-import { ROOT, readManifest } from './assemble.ts'
+import { ROOT } from './assemble.ts'
+import { readManifest } from './dependencies.ts'
 import { hivemindLitePage, hivemindPage } from './man-pages.ts'
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' }

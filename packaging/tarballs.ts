@@ -2,7 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { copyPackage, ROOT, readManifest } from './assemble.ts'
+import { copyPackage, ROOT } from './assemble.ts'
+import { readManifest } from './dependencies.ts'
 
 /** Of installed packages. A checkout brings its own Node, so its packages require none: npm would warn about each. */
 const ENGINES = { node: '>=24' }
