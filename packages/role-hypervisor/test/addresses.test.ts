@@ -1,10 +1,10 @@
 /** Goal: guests and nodes get free addresses, each only once, in one pass. Method: random clusters from seeds. */
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { type Network, readNetwork } from '../src/network.ts'
-import { addressOf, numberOf } from '../src/networks/subnet.ts'
 import { AddressAssigner } from '../src/placement/addresses.ts'
 import { trackPlacement } from '../src/placement/view.ts'
+import { type Network, readNetwork } from '../src/shared/network.ts'
+import { addressOf, numberOf } from '../src/shared/subnet.ts'
 import { randomFrom } from './random.ts'
 
 const SEEDS = Number(process.env['ADDRESS_SEEDS'] ?? 30)

@@ -1,8 +1,8 @@
 /** What runc is told: names, users and variables that others have chosen stay what they are. */
 import t from 'tap'
-import { NO_CONFIG } from '../src/drivers/container/image-config.ts'
-import { networkFiles, runtimeConfig } from '../src/drivers/container/runtime-config.ts'
-import { findIds } from '../src/drivers/container/users.ts'
+import { NO_CONFIG } from '../src/hypervisor/drivers/container/images/image-config.ts'
+import { networkFiles, runtimeConfig } from '../src/hypervisor/drivers/container/runtime-config.ts'
+import { findIds } from '../src/hypervisor/drivers/container/users.ts'
 
 const vm = { name: 'web', cpus: 2, memoryMiB: 64, command: [], environment: {} }
 const input = {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { findImage, readImageConfig } from '../src/drivers/container/image-config.ts'
-import { UnpackedImages } from '../src/drivers/container/unpack.ts'
+import { findImage, readImageConfig } from '../src/hypervisor/drivers/container/images/image-config.ts'
+import { UnpackedImages } from '../src/hypervisor/drivers/container/images/unpack.ts'
 import { dockerArchive, imageFile, type TarEntry, tarArchive } from './tar-archive.ts'
 
 const isRoot = process.getuid?.() === 0

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Directories } from '../src/guests/directories.ts'
+import { Directories } from '../src/hypervisor/guests/directories.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'hm-directories-'))
 t.teardown(() => rmSync(home, { recursive: true }))

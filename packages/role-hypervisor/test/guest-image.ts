@@ -2,7 +2,7 @@
 import { accessSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { type DemoGuest, makeDemoGuest } from '../src/images/demo-guest.ts'
+import { type DemoGuest, makeDemoGuest } from '../src/hypervisor/images/demo-guest.ts'
 
 /** What this machine lacks to make and start it; false if it has everything. For the option `skip` of a test. */
 export function lacksForGuests (): string | false {

@@ -3,12 +3,13 @@
  * steps, and any process can die between two of them. Each node sees the log late, and the facts of others later or
  * earlier than that. `placement` has the newest log, since others refuse its writes, but old facts.
  */
-import type { GuestFact, MoveFact } from '../src/facts.ts'
-import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from '../src/guests/step.ts'
-import { ClusterCapacity } from '../src/placement/rank.ts'
+
+import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
 import { reviseVm } from '../src/placement/revise.ts'
+import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
-import { restoreVm, type Vm } from '../src/vm.ts'
+import type { GuestFact, MoveFact } from '../src/shared/facts.ts'
+import { restoreVm, type Vm } from '../src/shared/vm.ts'
 import { EMPTY_OFFER, isOver, Node, type Running, SHARED_OFFER, type Storage } from './model-node.ts'
 
 export type Random = () => number

@@ -6,8 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import type { GuestFact } from '../src/facts.ts'
-import { role } from '../src/index.ts'
+import { role } from '../src/hypervisor/index.ts'
+import type { GuestFact } from '../src/shared/facts.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-guests-'))
 /** The path goes into the settings. */

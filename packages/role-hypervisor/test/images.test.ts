@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { examine } from '../src/images/examine.ts'
-import { HEAD_BYTES, recognize } from '../src/images/recognize.ts'
+import { examine } from '../src/hypervisor/images/examine.ts'
+import { HEAD_BYTES, recognize } from '../src/hypervisor/images/recognize.ts'
 import { lacksForGuests } from './guest-image.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-images-'))

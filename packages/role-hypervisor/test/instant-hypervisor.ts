@@ -4,8 +4,8 @@
  */
 import { defineRole, type ResourceRow, trackResources } from '@hivemind/role'
 import * as z from 'zod'
-import { factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact } from '../src/facts.ts'
-import { readVm, VM_KIND } from '../src/vm.ts'
+import { factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact } from '../src/shared/facts.ts'
+import { readVm, VM_KIND } from '../src/shared/vm.ts'
 
 const OFFER: HypervisorFact = {
   cpus: 128, memoryMiB: 4_194_304, storages: { local: { freeMiB: 67_108_864, shared: false } }, drivers: ['qemu'],

@@ -4,7 +4,7 @@
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Driver, GuestPlace } from '../src/drivers/driver.ts'
+import type { Driver, GuestPlace } from '../src/hypervisor/drivers/driver.ts'
 import { driver as sleeper } from './sleeper-driver.ts'
 
 function strike ({ disks }: GuestPlace, moment: string): void {

@@ -1,7 +1,8 @@
 /** A node in the model of `guest-model.ts`: its disks, its guest, and what it remembers and has heard. */
-import type { GuestFact, MoveFact } from '../src/facts.ts'
-import type { LocalGuest } from '../src/guests/step.ts'
-import type { Vm } from '../src/vm.ts'
+
+import type { LocalGuest } from '../src/hypervisor/guests/step.ts'
+import type { GuestFact, MoveFact } from '../src/shared/facts.ts'
+import type { Vm } from '../src/shared/vm.ts'
 
 interface Disk { install: number, data: number }
 export interface Running {

@@ -2,7 +2,7 @@
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { role } from '../src/placement/role.ts'
+import { role } from '../src/placement/index.ts'
 import { trackPlacement } from '../src/placement/view.ts'
 
 const members: readonly MemberRow[] = ['A', 'B'].map(id => ({

@@ -5,8 +5,8 @@
 import { execFileSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { writeFileSync } from 'node:fs'
-import type { NetworkState, NodeNetworks } from '../src/networks/node-networks.ts'
-import type { Vm } from '../src/vm.ts'
+import type { NetworkState, NodeNetworks } from '../src/hypervisor/networks/node-networks.ts'
+import type { Vm } from '../src/shared/vm.ts'
 
 const PORT = 7_000
 
@@ -14,7 +14,7 @@ let state: NetworkState = { cluster: 'C', self: '', networks: [], networkNodes: 
 let present: NodeNetworks | null = null
 /** Only nodes need it, and to load it takes most of their start. */
 async function networks (): Promise<NodeNetworks> {
-  const { NodeNetworks } = await import('../src/networks/node-networks.ts')
+  const { NodeNetworks } = await import('../src/hypervisor/networks/node-networks.ts')
   present ??= new NodeNetworks(() => state)
   return present
 }

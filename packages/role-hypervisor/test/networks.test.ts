@@ -4,10 +4,10 @@
  */
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
-import { type Network, readNetwork } from '../src/network.ts'
-import type { NetworkState } from '../src/networks/node-networks.ts'
-import type { NetworkNode } from '../src/view.ts'
-import { readVm, type Vm } from '../src/vm.ts'
+import type { NetworkState } from '../src/hypervisor/networks/node-networks.ts'
+import type { NetworkNode } from '../src/hypervisor/view.ts'
+import { type Network, readNetwork } from '../src/shared/network.ts'
+import { readVm, type Vm } from '../src/shared/vm.ts'
 import { Host } from './hosts.ts'
 
 const NAMES = ['a', 'b', 'c'] as const

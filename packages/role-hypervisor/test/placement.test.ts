@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import type { FeedRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { factName, GUESTS, guestFact, HYPERVISORS } from '../src/facts.ts'
-import { ClusterCapacity } from '../src/placement/rank.ts'
+import { role } from '../src/placement/index.ts'
 import { reviseVm } from '../src/placement/revise.ts'
-import { role } from '../src/placement/role.ts'
-import { scorers } from '../src/placement/scorers.ts'
+import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
+import { scorers } from '../src/placement/scoring/scorers.ts'
 import type { Host } from '../src/placement/view.ts'
-import { readVm, restoreVm } from '../src/vm.ts'
+import { factName, GUESTS, guestFact, HYPERVISORS } from '../src/shared/facts.ts'
+import { readVm, restoreVm } from '../src/shared/vm.ts'
 
 const OFFER = {
   cpus: 8, memoryMiB: 8_192, drivers: ['qemu'], keepRemovedDays: 7,

@@ -3,12 +3,12 @@ import { PassThrough } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
-import type { GuestLink, ImageFile } from '../src/drivers/driver.ts'
-import { seedFiles } from '../src/drivers/qemu/cloud-init.ts'
-import { ARCHITECTURES, type Architecture, commandLine } from '../src/drivers/qemu/command-line.ts'
-import { QemuProcess } from '../src/drivers/qemu/qemu-process.ts'
-import { Qmp } from '../src/drivers/qemu/qmp.ts'
-import { restoreVm } from '../src/vm.ts'
+import type { GuestLink, ImageFile } from '../src/hypervisor/drivers/driver.ts'
+import { seedFiles } from '../src/hypervisor/drivers/qemu/cloud-init.ts'
+import { ARCHITECTURES, type Architecture, commandLine } from '../src/hypervisor/drivers/qemu/command-line.ts'
+import { QemuProcess } from '../src/hypervisor/drivers/qemu/qemu-process.ts'
+import { Qmp } from '../src/hypervisor/drivers/qemu/qmp.ts'
+import { restoreVm } from '../src/shared/vm.ts'
 
 const link: GuestLink = {
   network: 'lan', mac: '02:00:00:00:00:0A', address: '10.20.0.5', prefix: 20, gateway: '10.20.0.1',

@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
-import type { Driver, GuestPlace } from '../src/drivers/driver.ts'
+import type { Driver, GuestPlace } from '../src/hypervisor/drivers/driver.ts'
 
 const pidFile = ({ directory }: GuestPlace) => join(directory, 'pid')
 

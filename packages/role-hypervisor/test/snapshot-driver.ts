@@ -1,5 +1,5 @@
 /** The driver of `sleeper-driver.ts` with guests that move while they run, and snapshots that a test completes. */
-import type { Driver, GuestPlace } from '../src/drivers/driver.ts'
+import type { Driver, GuestPlace } from '../src/hypervisor/drivers/driver.ts'
 import { driver as sleeper } from './sleeper-driver.ts'
 
 export const snapshot = Promise.withResolvers<void>()

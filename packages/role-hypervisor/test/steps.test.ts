@@ -5,10 +5,10 @@
  * GUEST_SEEDS sets the number of seeds, and GUEST_FIRST the first one.
  */
 import t from 'tap'
-import { nextStep } from '../src/guests/step.ts'
-import { deprovision, provision, reboot, shutdown, start, stop } from '../src/placement/orders.ts'
-import { ClusterCapacity } from '../src/placement/rank.ts'
-import { restoreVm } from '../src/vm.ts'
+import { nextStep } from '../src/hypervisor/guests/step.ts'
+import { deprovision, provision, reboot, shutdown, start, stop } from '../src/placement/orders/orders.ts'
+import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
+import { restoreVm } from '../src/shared/vm.ts'
 import { Model } from './guest-model.ts'
 import { randomFrom } from './random.ts'
 

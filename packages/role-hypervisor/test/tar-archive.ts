@@ -1,7 +1,7 @@
 /** Writes tar archives with names and links that no sane program would write (POSIX ustar). */
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
-import type { ImageFile } from '../src/drivers/driver.ts'
+import type { ImageFile } from '../src/hypervisor/drivers/driver.ts'
 
 const BLOCK = 512
 const TYPES = { file: '0', hardLink: '1', link: '2', directory: '5' } as const

@@ -8,8 +8,8 @@ import {
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { PeerTransfer, type TransferNeeds } from '../src/transfer/peer-transfer.ts'
-import { restoreVm } from '../src/vm.ts'
+import { PeerTransfer, type TransferNeeds } from '../src/hypervisor/transfer/peer-transfer.ts'
+import { restoreVm } from '../src/shared/vm.ts'
 
 const MIB = 1_048_576
 const HOST = '127.0.0.1'

@@ -1,7 +1,7 @@
 /** What hypervisors see of each other. */
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
-import { imageFacts, trackView } from '../src/view.ts'
+import { imageFacts, trackView } from '../src/hypervisor/view.ts'
 
 /** A fact has at most 8 KiB. */
 t.test('others see all images of a node, however many there are', async t => {

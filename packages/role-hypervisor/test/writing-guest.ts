@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ImageFile } from '../src/drivers/driver.ts'
+import type { ImageFile } from '../src/hypervisor/drivers/driver.ts'
 
 const SECTOR = 512
 /** The number `n` is in this sector, until the disk was written once. */

@@ -1,15 +1,15 @@
 /** What tasks and cron jobs order for guests: `hivemind task run placement start -i '{"name":"web"}'`. */
 import type { ActionContext, RoleDefinition } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from '../vm.ts'
-import { findVm, rowsOf } from './commands/lookup.ts'
+import type { Vm } from '../shared/vm.ts'
 import type { config } from './config.ts'
 import { guestState } from './guest-state.ts'
-import { giveOrder } from './order-writes.ts'
-import { migrate, type Order, reboot, shutdown, start, stop } from './orders.ts'
-import { awaitGuests } from './progress.ts'
-import { ClusterCapacity } from './rank.ts'
-import { capacityOf } from './scorers.ts'
+import { findVm, rowsOf } from './lookup.ts'
+import { giveOrder } from './orders/order-writes.ts'
+import { migrate, type Order, reboot, shutdown, start, stop } from './orders/orders.ts'
+import { awaitGuests } from './orders/progress.ts'
+import { ClusterCapacity } from './scoring/rank.ts'
+import { capacityOf } from './scoring/scorers.ts'
 import type { PlacementView } from './view.ts'
 
 const WAIT_MS = 3_600_000

@@ -6,9 +6,9 @@
  * know its former MAC.
  */
 import { createHash } from 'node:crypto'
-import type { Network, NodeAddress } from '../network.ts'
-import { addressOf, numberOf } from '../networks/subnet.ts'
-import type { NetworkCard, Vm } from '../vm.ts'
+import type { Network, NodeAddress } from '../shared/network.ts'
+import { addressOf, numberOf } from '../shared/subnet.ts'
+import type { NetworkCard, Vm } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
 
 /** As it is in the log, where an empty address would be a unique key. */

@@ -1,6 +1,6 @@
 /** Guests that run, and that no resource describes: with the policy `adopt` they get their resource again. Pure. */
 import type { RoleFact } from '@hivemind/role'
-import { readVm, startDefinition, VM_KIND } from '../vm.ts'
+import { readVm, startDefinition, VM_KIND } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
 

@@ -1,5 +1,5 @@
 /** Lets a guest that could not leave its drained node try again later, instead of at once. */
-import type { Vm } from '../vm.ts'
+import type { Vm } from '../shared/vm.ts'
 import type { Revision } from './revise.ts'
 
 const RETRY_MS = 60_000

@@ -2,7 +2,7 @@
 
 import { addressesOf, type Context, type ResourceRow } from '@hivemind/role'
 import { run } from '@hivemind/system'
-import { FENCE_KIND, type Fence, mayRestartElsewhere } from '../fence.ts'
+import { FENCE_KIND, type Fence, mayRestartElsewhere } from '../shared/fence.ts'
 import type { Config } from './config.ts'
 import type { Host, PlacementView } from './view.ts'
 

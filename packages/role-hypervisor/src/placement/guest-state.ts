@@ -1,8 +1,8 @@
 /** The state of a guest as users see it: what was ordered, and what its node says. Pure. */
-import { factName, type GuestFact } from '../facts.ts'
-import type { Vm } from '../vm.ts'
+import { factName, type GuestFact } from '../shared/facts.ts'
+import type { Vm } from '../shared/vm.ts'
 import { whyNot } from './revise.ts'
-import { capacityOf } from './scorers.ts'
+import { capacityOf } from './scoring/scorers.ts'
 import type { PlacementView } from './view.ts'
 
 /** `placing`: it has no node yet. `unknown`: its node does not say, or is unreachable. */

@@ -1,15 +1,17 @@
 /** Writes what `revise.ts` decides. */
+
 import type { Context, ResourceRow, RoleFact } from '@hivemind/role'
-import { NODE_ADDRESS_KIND } from '../network.ts'
-import type { Vm } from '../vm.ts'
+import { NODE_ADDRESS_KIND } from '../shared/network.ts'
+import { TransferSecret } from '../shared/transfer-secret.ts'
+import type { Vm } from '../shared/vm.ts'
 import { AddressAssigner, type Assignment, type Card } from './addresses.ts'
 import { adoptions } from './adoption.ts'
 import type { Config } from './config.ts'
 import { FailedMoves } from './failed-moves.ts'
 import { Fencing } from './fencing.ts'
-import { ClusterCapacity } from './rank.ts'
 import { type Revision, reviseVm } from './revise.ts'
-import { scorers } from './scorers.ts'
+import { ClusterCapacity } from './scoring/rank.ts'
+import { scorers } from './scoring/scorers.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
 
@@ -20,31 +22,35 @@ const WRITES_MAX = 32
 /** An address that something else has may be one that an operator chose, so it is not tried all the time. */
 const TAKEN_RETRY_MS = 1_000
 
-const addresses = new AddressAssigner()
-const fencing = new Fencing()
-const failedMoves = new FailedMoves()
+export class Placement {
+  readonly #addresses = new AddressAssigner()
+  readonly #fencing = new Fencing()
+  readonly #failedMoves = new FailedMoves()
+  readonly #transferSecret = new TransferSecret()
 
-export async function reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
-  if (context.degraded) return
-  const problem = await scorers.load(context.config.scorer)
-  const assigned = addresses.assign(view)
-  await writeNodeAddresses(assigned, context)
-  await adopt(view, context)
-  fencing.update(view, context)
-  const capacity = new ClusterCapacity(view, scorers.present)
-  const decisions: Decision[] = []
-  for (const vm of runningFirst(view.vms.values())) {
-    const revision = failedMoves.allow(vm, reviseVm(vm, view, capacity), context.again)
-    const networks = assigned.cards.get(vm.id)
-    const row = view.rows.get(vm.id)
-    if (row === undefined || (revision === null && networks === undefined)) continue
-    decisions.push({ row, revision: revision ?? NO_REVISION, networks })
-    const node = revision?.parent ?? revision?.change.moveTo ?? ''
-    if (node !== vm.parent) capacity.add(node, vm)
-    if (revision?.change.moveTo) capacity.move(vm)
+  async reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
+    this.#transferSecret.ensure(context)
+    if (context.degraded) return
+    const problem = await scorers.load(context.config.scorer)
+    const assigned = this.#addresses.assign(view)
+    await writeNodeAddresses(assigned, context)
+    await adopt(view, context)
+    this.#fencing.update(view, context)
+    const capacity = new ClusterCapacity(view, scorers.present)
+    const decisions: Decision[] = []
+    for (const vm of runningFirst(view.vms.values())) {
+      const revision = this.#failedMoves.allow(vm, reviseVm(vm, view, capacity), context.again)
+      const networks = assigned.cards.get(vm.id)
+      const row = view.rows.get(vm.id)
+      if (row === undefined || (revision === null && networks === undefined)) continue
+      decisions.push({ row, revision: revision ?? NO_REVISION, networks })
+      const node = revision?.parent ?? revision?.change.moveTo ?? ''
+      if (node !== vm.parent) capacity.add(node, vm)
+      if (revision?.change.moveTo) capacity.move(vm)
+    }
+    await write(decisions, context)
+    context.report(`${view.vms.size} guests on ${view.hosts.size} nodes${problem}`)
   }
-  await write(decisions, context)
-  context.report(`${view.vms.size} guests on ${view.hosts.size} nodes${problem}`)
 }
 
 async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext): Promise<void> {

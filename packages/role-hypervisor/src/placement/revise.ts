@@ -1,8 +1,8 @@
 /** What `placement` changes in the order for a guest, because of what its nodes say. Pure. */
-import { factName, type GuestFact } from '../facts.ts'
-import { mayRestartElsewhere } from '../fence.ts'
-import type { Vm, VmFields } from '../vm.ts'
-import type { ClusterCapacity } from './rank.ts'
+import { factName, type GuestFact } from '../shared/facts.ts'
+import { mayRestartElsewhere } from '../shared/fence.ts'
+import type { Vm, VmFields } from '../shared/vm.ts'
+import type { ClusterCapacity } from './scoring/rank.ts'
 import type { Host, PlacementView } from './view.ts'
 
 export interface Revision {

@@ -4,9 +4,9 @@
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
 import type { FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
-import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../facts.ts'
-import { FENCE_KIND, type Fence, readFence } from '../fence.ts'
-import { IMAGE_KIND, type Image, readImage } from '../image.ts'
+import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
+import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
+import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
 import {
   NETWORK_KIND,
   type Network,
@@ -14,9 +14,9 @@ import {
   type NodeAddress,
   readNetwork,
   readNodeAddress
-} from '../network.ts'
-import { validRows } from '../valid-rows.ts'
-import { readVm, VM_KIND, type Vm } from '../vm.ts'
+} from '../shared/network.ts'
+import { validRows } from '../shared/valid-rows.ts'
+import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
 /** A node with the role `hypervisor`. */
 export interface Host {

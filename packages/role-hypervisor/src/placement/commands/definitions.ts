@@ -1,14 +1,14 @@
 /** Commands that define guests, and remove their definitions. */
 import { type Ask, type CommandInput, type Context, defineAsk, incomplete, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { readVm, VM_KIND } from '../../vm.ts'
-import { definitionOptions, readOptions, tagsOf } from '../definition-options.ts'
-import { imageProblem } from '../image-checks.ts'
-import { expectStopped, installationProblem } from '../installation-checks.ts'
-import { networkProblem } from '../network-checks.ts'
+import { readVm, VM_KIND } from '../../shared/vm.ts'
+import { imageProblem } from '../checks/images.ts'
+import { expectStopped, installationProblem } from '../checks/installations.ts'
+import { networkProblem } from '../checks/networks.ts'
+import { findVms, guestName, guestNames, invalidVm, rowsOf, viewOf } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
-import { findVms, guestName, guestNames, invalidVm, rowsOf, viewOf } from './lookup.ts'
+import { definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 

@@ -1,16 +1,16 @@
 /** Commands that order something for guests, and wait until it is so. */
 import { type Ask, type CommandInput, type Context, defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from '../../vm.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { expectStopped } from '../checks/installations.ts'
 import { guestState } from '../guest-state.ts'
-import { expectStopped } from '../installation-checks.ts'
-import { giveOrder } from '../order-writes.ts'
-import { deprovision, migrate, type Order, provision, reboot, shutdown, start, stop } from '../orders.ts'
-import { awaitGuests, describeProgress, type Progress } from '../progress.ts'
-import { ClusterCapacity } from '../rank.ts'
-import { capacityOf } from '../scorers.ts'
+import { findVms, guestNames, rowsOf, viewOf } from '../lookup.ts'
+import { giveOrder } from '../orders/order-writes.ts'
+import { deprovision, migrate, type Order, provision, reboot, shutdown, start, stop } from '../orders/orders.ts'
+import { awaitGuests, describeProgress, type Progress } from '../orders/progress.ts'
+import { ClusterCapacity } from '../scoring/rank.ts'
+import { capacityOf } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
-import { findVms, guestNames, rowsOf, viewOf } from './lookup.ts'
 
 const waitOptions = {
   detach: z.boolean().default(false).describe('Do not wait until it is so.'),

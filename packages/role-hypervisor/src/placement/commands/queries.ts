@@ -1,14 +1,14 @@
 /** Commands that show guests, and explain where they can run. */
 import { type Ask, type CommandInput, defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
-import { factName } from '../../facts.ts'
-import { newVm, readVm, VM_KIND, type Vm } from '../../vm.ts'
-import { definitionOptions, readOptions, tagsOf } from '../definition-options.ts'
+import { factName } from '../../shared/facts.ts'
+import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { guestState, STATES } from '../guest-state.ts'
-import { ClusterCapacity } from '../rank.ts'
-import { scorers } from '../scorers.ts'
+import { findVm, guestName, matcherOf, viewOf } from '../lookup.ts'
+import { ClusterCapacity } from '../scoring/rank.ts'
+import { scorers } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
-import { findVm, guestName, matcherOf, viewOf } from './lookup.ts'
+import { definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
 /** An answer can have 600,000 characters: some 6,000 guests. */
 const LIST_MAX = 590_000

@@ -1,0 +1,100 @@
+/** The driver `container`: runs containers with runc. See docs/vms.md. */
+
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { statOf } from '@hivemind/system'
+import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
+import { readBundle, writeBundle } from './bundle.ts'
+import { ContainerConsole } from './console.ts'
+import { createDisk, originOf, unmount, usedImages } from './files.ts'
+import { UnpackedImages } from './images/unpack.ts'
+import { attachLinks } from './links.ts'
+import { findProblem } from './node-check.ts'
+import { bundleOf, diskOf, unpackedOf } from './paths.ts'
+import { isFinished, planRestart } from './restart.ts'
+import { forgetExit, forgetRun, readExit, readRun, writeRun } from './run-record.ts'
+import {
+  createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
+} from './runtime.ts'
+import { handlesSignal } from './signals.ts'
+
+const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
+
+export const container: Driver = {
+  device: 'veth',
+  problem: findProblem,
+  async provision (guest) {
+    const { disks, name } = guest.vm
+    if (disks.length > 1 || disks.some(({ sizeMiB }) => sizeMiB > 0))
+      throw new Error(`a container has one disk without a limit; remove the sizes and other disks of ${name}`)
+    mkdirSync(bundleOf(guest), { recursive: true, mode: 0o700 })
+    await createDisk(guest)
+  },
+  async deprovision (place) {
+    await unmount(place)
+    for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
+  },
+  imageOf: place => originOf(diskOf(place)),
+  async define (guest) {
+    await removeContainer(guest)
+    await writeBundle(guest)
+  },
+  async undefine (place) {
+    await stop(place)
+    await new UnpackedImages(unpackedOf(place)).keep(usedImages(place))
+  },
+  start, stop, shutdown, status,
+  resume: async () => { throw new Error('a container does not move while it runs') },
+  console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
+}
+
+async function start (guest: Guest): Promise<void> {
+  const { vm: { name, run }, links } = guest
+  const { failures, atMs, problem } = planRestart(run, readRun(guest), readExit(guest))
+  if (Date.now() < atMs) throw new Error(problem)
+  if (problem !== '') guest.log('warn', `${name}: ${problem}`)
+  forgetExit(guest) // First: it must not count for the new start.
+  const record = { run, failures, startedAt: Date.now(), pid: 0, ticks: '', isAsked: false, ...readBundle(guest) }
+  writeRun(guest, record)
+  const pid = await createContainer(guest)
+  await attachLinks(pid, links)
+  await startContainer(guest)
+  writeRun(guest, { ...record, pid, ticks: statOf(pid)?.start ?? '' })
+}
+
+async function stop (place: GuestPlace): Promise<void> {
+  if (!existsSync(bundleOf(place))) return
+  const last = readRun(place)
+  if (last !== null) writeRun(place, { ...last, isAsked: true })
+  await removeContainer(place)
+  await unmount(place)
+  forgetRun(place)
+}
+
+async function shutdown (place: GuestPlace): Promise<void> {
+  const last = readRun(place)
+  if (last === null || (await status(place)).process !== 'running') return
+  writeRun(place, { ...last, isAsked: true })
+  if (last.isSystem) return await executeInside(place, 'poweroff')
+  const signal = last.stopSignal || 'SIGTERM'
+  // The kernel drops signals that the first process of a container does not handle. It may still be about to do that.
+  const isDeaf = last.isAsked && !handlesSignal(last.pid, signal)
+  await signalContainer(place, isDeaf ? 'SIGKILL' : signal)
+}
+
+/** Called every second for each guest, so it starts no program if it can. */
+async function status (place: GuestPlace): Promise<Process> {
+  const last = readRun(place)
+  if (last === null) return NONE
+  const running: Process = { ...NONE, process: 'running', run: last.run }
+  if (last.pid > 0 && statOf(last.pid)?.start === last.ticks) return running
+  const exit = readExit(place)
+  if (exit !== null) return { ...NONE, ended: isFinished(last, exit) ? last.run : 0 }
+  if (last.pid > 0) return hasMonitor(place) ? running : NONE // Its exit code is about to be written.
+  // We were interrupted while it was started.
+  const { status: found, pid = 0 } = await findContainer(place) ?? {}
+  if (found === 'running') writeRun(place, { ...last, pid, ticks: statOf(pid)?.start ?? '' })
+  if (found === 'running' || found === 'paused') return running
+  return hasMonitor(place) ? { ...NONE, process: 'incoming' } : NONE
+}

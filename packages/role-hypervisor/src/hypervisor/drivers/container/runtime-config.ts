@@ -1,0 +1,132 @@
+/**
+ * What runc is told about a container, with the limits of `docker run`. Pure.
+ * See https://github.com/opencontainers/runtime-spec
+ */
+import type { Vm } from '../../../shared/vm.ts'
+import type { GuestLink } from '../driver.ts'
+import type { ImageConfig } from './images/image-config.ts'
+import { seccompProfile } from './system-calls.ts'
+import type { Ids } from './users.ts'
+
+export interface ContainerInput {
+  readonly vm: Pick<Vm, 'name' | 'cpus' | 'memoryMiB' | 'command' | 'environment'>
+  readonly image: ImageConfig
+  readonly ids: Ids
+  /** What runs if neither the guest nor the image says it. */
+  readonly init: string
+  /** Path of its files. */
+  readonly files: string
+  /** Directory with the files of `networkFiles`. */
+  readonly etc: string
+  /** Its control group, as an absolute path in each hierarchy. */
+  readonly cgroup: string
+  /** Open files that the node allows. */
+  readonly filesMax: number
+  /** Of this node, as in `process.arch`; null if runc was built without seccomp. */
+  readonly seccomp: string | null
+}
+
+/** A system as a whole starts with this program, and may shut itself down. */
+export const SYSTEM_INIT = '/sbin/init'
+
+/** Where the specification puts the signal that ends the program. Empty for SIGTERM. */
+export const STOP_SIGNAL = 'org.opencontainers.image.stopSignal'
+
+const ENVIRONMENT = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'TERM=xterm']
+const CAPABILITIES = [
+  'CHOWN', 'DAC_OVERRIDE', 'FSETID', 'FOWNER', 'MKNOD', 'NET_RAW', 'SETGID', 'SETUID', 'SETFCAP', 'SETPCAP',
+  'NET_BIND_SERVICE', 'SYS_CHROOT', 'KILL', 'AUDIT_WRITE'
+]
+/** Processes and threads. One container must not take all of the node. */
+const PROCESSES_MAX = 16_384
+const CPU_PERIOD_US = 100_000
+
+export function commandOf ({ vm, image, init }: Pick<ContainerInput, 'vm' | 'image' | 'init'>): readonly string[] {
+  const command = [...image.entrypoint, ...vm.command.length > 0 ? vm.command : image.command]
+  return command.length > 0 ? command : [init]
+}
+
+export const runtimeConfig = (input: ContainerInput): object => ({
+  ociVersion: '1.0.2',
+  process: processOf(input),
+  root: { path: input.files },
+  hostname: hostNameOf(input.vm.name),
+  mounts: mountsOf(input.etc),
+  annotations: { [STOP_SIGNAL]: input.image.stopSignal },
+  linux: {
+    cgroupsPath: input.cgroup,
+    namespaces: ['pid', 'network', 'ipc', 'uts', 'mount', 'cgroup'].map(type => ({ type })),
+    resources: {
+      devices: [{ allow: false, access: 'rwm' }],
+      memory: { limit: input.vm.memoryMiB * 1_048_576 },
+      cpu: { quota: input.vm.cpus * CPU_PERIOD_US, period: CPU_PERIOD_US },
+      pids: { limit: PROCESSES_MAX }
+    },
+    // Programs that do not run as root may use all ports, and ping.
+    sysctl: { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' },
+    ...input.seccomp === null ? {} : { seccomp: seccompProfile(input.seccomp) },
+    maskedPaths: [
+      '/proc/acpi', '/proc/asound', '/proc/interrupts', '/proc/kcore', '/proc/keys', '/proc/latency_stats',
+      '/proc/sched_debug', '/proc/scsi', '/proc/timer_list', '/proc/timer_stats', '/sys/devices/virtual/powercap',
+      '/sys/firmware'
+    ],
+    readonlyPaths: ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger']
+  }
+})
+
+function processOf (input: ContainerInput): object {
+  const { vm, image, ids, filesMax } = input
+  const args = commandOf(input)
+  const granted = [...CAPABILITIES, ...args[0] === SYSTEM_INIT ? ['SYS_BOOT'] : []].map(name => `CAP_${name}`)
+  const effective = ids.uid === 0 ? granted : []
+  return {
+    terminal: true, user: ids, args, cwd: image.directory || '/', noNewPrivileges: true, oomScoreAdj: 0,
+    env: mergeEnvironment([...ENVIRONMENT, ...image.environment], vm.environment),
+    capabilities: { bounding: granted, permitted: effective, effective, inheritable: [], ambient: [] },
+    rlimits: [{ type: 'RLIMIT_NOFILE', soft: Math.min(1_024, filesMax), hard: filesMax }]
+  }
+}
+
+/** Each name once: programs would use the first one. */
+function mergeEnvironment (lines: readonly string[], own: Vm['environment']): readonly string[] {
+  const values = new Map(lines.map(line => [line.split('=', 1)[0] ?? '', line]))
+  for (const [name, value] of Object.entries(own)) values.set(name, `${name}=${value}`)
+  return [...values.values()]
+}
+
+function mountsOf (etc: string): readonly object[] {
+  const safe = ['nosuid', 'noexec', 'nodev']
+  return [
+    { destination: '/proc', type: 'proc', source: 'proc', options: safe },
+    { destination: '/dev', type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'strictatime', 'mode=755', 'size=64m'] },
+    {
+      destination: '/dev/pts', type: 'devpts', source: 'devpts',
+      options: ['nosuid', 'noexec', 'newinstance', 'ptmxmode=0666', 'mode=0620', 'gid=5']
+    },
+    { destination: '/dev/shm', type: 'tmpfs', source: 'shm', options: [...safe, 'mode=1777', 'size=64m'] },
+    { destination: '/dev/mqueue', type: 'mqueue', source: 'mqueue', options: safe },
+    { destination: '/sys', type: 'sysfs', source: 'sysfs', options: [...safe, 'ro'] },
+    { destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', 'ro'] },
+    ...['hosts', 'hostname', 'resolv.conf'].map(name => (
+      { destination: `/etc/${name}`, type: 'bind', source: `${etc}/${name}`, options: ['bind', 'rprivate'] }
+    ))
+  ]
+}
+
+/** Names of guests may contain what host names cannot. */
+export const hostNameOf = (name: string): string =>
+  name.replace(/[^A-Za-z0-9-]+/g, '-').replace(/^-+/, '').slice(0, 63).replace(/-+$/, '') || 'container'
+
+/** Files in /etc that depend on the network. */
+export function networkFiles (
+  name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'nameServers'>>
+): Readonly<Record<string, string>> {
+  const host = hostNameOf(name)
+  const local = ['127.0.0.1 localhost', '::1 localhost ip6-localhost ip6-loopback']
+  const servers = new Set(links.flatMap(({ nameServers }) => nameServers))
+  return {
+    hostname: `${host}\n`,
+    hosts: [...local, ...links.map(({ address }) => `${address} ${host}`), ''].join('\n'),
+    'resolv.conf': [...servers].map(server => `nameserver ${server}\n`).join('')
+  }
+}

@@ -1,0 +1,121 @@
+/**
+ * Runs containers with runc. A process of conmon for each one keeps its terminal, writes down what it prints, and how
+ * it ends, so that it depends on no process of ours.
+ */
+
+import { spawn } from 'node:child_process'
+import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { getPriority } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
+import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
+import * as z from 'zod'
+import type { GuestPlace } from '../driver.ts'
+import { bundleOf } from './paths.ts'
+
+/** runc has a directory for each guest, so that all can have the same name. */
+const NAME = 'guest'
+const OUTPUT_BYTES_MAX = 1_048_576
+
+type Place = Pick<GuestPlace, 'directory'>
+
+export const outputOf = (place: Place): string => join(bundleOf(place), 'output.log')
+export const runcOptions = (place: Place): readonly string[] => ['--root', join(bundleOf(place), 'runc')]
+
+/** @param after - words behind the name of the container. @throws with what runc has complained about */
+async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
+  const { stdout } = await run('runc', [...runcOptions(place), ...command, NAME, ...after]).catch(
+    (cause: ProgramError) => {
+      throw new Error(`runc: ${lastComplaint(cause.stderr) || cause.message}`, { cause })
+    }
+  )
+  return stdout
+}
+
+/** runc writes such lines: `time="..." level=error msg="..."`. */
+function lastComplaint (text: string): string {
+  const line = text.trim().split('\n').at(-1) ?? ''
+  const [, message] = / msg=("(?:[^"\\]|\\.)*")/.exec(line) ?? []
+  return (message === undefined ? line : String(parse(message) ?? message)).slice(0, 400)
+}
+
+const created = z.object({ data: z.int(), message: z.string().optional() })
+
+/** Make the container, whose program waits for `startContainer`. @returns its main process */
+export async function createContainer (place: Place): Promise<number> {
+  const inBundle = (name: string): string => join(bundleOf(place), name)
+  mkdirSync(inBundle('exits'), { recursive: true })
+  const complaints = openSync(inBundle('conmon.log'), 'w', 0o600)
+  const options = {
+    'api-version': '1', cid: NAME, cuuid: NAME, name: NAME, bundle: bundleOf(place),
+    runtime: findProgram('runc') ?? 'runc', 'container-pidfile': inBundle('pid'),
+    'conmon-pidfile': inBundle('conmon.pid'), 'exit-dir': inBundle('exits'),
+    'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(OUTPUT_BYTES_MAX)
+  }
+  const child = spawn('nice', [
+    // Roles run at a low priority, and what they start would do the same.
+    '-n', String(-getPriority()), 'conmon', '--terminal', '--full-attach',
+    ...runcOptions(place).map(option => `--runtime-arg=${option}`),
+    ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)
+  ], {
+    detached: true, cwd: bundleOf(place), stdio: ['ignore', 'ignore', complaints, 'pipe'],
+    env: { ...process.env, _OCI_SYNCPIPE: '3' }
+  })
+  closeSync(complaints)
+  const problem = new Promise<never>((_, reject) => { child.on('error', reject) })
+  const answer = await Promise.race([problem, firstLine(child.stdio[3] as Readable)])
+  const { data = -1, message = readFileSync(inBundle('conmon.log'), 'utf8') } =
+    created.safeParse(parse(answer)).data ?? {}
+  if (data > 0) return data
+  throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}`)
+}
+
+/** It stays open as long as conmon runs. */
+async function firstLine (input: Readable): Promise<string> {
+  for await (const line of createInterface({ input })) return line
+  return ''
+}
+
+function parse (json: string): unknown {
+  try { return JSON.parse(json) } catch { return null }
+}
+
+export const startContainer = async (place: Place): Promise<unknown> => await runc(place, ['start'])
+
+export interface ContainerState { readonly status: 'created' | 'running' | 'paused' | 'stopped', readonly pid: number }
+const state = z.object({ status: z.enum(['created', 'running', 'paused', 'stopped']), pid: z.int().default(0) })
+
+/** Null if there is none. */
+export async function findContainer (place: Place): Promise<ContainerState | null> {
+  try { return state.parse(JSON.parse(await runc(place, ['state']))) } catch (error) {
+    if (/does not exist/.test((error as Error).message)) return null
+    throw error
+  }
+}
+
+export const signalContainer = async (place: Place, signal: string): Promise<unknown> =>
+  await runc(place, ['kill'], signal)
+
+/** @param program - in the container, without options */
+export const executeInside = async (place: Place, program: string): Promise<void> => {
+  await runc(place, ['exec'], program)
+}
+
+/** End everything in it, and wait until its exit code is written. There may be none, or one that is being made. */
+export async function removeContainer (place: Place): Promise<void> {
+  await runc(place, ['delete', '--force'])
+  while (hasMonitor(place)) {
+    await delay(10)
+    await runc(place, ['delete', '--force'])
+  }
+}
+
+/** Whether conmon runs for it, and may still write its exit code. */
+export function hasMonitor (place: Place): boolean {
+  try {
+    const pid = readFileSync(join(bundleOf(place), 'conmon.pid'), 'utf8')
+    return commandLineOf(Number(pid)).includes(`--bundle=${bundleOf(place)}`)
+  } catch { return false }
+}

@@ -1,0 +1,132 @@
+/**
+ * The interface of drivers. Each one runs a kind of guest, such as virtual machines with QEMU.
+ *
+ * Every function can be interrupted at any moment, also by the end of this process, and is then called again: it finds
+ * out what is done and does the rest. Guests must not depend on this process, and must go on when it ends.
+ */
+import type { Duplex } from 'node:stream'
+import type { Vm } from '../../shared/vm.ts'
+import type { LocalGuest } from '../guests/step.ts'
+
+/** A network interface of a guest, for which the node is prepared. */
+export interface GuestLink {
+  readonly network: string
+  readonly mac: string
+  readonly address: string
+  /** Length of the network prefix. */
+  readonly prefix: number
+  /** Empty for none. */
+  readonly gateway: string
+  readonly nameServers: readonly string[]
+  /** The tap device, or the end of the veth pair that the guest gets. The other end is connected to the network. */
+  readonly device: string
+  readonly mtu: number
+}
+
+/** An image on the disk of this node. It must not be changed. */
+export interface ImageFile {
+  readonly sha256: string
+  /** `qcow2` and `raw` are disks, `rootfs` is an archive of files, `kernel` a directory with `kernel` and `initrd`. */
+  readonly format: 'qcow2' | 'raw' | 'rootfs' | 'kernel'
+  readonly path: string
+  /** Kernel parameters. */
+  readonly parameters: string
+}
+
+export interface Guest {
+  readonly vm: Vm
+  /** For its disks: exists, and is empty before `provision`. It may be shared with other nodes. */
+  readonly disks: string
+  /** For sockets, logs and what else belongs to a run on this node: exists. */
+  readonly directory: string
+  readonly image: ImageFile | null
+  readonly links: readonly GuestLink[]
+  readonly signal: AbortSignal
+  readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
+}
+
+/** What is known before anything of the guest was prepared. */
+export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
+
+export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move'> {
+  /** Why a guest that runs does not go on. */
+  readonly problem?: string
+}
+
+/** How a guest that runs is moved. */
+export interface Peer {
+  /** Address of the other node. */
+  readonly host: string
+  /** As its driver has published them. */
+  readonly ports: Readonly<Record<string, number>>
+  /** Both nodes have it, and nobody else: for the encryption of this move. */
+  readonly key: Buffer
+}
+
+/** A live migration has failed in a way that another attempt would repeat. The guest runs where it was. */
+export class MoveRefusedError extends Error {}
+
+/** The disks of a guest are copied or replaced now. */
+export class DisksBusyError extends Error {}
+
+export interface LiveMigration {
+  /**
+   * Receive a guest: make its disks, listen, and return the TCP ports. The guest is `incoming`, and `held` when it is
+   * complete. It never goes on by itself.
+   */
+  readonly receive: (guest: Guest, key: Buffer) => Promise<Readonly<Record<string, number>>>
+  /**
+   * Send a running guest. Resolves when it is complete at the other node, and `held` here; if it throws, it runs. If
+   * that was interrupted, it goes on or begins again. A guest that was `held` once never runs again by itself.
+   */
+  readonly send: (guest: Guest, to: Peer) => Promise<void>
+}
+
+export interface Driver {
+  /** What connects its guests to a network. */
+  readonly device: 'tap' | 'veth'
+  /** Why this node cannot run such guests, and what to do; null when it can. */
+  readonly problem: () => Promise<string | null>
+  /** Make the disks of a new installation. They count as complete when this resolves. */
+  readonly provision: (guest: Guest) => Promise<void>
+  /** Delete the disks, so that nothing can be read from them. */
+  readonly deprovision: (place: GuestPlace) => Promise<void>
+  /**
+   * SHA-256 of the image that these disks need, whatever the definition says by now; null for none. Absent if they
+   * never need one.
+   */
+  readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
+  /** Write what the guest is started with. */
+  readonly define: (guest: Guest) => Promise<void>
+  /** Remove it. */
+  readonly undefine: (place: GuestPlace) => Promise<void>
+  /** Resolves when it runs. */
+  readonly start: (guest: Guest) => Promise<void>
+  /** End it without asking. Resolves when it has ended. */
+  readonly stop: (place: GuestPlace) => Promise<void>
+  /** Ask it to shut down, without waiting for that. */
+  readonly shutdown: (place: GuestPlace) => Promise<void>
+  /** Let a held guest go on. */
+  readonly resume: (place: GuestPlace) => Promise<void>
+  readonly status: (place: GuestPlace) => Promise<Process>
+  /** Its console: what is written to it is typed. It ends with the guest, and closing it changes nothing. */
+  readonly console: (place: GuestPlace) => Promise<Duplex>
+  /** Absent if guests must be stopped to be moved. */
+  readonly migration?: LiveMigration
+  readonly snapshots?: Snapshots
+}
+
+export interface Snapshot { readonly name: string, readonly createdAt: string, readonly bytes: number }
+
+/**
+ * Copies of all disks at one moment. They are in directories in `disks`, so they move with the guest. A guest has one
+ * change of them at a time.
+ */
+export interface Snapshots {
+  /** Also while it runs. */
+  readonly create: (place: GuestPlace, name: string) => Promise<void>
+  /** Only while it is stopped. */
+  readonly restore: (place: GuestPlace, name: string) => Promise<void>
+  readonly remove: (place: GuestPlace, name: string) => Promise<void>
+  readonly list: (place: GuestPlace) => Promise<readonly Snapshot[]>
+}

@@ -1,0 +1,109 @@
+/** The driver `qemu`: virtual machines, each one a QEMU process without a daemon. */
+
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { findProgram, replaceFile, run } from '@hivemind/system'
+import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../driver.ts'
+import { architecture, startOptions } from './architecture.ts'
+import { seedFiles } from './cloud-init.ts'
+import { commandLine, FILES } from './command-line.ts'
+import { beginConsoleLog, limitConsoleLog, openConsole } from './console.ts'
+import { createDisks, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { liveMigration, resume } from './migration/migration.ts'
+import { endProcess, findProcess, processId, startProcess } from './qemu-process.ts'
+import { readRun, writeRun } from './run-record.ts'
+import { areDisksBusy, finishRestore, snapshots, useDisks } from './snapshots.ts'
+
+/** The Debian packages of the programs that it uses. */
+const PACKAGES = {
+  'qemu-system-x86_64': 'qemu-system-x86', 'qemu-system-aarch64': 'qemu-system-arm', 'qemu-img': 'qemu-utils',
+  genisoimage: 'genisoimage'
+} as const
+
+async function problem (): Promise<string | null> {
+  const { program, firmware } = architecture()
+  const needed = [program, 'qemu-img', 'genisoimage'] as ReadonlyArray<keyof typeof PACKAGES>
+  const missing: string[] = needed
+    .filter(program => findProgram(program) === undefined)
+    .map(program => PACKAGES[program])
+  if (firmware !== '' && !existsSync(firmware)) missing.push('qemu-efi-aarch64')
+  return missing.length === 0 ? null : `install QEMU: apt-get install --no-install-recommends ${missing.join(' ')}`
+}
+
+/** Write the disk for cloud-init. */
+async function define (guest: Guest): Promise<void> {
+  const source = join(guest.directory, 'seed')
+  rmSync(source, { recursive: true, force: true })
+  mkdirSync(source, { mode: 0o700 })
+  for (const [name, content] of Object.entries(seedFiles(guest))) writeFileSync(join(source, name), content)
+  const { stdout } =
+    await run('genisoimage', ['-quiet', '-volid', 'cidata', '-joliet', '-rock', source], { encoding: 'latin1' })
+  await replaceFile(join(guest.directory, FILES.seed), Buffer.from(stdout, 'latin1'))
+  rmSync(source, { recursive: true })
+}
+
+async function start (guest: Guest): Promise<void> {
+  if ((await status(guest)).process !== 'none') return
+  const started = await useDisks(guest, async () => {
+    finishRestore(guest)
+    await updateDisks(guest)
+    const options = commandLine(guest, await startOptions())
+    writeRun(guest, { run: guest.vm.run, ended: 0, move: 0 })
+    beginConsoleLog(guest)
+    return await startProcess(guest, architecture().program, options, guest.signal)
+  })
+  await started.qmp.execute('cont')
+}
+
+/** Run states of QEMU in which a guest is stopped for a move. */
+const MOVE_STATES: Readonly<Record<string, Process['process']>> = {
+  inmigrate: 'incoming', 'finish-migrate': 'sending', postmigrate: 'held', paused: 'held'
+}
+
+async function status (place: GuestPlace): Promise<Process> {
+  if (areDisksBusy(place)) throw new DisksBusyError('waiting until a snapshot is copied')
+  const found = await findProcess(place)
+  const { run, ended, move } = readRun(place)
+  const state = await found?.state().catch((error: Error) => {
+    if (processId(place) !== null) throw error
+  })
+  if (state === undefined) return { process: 'none', run: 0, ended, move }
+  if (state === 'shutdown') writeRun(place, { ended: run })
+  // Its start was interrupted, it shut itself down, or the processor of the node refused to go on.
+  if (state === 'prelaunch' || state === 'shutdown' || state === 'internal-error') {
+    await endProcess(place)
+    return { process: 'none', run: 0, ended: state === 'shutdown' ? run : ended, move }
+  }
+  limitConsoleLog(place)
+  const running = { process: MOVE_STATES[state] ?? 'running', run, ended: 0, move }
+  if (state !== 'io-error') return running
+  // It tries again to write, and pauses again if that fails.
+  await found?.qmp.execute('cont')
+  return { ...running, problem: 'it waits, because its disks cannot be written: is the storage full?' }
+}
+
+async function execute (place: GuestPlace, command: string): Promise<void> {
+  const found = await findProcess(place)
+  await found?.qmp.execute(command)
+}
+
+export const driver: Driver = {
+  device: 'tap',
+  problem,
+  provision: createDisks,
+  async deprovision (place) {
+    await endProcess(place)
+    wipeDisks(place)
+  },
+  imageOf: place => originOf(place)?.sha256 ?? null,
+  define,
+  undefine: endProcess,
+  start,
+  stop: endProcess,
+  shutdown: async place => await execute(place, 'system_powerdown'),
+  resume,
+  status,
+  console: openConsole,
+  migration: liveMigration,
+  snapshots
+}

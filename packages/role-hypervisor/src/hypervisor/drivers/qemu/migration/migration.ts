@@ -1,0 +1,213 @@
+/**
+ * Moves guests to another node while they run. The next node offers new disks by NBD, the present one copies its disks
+ * there, and then the memory. QEMU pauses the guest for the last part of both.
+ */
+import { existsSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+import * as z from 'zod'
+import { Waker } from '../../../guests/waker.ts'
+import { type Guest, type GuestPlace, type LiveMigration, MoveRefusedError, type Peer } from '../../driver.ts'
+import { architecture, startOptions } from '../architecture.ts'
+import { commandLine, diskNode, diskPath } from '../command-line.ts'
+import { createDisks, originOf } from '../disks.ts'
+import { findProcess, type QemuProcess, startProcess } from '../qemu-process.ts'
+import type { Qmp } from '../qmp.ts'
+import { writeRun } from '../run-record.ts'
+import { dropCopies } from '../snapshots.ts'
+import { addCredentials, CREDENTIALS, removeCredentials } from './keys.ts'
+import { dropMirrors, exportName, Mirrors } from './mirrors.ts'
+import { MigrationProgress } from './progress.ts'
+
+/** As libvirt uses them, so that the rules of firewalls fit. */
+const PORTS = { first: 49_152, count: 64 } as const
+const POLL_MS = 500
+const QUICK_MS = 5
+/** QEMU sends 128 MiB/s by default. */
+const BYTES_PER_SECOND = 100 * 1_024 ** 3
+/** Time for the last part while the guest is paused. Without an answer of the other node, it goes on here. */
+const SWITCH_MS = 10_000
+/** How long the last part of the memory may take. */
+const PAUSE_MS = 50
+
+const exportNames = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly string[] =>
+  vm.disks.map((disk, index) => exportName(index, disk, originOf({ disks })?.sha256 ?? ''))
+
+async function receive (guest: Guest, key: Buffer): Promise<Readonly<Record<string, number>>> {
+  const { vm, signal } = guest
+  // On a shared storage, they are the ones that the guest uses.
+  const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
+  if (!isShared) await createDisks(guest)
+  writeRun(guest, { run: vm.run, ended: 0, move: vm.move })
+  const options = commandLine(guest, { ...await startOptions(), more: ['-incoming', 'defer'] })
+  const { qmp } = await startProcess(guest, architecture().program, options, signal)
+  await addCredentials(guest, qmp, key, 'server')
+  const disks = isShared ? {} : { disks: await offerDisks(guest, qmp) }
+  await setUp(qmp)
+  const memory = await findPort(async port => await qmp.execute('migrate-incoming', { uri: `tcp::${port}` }))
+  return { ...disks, memory }
+}
+
+async function offerDisks (guest: Guest, qmp: Qmp): Promise<number> {
+  const server = await findPort(async port => await qmp.execute('nbd-server-start', {
+    addr: { type: 'inet', data: { host: '', port: String(port) } }, 'tls-creds': CREDENTIALS
+  }))
+  for (const [index, name] of exportNames(guest).entries()) {
+    const node = diskNode(index)
+    await qmp.execute('block-export-add', { type: 'nbd', id: node, 'node-name': node, name, writable: true })
+  }
+  return server
+}
+
+/** QEMU cannot tell which port it was given, so free ones are tried, from any one on. */
+async function findPort (listen: (port: number) => Promise<unknown>): Promise<number> {
+  const first = Math.floor(Math.random() * PORTS.count)
+  let problem: unknown = null
+  for (let tried = 0; tried < PORTS.count; tried++) {
+    const port = PORTS.first + (first + tried) % PORTS.count
+    try {
+      await listen(port)
+      return port
+    } catch (error) { problem = error }
+  }
+  throw problem
+}
+
+const CAPABILITIES = ['pause-before-switchover', 'auto-converge', 'events', 'return-path'] as const
+
+async function setUp (qmp: Qmp): Promise<void> {
+  await qmp.execute('migrate-set-capabilities', {
+    capabilities: CAPABILITIES.map(capability => ({ capability, state: true }))
+  })
+  await qmp.execute('migrate-set-parameters', {
+    'tls-creds': CREDENTIALS, 'max-bandwidth': BYTES_PER_SECOND, 'downtime-limit': PAUSE_MS
+  })
+}
+
+async function send (guest: Guest, to: Peer): Promise<void> {
+  const found = await findProcess(guest)
+  if (found === null) throw new Error('the guest has ended')
+  if (await endOfSwitch(found) === 'postmigrate') return
+  await cancel(guest, found.qmp)
+  await dropCopies(found.qmp)
+  const waker = new Waker()
+  const stop = found.qmp.listen(() => waker.wake())
+  const mirrors = new Mirrors(found.qmp)
+  const wait = async (): Promise<void> => {
+    await waker.sleep(POLL_MS, guest.signal)
+    guest.signal.throwIfAborted()
+  }
+  try {
+    await addCredentials(guest, found.qmp, to.key, 'client')
+    if (to.ports['disks'] !== undefined) await sendDisks(guest, to, mirrors, wait)
+    await sendMemory(guest, to, found.qmp, mirrors, wait)
+  } catch (error) {
+    if (await endOfSwitch(found) === 'postmigrate') return
+    await cancel(guest, found.qmp)
+    throw error
+  } finally {
+    mirrors.stop()
+    stop()
+  }
+}
+
+/**
+ * When the last part is on its way, the other node may have all of it in a moment, so that is waited for, if not long.
+ *
+ * @returns the run state after that
+ */
+async function endOfSwitch ({ qmp }: QemuProcess): Promise<string> {
+  const end = performance.now() + SWITCH_MS
+  while (performance.now() < end && (await migrationState(qmp)).status === 'device') await delay(QUICK_MS)
+  return await runState(qmp)
+}
+
+const runState = async (qmp: Qmp): Promise<string> =>
+  (await qmp.execute('query-status') as { readonly status: string }).status
+
+async function sendDisks (
+  guest: Guest, { host, ports: { disks = 0 } }: Peer, mirrors: Mirrors, wait: () => Promise<void>
+): Promise<void> {
+  const progress = new MigrationProgress()
+  await mirrors.start(exportNames(guest), host, disks)
+  for (;;) {
+    const { bytes, isReady } = await mirrors.state()
+    if (isReady) return
+    progress.noteSent(bytes, performance.now())
+    await wait()
+  }
+}
+
+const migration = z.object({
+  status: z.string().default('none'),
+  'error-desc': z.string().default('it broke off'),
+  'cpu-throttle-percentage': z.int().default(0),
+  ram: z.object({ transferred: z.int(), 'dirty-sync-count': z.int() }).optional()
+})
+
+const migrationState = async (qmp: Qmp): Promise<z.output<typeof migration>> =>
+  migration.parse(await qmp.execute('query-migrate'))
+
+async function sendMemory (
+  guest: Guest, { host, ports: { memory = 0 } }: Peer, qmp: Qmp, mirrors: Mirrors, wait: () => Promise<void>
+): Promise<void> {
+  const progress = new MigrationProgress()
+  let hasBegun = false
+  await setUp(qmp)
+  writeRun(guest, { move: guest.vm.move })
+  await qmp.execute('migrate', { uri: `tcp:${host.includes(':') ? `[${host}]` : host}:${memory}` })
+  for (;;) {
+    const { status, ram, ...state } = await migrationState(qmp)
+    if (status === 'completed') {
+      // Its run state follows a moment later.
+      while (await runState(qmp) === 'finish-migrate') await delay(QUICK_MS)
+      return
+    }
+    if (status === 'failed' || status === 'cancelled') {
+      // Without a connection, the other node may just get ready again.
+      const Failure = hasBegun ? MoveRefusedError : Error
+      throw new Failure(`the memory did not arrive: ${state['error-desc']}`)
+    }
+    hasBegun ||= (ram?.transferred ?? 0) > 0
+    if (status === 'pre-switchover') {
+      await mirrors.finish(wait, performance.now() + SWITCH_MS)
+      await qmp.execute('migrate-continue', { state: 'pre-switchover' })
+    } else {
+      const [rounds, slowedPercent] = [ram?.['dirty-sync-count'] ?? 0, state['cpu-throttle-percentage']]
+      if (progress.isHopeless({ rounds, slowedPercent }))
+        throw new MoveRefusedError('it changes its memory faster than the network carries it')
+      progress.noteSent(ram?.transferred ?? 0, performance.now())
+    }
+    await wait()
+  }
+}
+
+/** The guest goes on here, with its own disks. */
+async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<void> {
+  const pause = async (): Promise<void> => { await delay(QUICK_MS) }
+  const isEnded = async (): Promise<boolean> =>
+    ['none', 'completed', 'failed', 'cancelled'].includes((await migrationState(qmp)).status)
+  if (!await isEnded()) {
+    await qmp.execute('migrate_cancel')
+    await qmp.execute('yank', { instances: [{ type: 'migration' }] }).catch(() => {}) // It may have ended just now.
+    while (!await isEnded()) await pause()
+  }
+  await dropMirrors(qmp, pause)
+  await removeCredentials(place, qmp)
+  writeRun(place, { move: 0 })
+}
+
+/** Let a guest go on: one that was received or sent completely, or whose move was given up. */
+export async function resume (place: GuestPlace): Promise<void> {
+  const found = await findProcess(place)
+  if (found === null) return
+  const { qmp } = found
+  // What was not sent completely goes on when that is cancelled.
+  if (await endOfSwitch(found) === 'finish-migrate') await cancel(place, qmp)
+  await qmp.execute('nbd-server-stop').catch(() => {}) // Only where it was received.
+  await qmp.execute('cont')
+  await cancel(place, qmp)
+  // Bridges send frames to where they saw the guest last.
+  await qmp.execute('announce-self', { initial: 50, max: 550, rounds: 5, step: 100 })
+}
+
+export const liveMigration: LiveMigration = { receive, send }

@@ -1,0 +1,122 @@
+/** Copies the disks of a running guest to another QEMU process, and all that it writes from then on. */
+import * as z from 'zod'
+import type { Disk } from '../../../../shared/vm.ts'
+import { diskNode } from '../command-line.ts'
+import type { Qmp, QmpEvent } from '../qmp.ts'
+import { checkDiskServer } from './disk-server.ts'
+import { CREDENTIALS } from './keys.ts'
+
+const jobs = z.array(z.object({ device: z.string(), offset: z.int(), ready: z.boolean() }))
+
+const OPEN_SECONDS = 5
+const PREFIX = 'move-'
+const nodeOf = (index: number): string => `${PREFIX}${diskNode(index)}`
+
+/**
+ * Name under which the next node offers a disk. It contains what the copy depends on, so nothing is copied when that
+ * differs there.
+ */
+export const exportName = (index: number, { name, sizeMiB }: Disk, image: string): string =>
+  [index, name, sizeMiB, ...index === 0 ? [image] : []].join('-')
+
+export class Mirrors {
+  readonly #qmp: Qmp
+  readonly #names: string[] = []
+  /** Copies that have ended, and why; empty for those that are complete. */
+  readonly #ended = new Map<string, string>()
+  readonly #stop: () => void
+
+  constructor (qmp: Qmp) {
+    this.#qmp = qmp
+    this.#stop = qmp.listen(event => this.#note(event))
+  }
+
+  #note ({ event, data: { device, error, operation } }: QmpEvent): void {
+    if (typeof device !== 'string' || !device.startsWith(PREFIX)) return
+    if (event === 'BLOCK_JOB_ERROR') this.#ended.set(device, `the other node cannot ${operation}`)
+    else if (event === 'BLOCK_JOB_COMPLETED' || event === 'BLOCK_JOB_CANCELLED')
+      this.#ended.set(device, this.#ended.get(device) || (typeof error === 'string' ? error : ''))
+  }
+
+  /** @param names - as the other node offers them, by the position of the disk */
+  async start (names: readonly string[], host: string, port: number): Promise<void> {
+    await checkDiskServer(host, port)
+    for (const [index, name] of names.entries()) {
+      const node = nodeOf(index)
+      await this.#qmp.execute('blockdev-add', {
+        driver: 'nbd', 'node-name': node, server: { type: 'inet', host, port: String(port) }, export: name,
+        'tls-creds': CREDENTIALS, 'open-timeout': OPEN_SECONDS
+      })
+      await this.#qmp.execute('blockdev-mirror', {
+        // Only what is not in the image, which is there already.
+        'job-id': node, device: diskNode(index), target: node, sync: 'top',
+        // Writes wait for both nodes, so little is left to do while the guest is paused.
+        'copy-mode': 'write-blocking'
+      })
+      this.#names.push(node)
+    }
+  }
+
+  /**
+   * @returns how much was copied, and whether both sides are the same now
+   * @throws when a copy has failed
+   */
+  async state (): Promise<{ readonly bytes: number, readonly isReady: boolean }> {
+    const present = await presentMirrors(this.#qmp)
+    this.#check()
+    return {
+      bytes: present.reduce((sum, { offset }) => sum + offset, 0), isReady: present.every(({ ready }) => ready)
+    }
+  }
+
+  /** The guest is paused: end all copies as they are now. They are on the disk of the other node then. */
+  async finish (wait: () => Promise<void>, endMs: number): Promise<void> {
+    this.#check()
+    for (const name of this.#names) await this.#qmp.execute('block-job-cancel', { device: name })
+    while (!this.#names.every(name => this.#ended.has(name))) {
+      if (performance.now() > endMs) throw new Error('the other node does not answer')
+      await wait()
+    }
+    this.#check()
+  }
+
+  /** @throws when a copy has failed */
+  #check (): void {
+    const problem = [...this.#ended.values()].find(one => one !== '')
+    if (problem !== undefined) throw new Error(`could not copy a disk: ${problem}`)
+  }
+
+  stop (): void { this.#stop() }
+}
+
+async function presentMirrors (qmp: Qmp, prefix = PREFIX): Promise<z.output<typeof jobs>> {
+  return jobs.parse(await qmp.execute('query-block-jobs')).filter(({ device }) => device.startsWith(prefix))
+}
+
+async function removeNodes (qmp: Qmp, prefix = PREFIX): Promise<void> {
+  for (const name of await nodeNames(qmp, prefix)) await qmp.execute('blockdev-del', { 'node-name': name })
+}
+
+const nodes = z.array(z.object({ 'node-name': z.string().optional() }))
+
+async function nodeNames (qmp: Qmp, prefix: string): Promise<readonly string[]> {
+  const found = nodes.parse(await qmp.execute('query-named-block-nodes', { flat: true }))
+  return found.map(({ 'node-name': name = '' }) => name).filter(name => name.startsWith(prefix))
+}
+
+/**
+ * End all copies, complete or not. The guest goes on with its own disks, even if the other node has stopped.
+ *
+ * @param prefix - what the names of their jobs and targets begin with
+ */
+export async function dropMirrors (qmp: Qmp, wait: () => Promise<void>, prefix = PREFIX): Promise<void> {
+  const names = await nodeNames(qmp, prefix)
+  if (names.length === 0) return
+  // Close the connections: a job waits for answers to what it has sent.
+  const instances = names.map(name => ({ type: 'block-node', 'node-name': name }))
+  await qmp.execute('yank', { instances }).catch(() => {})
+  for (const { device } of await presentMirrors(qmp, prefix))
+    await qmp.execute('block-job-cancel', { device, force: true }).catch(() => {}) // It may have ended just now.
+  while ((await presentMirrors(qmp, prefix)).length > 0) await wait()
+  await removeNodes(qmp, prefix)
+}

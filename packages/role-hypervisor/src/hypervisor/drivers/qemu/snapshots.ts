@@ -1,0 +1,200 @@
+/**
+ * Snapshots: a directory for each one, with a copy of what each disk has besides the image. They are files beside the
+ * disks, so that they move with the guest, and appear when they are complete.
+ */
+
+import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { copyFile, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { syncDirectory } from '@hivemind/system'
+import { syncFile } from '../../images/copy-file.ts'
+import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
+import { diskNode, diskPath } from './command-line.ts'
+import { createCopyTarget } from './disks.ts'
+import { dropMirrors } from './migration/mirrors.ts'
+import { findProcess } from './qemu-process.ts'
+import type { Qmp, QmpEvent } from './qmp.ts'
+
+type Disks = Pick<GuestPlace, 'disks'>
+
+const DIRECTORY = 'snapshots'
+const ABOUT = 'snapshot.json'
+const RESTORE = 'restore'
+/** What the names of jobs and targets in QEMU begin with. */
+const COPY = 'snapshot-'
+const LOOK_AGAIN_MS = 10
+const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/
+
+function pathOf ({ disks }: Disks, name: string): string {
+  if (!NAME.test(name))
+    throw new Error(`"${name}" cannot be the name of a snapshot: use up to 63 letters, digits, "-" and "_"`)
+  return join(disks, DIRECTORY, name)
+}
+
+/** Disks that are copied or replaced, or of a guest that starts: only one of that happens at a time. */
+const busy = new Set<string>()
+
+export const areDisksBusy = ({ disks }: Disks): boolean => busy.has(disks)
+
+/** @throws when the guest runs, or its disks are busy */
+export async function useDisks<Result> (place: GuestPlace, work: () => Promise<Result>): Promise<Result> {
+  if (areDisksBusy(place)) throw new Error(`the disks of ${place.vm.name} are used now; try again in a moment`)
+  busy.add(place.disks)
+  try {
+    if (await findProcess(place) !== null) throw new Error(`${place.vm.name} runs; stop it first`)
+    return await work()
+  } finally { busy.delete(place.disks) }
+}
+
+async function create (place: GuestPlace, name: string): Promise<void> {
+  const path = pathOf(place, name)
+  if (existsSync(path)) throw new Error(`there is a snapshot "${name}" already; remove it first, or use another name`)
+  const next = `${path}.new`
+  removeIncomplete(place)
+  mkdirSync(next, { recursive: true, mode: 0o700 })
+  const createdAt = new Date().toISOString()
+  try {
+    const running = await findProcess(place)
+    if (running === null) await useDisks(place, async () => await copyDisks(place.disks, next))
+    else await backUp(place, next, running.qmp)
+    await writeFile(join(next, ABOUT), JSON.stringify({ createdAt }))
+    for (const file of readdirSync(next)) await syncFile(join(next, file))
+  } catch (error) {
+    rmSync(next, { recursive: true, force: true })
+    throw error
+  }
+  renameSync(next, path)
+  syncDirectory(join(place.disks, DIRECTORY))
+}
+
+/** What was interrupted, under any name. */
+function removeIncomplete ({ disks }: Disks): void {
+  const directory = join(disks, DIRECTORY)
+  if (!existsSync(directory)) return
+  for (const name of readdirSync(directory)) if (!NAME.test(name)) rmSync(join(directory, name), { recursive: true })
+}
+
+const diskFiles = (directory: string): readonly string[] =>
+  readdirSync(directory).filter(name => name.endsWith('.qcow2'))
+
+async function copyDisks (from: string, to: string): Promise<void> {
+  for (const name of diskFiles(from)) await copyFile(join(from, name), join(to, name), constants.COPYFILE_FICLONE)
+}
+
+/** QEMU copies all disks as they are at one moment, while the guest goes on. */
+async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
+  const copies = vm.disks
+    .map(({ name }, index) => ({ device: diskNode(index), target: `${COPY}${index}`, from: diskPath(disks, name) }))
+    .filter(({ from }) => existsSync(from))
+  await dropCopies(qmp)
+  const ended = new JobEnds(qmp)
+  try {
+    for (const { target, from } of copies) {
+      const filename = join(directory, basename(from))
+      await createCopyTarget(from, filename)
+      await qmp.execute('blockdev-add', {
+        driver: 'qcow2', 'node-name': target, file: { driver: 'file', filename }, backing: null
+      })
+    }
+    const actions = copies.map(({ device, target }) => ({
+      type: 'blockdev-backup', data: { 'job-id': target, device, target, sync: 'top' }
+    }))
+    await qmp.execute('transaction', { actions, properties: { 'completion-mode': 'grouped' } })
+    for (const { target } of copies) await ended.of(target)
+  } finally {
+    ended.stop()
+    if (qmp.isOpen) await dropCopies(qmp)
+  }
+}
+
+/** End what QEMU still copies for a snapshot. This process may have ended in the middle of it. */
+export const dropCopies = async (qmp: Qmp): Promise<void> =>
+  await dropMirrors(qmp, async () => await delay(LOOK_AGAIN_MS), COPY)
+
+/** Waits for the ends of jobs, which may come before somebody waits. */
+class JobEnds {
+  readonly #events = new Map<string, PromiseWithResolvers<QmpEvent>>()
+  readonly #stop: () => void
+  readonly #qmp: Qmp
+
+  constructor (qmp: Qmp) {
+    this.#qmp = qmp
+    this.#stop = qmp.listen(event => {
+      if (event.event === 'BLOCK_JOB_COMPLETED' || event.event === 'BLOCK_JOB_CANCELLED')
+        this.#get(String(event.data['device'])).resolve(event)
+    })
+  }
+
+  #get (job: string): PromiseWithResolvers<QmpEvent> {
+    const present = this.#events.get(job) ?? Promise.withResolvers<QmpEvent>()
+    this.#events.set(job, present)
+    return present
+  }
+
+  /** @throws when the job has failed */
+  async of (job: string): Promise<void> {
+    const end = this.#qmp.closed.then(() => { throw new Error('the guest ended before the snapshot was complete') })
+    const { event, data } = await Promise.race([this.#get(job).promise, end])
+    const problem = data['error'] ?? (event === 'BLOCK_JOB_CANCELLED' ? 'it was cancelled' : undefined)
+    if (problem !== undefined) throw new Error(`could not copy a disk: ${problem}`)
+  }
+
+  stop (): void { this.#stop() }
+}
+
+async function restore (place: GuestPlace, name: string): Promise<void> {
+  const path = existing(place, name)
+  await useDisks(place, async () => {
+    finishRestore(place)
+    const next = join(place.disks, `${RESTORE}.new`)
+    mkdirSync(next, { mode: 0o700 })
+    await copyDisks(path, next)
+    for (const file of readdirSync(next)) await syncFile(join(next, file))
+    renameSync(next, join(place.disks, RESTORE))
+    finishRestore(place)
+  })
+}
+
+/** From the moment that all files are there, the disks are those of the snapshot, even if this was interrupted. */
+export function finishRestore ({ disks }: Disks): void {
+  const from = join(disks, RESTORE)
+  rmSync(`${from}.new`, { recursive: true, force: true })
+  if (!existsSync(from)) return
+  for (const name of readdirSync(from)) renameSync(join(from, name), join(disks, name))
+  syncDirectory(disks)
+  rmSync(from, { recursive: true })
+}
+
+function existing (place: Disks, name: string): string {
+  const path = pathOf(place, name)
+  if (!existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
+  return path
+}
+
+function list (place: Disks): readonly Snapshot[] {
+  const directory = join(place.disks, DIRECTORY)
+  if (!existsSync(directory)) return []
+  return readdirSync(directory)
+    .filter(name => NAME.test(name))
+    .map(name => {
+      const path = join(directory, name)
+      const { createdAt } = JSON.parse(readFileSync(join(path, ABOUT), 'utf8')) as { readonly createdAt: string }
+      // What it takes on the disk, in which files can have holes.
+      const bytes = readdirSync(path).reduce((sum, file) => sum + statSync(join(path, file)).blocks * 512, 0)
+      return { name, createdAt, bytes }
+    })
+    .sort((one, other) => one.createdAt < other.createdAt ? -1 : 1)
+}
+
+export const snapshots: Snapshots = {
+  create,
+  restore,
+  remove: async (place, name) => {
+    const path = existing(place, name)
+    // It is gone at once, or not at all.
+    renameSync(path, `${path}.new`)
+    rmSync(`${path}.new`, { recursive: true })
+  },
+  list: async place => list(place)
+}

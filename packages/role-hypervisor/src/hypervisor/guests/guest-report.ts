@@ -1,0 +1,76 @@
+/** What a node tells others about one guest: its state, its problem, and how far its move is. */
+import { isDeepStrictEqual } from 'node:util'
+import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import type { NodeServices } from './services.ts'
+
+const PROBLEM_MAX = 500
+/** Of a definition in a fact, which has at most 8 KiB. */
+const DEFINITION_BYTES_MAX = 6_000
+
+export const NO_FACT = {
+  state: 'stopped', install: 0, origin: 0, run: 0, ended: 0, exchanged: '', refused: 0, changed: false, problem: '',
+  since: 0
+} as const satisfies GuestFact
+
+export class GuestReport {
+  /** Of the guest, for messages. */
+  name: string
+  readonly #node: Pick<NodeServices, 'log' | 'changed'>
+  #fact: GuestFact | null = null
+  #move: MoveFact | null = null
+  #problem = ''
+
+  constructor (id: string, node: Pick<NodeServices, 'log' | 'changed'>) {
+    this.name = id
+    this.#node = node
+  }
+
+  /** What `placement` learns; null for nothing. */
+  get fact (): GuestFact | null { return this.#fact }
+  /** What the other node of a move learns; null for nothing. */
+  get move (): MoveFact | null { return this.#move }
+  get problem (): string { return this.#problem }
+
+  /** Its state has the time since which it has it. */
+  publish (fact: GuestFact | null): void {
+    const before = this.#fact
+    const since = fact !== null && before?.state === fact.state ? before.since : Date.now()
+    this.#fact = fact === null ? null : { ...fact, since }
+    if (!isDeepStrictEqual(this.#fact, before)) this.#node.changed()
+  }
+
+  publishMove (move: MoveFact | null): void {
+    const before = this.#move
+    this.#move = move
+    if (!isDeepStrictEqual(move, before)) this.#node.changed()
+  }
+
+  /** Something does not work, until `solve`. */
+  complain (problem: string): void {
+    if (problem === this.#problem) return
+    this.#problem = problem
+    this.#node.log('warn', `${this.name}: ${problem}`)
+    this.show(problem)
+  }
+
+  /** It was not even found out what is true here: unknown is not stopped. */
+  complainUnknown (problem: string): void {
+    this.#fact ??= { ...NO_FACT, state: 'unknown', since: Date.now() }
+    this.complain(problem)
+  }
+
+  solve (): void { this.#problem = '' }
+
+  /** Show a text for the moment. */
+  show (text: string): void {
+    if (this.#fact !== null) this.publish({ ...this.#fact, problem: text.slice(0, PROBLEM_MAX) })
+  }
+}
+
+/** Without the text of the user, which has only mattered for the installation. Null when it is too long for a fact. */
+export function shortDefinition (
+  definition: Readonly<Record<string, unknown>>
+): Readonly<Record<string, unknown>> | null {
+  const short = { ...definition, userData: undefined }
+  return Buffer.byteLength(JSON.stringify(short)) > DEFINITION_BYTES_MAX ? null : short
+}

@@ -1,0 +1,295 @@
+/**
+ * Takes care of one guest on this node: looks at it, decides on the next step, and does it, again and again. Guests do
+ * not wait for each other.
+ */
+
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { backoffMs } from '@hivemind/system'
+import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import { isChangedSince, restoreVm, startDefinition, type Vm } from '../../shared/vm.ts'
+import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
+import { GuestReport, NO_FACT, shortDefinition } from './guest-report.ts'
+import { Mover } from './mover.ts'
+import { GuestFile, type GuestRecord } from './record.ts'
+import type { NodeServices } from './services.ts'
+import { claimDisks, forgetInstallation, hasClaimed, sharedGuest, writeInstallation } from './shared-disks.ts'
+import { ShutdownRequests } from './shutdown.ts'
+import { type Action, exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from './step.ts'
+import { Waker } from './waker.ts'
+
+/** How often a guest is looked at when nothing has changed: it may have shut itself down. */
+const POLL_MS = 1_000
+/** The same while it shuts down or moves: a guest that has moved pauses until both nodes have noticed. */
+const SOON_MS = 25
+const RETRY_MS = { first: 500, most: 30_000 } as const
+
+const NO_PROCESS: Process = { process: 'none', run: 0, ended: 0, move: 0 }
+
+export class GuestWorker {
+  readonly id: string
+  readonly #node: NodeServices
+  readonly #directory: string
+  readonly #waker = new Waker()
+  readonly #signal: AbortSignal
+  readonly #file: GuestFile
+  readonly #mover: Mover
+  readonly #shutdown = new ShutdownRequests()
+  readonly #report: GuestReport
+  /** Whether there may be network devices of it. */
+  #isConnected = true
+  #failures = 0
+  /** What the driver says about a guest that runs. */
+  #pause = ''
+
+  /** @param directory - for the guests of this node */
+  constructor (id: string, directory: string, node: NodeServices, signal: AbortSignal) {
+    this.id = id
+    this.#report = new GuestReport(id, node)
+    this.#node = node
+    this.#signal = signal
+    this.#directory = join(directory, id)
+    this.#file = new GuestFile(this.#directory)
+    this.#mover = new Mover(this.#file, node, signal, async (...given) => await this.#prepare(...given))
+  }
+
+  /** What `placement` learns; null for nothing. */
+  get fact (): GuestFact | null { return this.#report.fact }
+  /** What the other node of a move learns; null for nothing. */
+  get move (): MoveFact | null { return this.#report.move }
+
+  /** Something that it depends on has changed. */
+  wake (): void {
+    this.#mover.update()
+    this.#waker.wake()
+  }
+
+  /** Ends when nothing is left of the guest here, or the role ends. */
+  async run (): Promise<void> {
+    while (!this.#signal.aborted) {
+      let vm: Vm | null = null
+      let pauseMs: number = POLL_MS
+      try {
+        vm = this.#node.find(this.id)
+        const isDone = vm === null ? await this.#withoutVm() : await this.#advance(vm)
+        if (isDone === 'gone') return
+        if (isDone === 'again') pauseMs = 0
+        if (isDone === 'soon') pauseMs = SOON_MS
+        this.#failures = 0
+      } catch (error) {
+        if (this.#signal.aborted) return
+        pauseMs = this.#fail(error as Error, vm)
+      }
+      if (pauseMs > 0) await this.#waker.sleep(pauseMs, this.#signal)
+    }
+  }
+
+  async #advance (vm: Vm): Promise<'again' | 'soon' | 'rest' | 'gone'> {
+    this.#report.name = vm.name
+    const driver = this.#node.driver(vm.driver)
+    const storage = this.#node.storage(vm.storage)
+    const place = this.placeOf(vm)
+    const isCurrent = this.#node.isCurrent(vm)
+    if (storage.isShared && isCurrent && vm.parent === this.#node.self) claimDisks(place.disks, vm.parent)
+    const local = await this.#look(place, driver)
+    const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
+    const around: Surroundings = {
+      self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
+      isCurrent,
+      peer: peer?.fact.move === vm.move ? this.#mover.withoutOldPorts(peer.fact) : null,
+      refused: this.#mover.refused
+    }
+    const { action, state } = nextStep(vm, local, around)
+    this.#show(place, local, around, state)
+    if (action !== 'rest') return await this.#act(action, vm, local, driver)
+    this.#shutdown.reset()
+    if (this.#file.present?.removedAt) this.#file.write(vm, {})
+    if (local.process === 'none') await this.#disconnect(vm)
+    const isHere = vm.parent === around.self || vm.moveTo === around.self || vm.parent === ''
+    const hasFiles = local.hasFiles && !storage.isShared
+    if (vm.moveTo !== '' && isHere) return 'soon'
+    if (isHere || hasFiles || local.process !== 'none') return 'rest'
+    await this.#forget(place, driver)
+    return 'gone'
+  }
+
+  get startedWith (): Readonly<Record<string, unknown>> { return this.#file.present?.definition ?? {} }
+  placeOf (vm: Vm): GuestPlace {
+    const disks = join(this.#node.storage(vm.storage).path, this.id)
+    mkdirSync(disks, { recursive: true, mode: 0o700 })
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    return { vm, disks, directory: this.#directory }
+  }
+
+  async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
+    const record = this.#file.present
+    const process = record === null ? NO_PROCESS : await driver.status(place)
+    this.#pause = process.problem ?? ''
+    const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
+    const local = {
+      ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
+      // A guest that was asked to shut down has not done so by itself.
+      ended: process.ended === asked ? 0 : process.ended,
+      // One whose preparation was interrupted listens nowhere.
+      move: process.process === 'incoming' && Object.keys(ports).length === 0 ? 0 : process.move
+    }
+    const { vm, disks } = place
+    return this.#isShared(vm) ? sharedGuest(vm, this.#node.self, local, disks) : local
+  }
+
+  async #act (action: Exclude<Action, 'rest'>, vm: Vm, local: LocalGuest, driver: Driver): Promise<'again' | 'soon'> {
+    const place = this.placeOf(vm)
+    switch (action) {
+      case 'provision': await this.#provision(place, driver); break
+      case 'deprovision':
+        this.#setInstalled(place, 0)
+        await driver.deprovision(place)
+        break
+      case 'start': await this.#start(place, driver); break
+      case 'resume':
+        this.#file.write(vm, { copy: '' })
+        await driver.resume(place)
+        await this.#node.networks.announce(vm)
+        break
+      case 'stop':
+        this.#file.write(vm, { asked: local.run })
+        await driver.stop(place)
+        break
+      case 'reboot': return await this.#shutDown(vm, local, driver, true)
+      case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
+      case 'refuse': this.#mover.refused = vm.move; break
+      case 'accept': this.#file.write(vm, { install: vm.install }); break
+      default: await this.#mover.run(action, place, driver)
+    }
+    return 'again'
+  }
+
+  async #provision (place: GuestPlace, driver: Driver): Promise<void> {
+    this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
+    await driver.deprovision(place)
+    await driver.provision(await this.#prepare(place, driver))
+    this.#setInstalled(place, place.vm.install)
+  }
+
+  #isShared (vm: Vm): boolean { return this.#node.storage(vm.storage).isShared }
+
+  #setInstalled ({ vm, disks }: GuestPlace, install: number, change: Partial<GuestRecord> = {}): void {
+    if (this.#isShared(vm)) writeInstallation(disks, install, this.#node.self)
+    this.#file.write(vm, { ...change, install })
+  }
+
+  async #start (place: GuestPlace, driver: Driver): Promise<void> {
+    this.#shutdown.reset()
+    const { vm } = place
+    const guest = await this.#prepare(place, driver)
+    this.#file.write(vm, { definition: startDefinition(vm), copy: '' })
+    await driver.define(guest)
+    await driver.start(guest)
+    // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
+    if (this.#file.present?.asked === vm.run) this.#file.write(vm, { asked: 0 })
+    await this.#node.networks.announce(vm)
+  }
+
+  /** Ask it to shut down. One that has to go on elsewhere, or again, is stopped when it does not. */
+  async #shutDown (vm: Vm, { run }: LocalGuest, driver: Driver, isForced: boolean): Promise<'soon'> {
+    const place = this.placeOf(vm)
+    const next = this.#shutdown.next(run, this.#node.shutdownMs())
+    if (next === 'ask') {
+      this.#file.write(vm, { asked: run })
+      await driver.shutdown(place)
+    } else if (next === 'give-up') {
+      if (isForced) await driver.stop(place)
+      else this.#report.complain(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
+    }
+    return 'soon'
+  }
+
+  async #disconnect (vm: Vm): Promise<void> {
+    if (!this.#isConnected) return
+    await this.#node.networks.detach(vm)
+    this.#isConnected = false
+  }
+
+  async #prepare (
+    place: GuestPlace, driver: Driver, wanted = driver.imageOf?.(place) ?? place.vm.image
+  ): Promise<Guest> {
+    const { images, networks, log } = this.#node
+    const { vm } = place
+    this.#isConnected = true
+    return {
+      ...place, signal: this.#signal, log,
+      image: wanted === '' ? null : await images.get(wanted, this.#signal, text => this.#report.show(text)),
+      links: await networks.attach(vm, driver.device)
+    }
+  }
+
+  /** Its resource was removed. A guest that still runs is not ended: somebody may have removed the wrong one. */
+  async #withoutVm (): Promise<'rest' | 'gone'> {
+    const record = this.#file.present
+    if (record === null) return 'gone'
+    const { name, definition, storage } = record
+    this.#report.name = name
+    const vm = restoreVm(this.id, name, { ...definition, driver: record.driver, storage })
+    const driver = this.#node.driver(vm.driver)
+    const place = this.placeOf(vm)
+    const { process, run, ended } = await driver.status(place)
+    if (process === 'running') {
+      const policy = this.#node.unknownGuests()
+      const started = shortDefinition(definition)
+      const unknown = { id: this.id, name, definition: started ?? {}, adopt: policy === 'adopt' && started !== null }
+      if (policy !== 'ignore') this.#report.complain('it runs, and no resource describes it')
+      const { install, origin } = record
+      const { problem } = this.#report
+      const fact = { ...NO_FACT, state: 'running', install, origin, run, ended, unknown, problem } as const
+      this.#report.publish(policy === 'ignore' ? null : fact)
+      return 'rest'
+    }
+    if (process !== 'none') await driver.stop(place)
+    this.#report.publish(null)
+    if (this.#isShared(vm) && !hasClaimed(place.disks, this.#node.self)) {
+      await this.#forget(place, driver)
+      return 'gone'
+    }
+    const { removedAt } = record
+    if (removedAt === 0) this.#file.write(vm, { removedAt: Date.now() })
+    else if (Date.now() - removedAt >= this.#node.keepMs()) {
+      await driver.deprovision(place)
+      forgetInstallation(place.disks)
+      await this.#forget(place, driver)
+      return 'gone'
+    }
+    return 'rest'
+  }
+
+  async #forget (place: GuestPlace, driver: Driver): Promise<void> {
+    await driver.undefine(place)
+    await this.#disconnect(place.vm)
+    const isOwn = this.#file.present !== null || readdirSync(place.disks).length === 0
+    const directories = isOwn && !this.#isShared(place.vm) ? [place.disks, this.#directory] : [this.#directory]
+    for (const path of directories) if (existsSync(path)) rmSync(path, { recursive: true })
+    this.#file.forget()
+    this.#report.publish(null)
+  }
+
+  #fail (error: Error, vm: Vm | null): number {
+    this.#failures++
+    if (vm === null) this.#report.complain(error.message)
+    else this.#report.complainUnknown(error.message)
+    if (vm !== null && vm.moveTo !== '') this.#mover.noteFailure(vm, error)
+    return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
+  }
+
+  #show (place: GuestPlace, local: LocalGuest, around: Surroundings, state: GuestFact['state']): void {
+    const { vm } = place
+    const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
+    if (isSettled) this.#report.solve()
+    const { ports = {}, definition = {} } = this.#file.present ?? {}
+    this.#report.publishMove(this.#mover.withStart(moveFactOf(vm, local, around, ports), place, local.run))
+    this.#report.publish({
+      state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
+      exchanged: exchanged(vm, local, around),
+      refused: this.#mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
+      changed: local.process === 'running' && isChangedSince(definition, vm)
+    })
+  }
+}

@@ -1,0 +1,80 @@
+/** All guests of this node: those that the log puts here, and those that were left by a crash or a removed resource. */
+import { mkdirSync, readdirSync } from 'node:fs'
+import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
+import type { View } from '../view.ts'
+import { GuestWorker } from './guest-worker.ts'
+import type { NodeServices } from './services.ts'
+
+const OBSERVED_MAX = 64
+
+export class Guests {
+  readonly #directory: string
+  readonly #node: NodeServices
+  readonly #signal: AbortSignal
+  readonly #workers = new Map<string, GuestWorker>()
+  readonly #work = new Set<Promise<void>>()
+
+  /** @param directory - where each guest has one */
+  constructor (directory: string, node: NodeServices, signal: AbortSignal) {
+    this.#directory = directory
+    this.#node = node
+    this.#signal = signal
+    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    for (const id of readdirSync(directory)) this.#watch(id)
+  }
+
+  /** Resolves when nobody works on a guest any more, after the signal was aborted. */
+  async ended (): Promise<void> { await Promise.all(this.#work) }
+
+  get all (): Iterable<GuestWorker> { return this.#workers.values() }
+  get (id: string): GuestWorker | undefined { return this.#workers.get(id) }
+
+  /** The log has changed, or what another hypervisor says. */
+  update (view: View, before: View | null): void {
+    for (const [id, row] of view.here) {
+      if (!this.#workers.has(id)) this.#watch(id)
+      else if (before?.here.get(id) !== row || before.others !== view.others) this.#workers.get(id)?.wake()
+    }
+    for (const id of before?.here.keys() ?? []) if (!view.here.has(id)) this.#workers.get(id)?.wake()
+  }
+
+  /** By `factName`. */
+  facts (): Readonly<Record<string, GuestFact>> {
+    return Object.fromEntries(
+      [...this.#workers].flatMap(([id, { fact }]) => (fact === null ? [] : [[factName(id), fact]]))
+    )
+  }
+
+  /** For `hivemind resource show`. A node can observe 128 resources, and other roles do so, too. */
+  observations (): Readonly<Record<string, unknown>> {
+    const known = [...this.#workers].flatMap(([id, { fact }]) => fact === null || fact.unknown !== undefined
+      ? []
+      : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]])
+    return Object.fromEntries(known.slice(0, OBSERVED_MAX))
+  }
+
+  /** @param changing - ids of guests that must not move now */
+  moves (changing: ReadonlySet<string>): Readonly<Record<string, MoveFact>> {
+    return Object.fromEntries(
+      [...this.#workers].flatMap(([id, { move }]) => (move === null || changing.has(id) ? [] : [[factName(id), move]]))
+    )
+  }
+
+  #watch (id: string): void {
+    const worker = new GuestWorker(id, this.#directory, this.#node, this.#signal)
+    this.#workers.set(id, worker)
+    const work = worker.run().finally(() => {
+      this.#work.delete(work)
+      this.#workers.delete(id)
+      this.#node.changed()
+      // It may have come back while the last traces of it were removed.
+      if (!this.#signal.aborted && this.#isHere(id)) this.#watch(id)
+    })
+    this.#work.add(work)
+  }
+
+  #isHere (id: string): boolean {
+    const { parent, moveTo } = this.#node.find(id) ?? {}
+    return [parent, moveTo].includes(this.#node.self)
+  }
+}

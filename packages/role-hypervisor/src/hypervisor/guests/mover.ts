@@ -1,0 +1,143 @@
+/** The long steps of a move: sends a guest, receives one, or fetches its disks, until the order changes. */
+import { randomInt } from 'node:crypto'
+import type { MoveFact } from '../../shared/facts.ts'
+import { startDefinition, type Vm, withDefinition } from '../../shared/vm.ts'
+import { type Driver, type Guest, type GuestPlace, MoveRefusedError } from '../drivers/driver.ts'
+import { shortDefinition } from './guest-report.ts'
+import { checkEmpty, MoveFailures } from './move-failures.ts'
+import type { GuestFile } from './record.ts'
+import type { MovePeer, NodeServices } from './services.ts'
+import type { Action } from './step.ts'
+
+/**
+ * Connects what the guest needs on this node.
+ *
+ * @param image - name or SHA-256; by default the one that its disks need
+ */
+export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Promise<Guest>
+
+/** Beside the ports in a fact: a later attempt to receive the guest may listen at the same ones. */
+const ATTEMPT = 'attempt'
+
+export class Mover {
+  readonly #file: GuestFile
+  readonly #node: NodeServices
+  readonly #signal: AbortSignal
+  readonly #prepare: Prepare
+  #current: { readonly vm: Vm, readonly end: AbortController } | null = null
+  /** Ports to which the guest was sent completely, as JSON. */
+  #sentTo = ''
+  readonly #failures = new MoveFailures()
+  /** Number of the move that this node has given up. */
+  refused = 0
+
+  constructor (file: GuestFile, node: NodeServices, signal: AbortSignal, prepare: Prepare) {
+    this.#file = file
+    this.#node = node
+    this.#signal = signal
+    this.#prepare = prepare
+  }
+
+  /** The order may have changed: end a step that is not wanted any more. */
+  update (): void {
+    if (this.#current === null) return
+    const { vm: { id, move, wanted }, end } = this.#current
+    const vm = this.#node.find(id)
+    if (vm === null || vm.moveTo === '' || vm.move !== move || vm.wanted !== wanted) end.abort()
+  }
+
+  /** For a moment, the next node still offers the ports at which it has received everything. */
+  withoutOldPorts (fact: MoveFact): MoveFact {
+    const { ports, ...rest } = fact
+    return JSON.stringify(ports) === this.#sentTo ? rest : fact
+  }
+
+  /** Something has failed while the guest was to move. */
+  noteFailure ({ move }: Vm, error: Error): void {
+    if (this.#failures.add(move, error, performance.now())) this.refused = move
+  }
+
+  /** Tell the next node what a guest that runs was started with. */
+  withStart (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
+    if (fact?.source !== 'running') return fact
+    const image = this.#node.driver(place.vm.driver).imageOf?.(place) ?? null
+    const definition = shortDefinition(this.#file.present?.definition ?? {}) ?? {}
+    return { ...fact, started: { run, definition, ...image === null ? {} : { image } } }
+  }
+
+  async run (action: Extract<Action, 'send' | 'receive' | 'fetch'>, place: GuestPlace, driver: Driver): Promise<void> {
+    const { vm } = place
+    const peer = this.#node.peerOf(vm)
+    if (peer === null) return
+    const end = new AbortController()
+    const signal = AbortSignal.any([this.#signal, end.signal])
+    this.#current = { vm, end }
+    try {
+      if (action === 'send') await this.#send(place, driver, peer, signal)
+      else if (action === 'fetch') await this.#fetch(place, driver, peer, signal)
+      else await this.#receive(place, driver, peer, signal)
+    } catch (error) {
+      if (end.signal.aborted) return
+      if (error instanceof MoveRefusedError) this.refused = vm.move
+      throw error
+    } finally { this.#current = null }
+  }
+
+  async #send (place: GuestPlace, driver: Driver, { fact, host }: MovePeer, signal: AbortSignal): Promise<void> {
+    // What was changed since the guest was started is not in the process that is sent.
+    const vm = withDefinition(place.vm, this.#file.present?.definition ?? {})
+    const guest = await this.#prepare({ ...place, vm }, driver)
+    const key = await this.#keyOf(vm)
+    const { [ATTEMPT]: _, ...ports } = fact.ports ?? {}
+    await driver.migration?.send({ ...guest, signal }, { host, ports, key })
+    this.#sentTo = JSON.stringify(fact.ports)
+  }
+
+  async #receive (place: GuestPlace, driver: Driver, peer: MovePeer, signal: AbortSignal): Promise<void> {
+    const { fact, host, port } = peer
+    const { run = place.vm.run, definition = {}, image } = fact.started ?? {}
+    const vm = { ...withDefinition(place.vm, definition), run }
+    await this.#clear(place, driver, 'live')
+    // What is beside the disks, such as snapshots. It does not change while the guest moves.
+    if (!this.#isShared(vm)) await this.#node.transfer.fetchDisks(vm, host, port, place.disks, signal)
+    const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
+    this.#file.write(vm, { definition: startDefinition(vm) })
+    await driver.define(guest)
+    const ports = await driver.migration?.receive(guest, await this.#keyOf(vm))
+    this.#file.write(vm, { ports: { ...ports, [ATTEMPT]: randomInt(2 ** 47) } })
+  }
+
+  async #fetch (place: GuestPlace, driver: Driver, { host, port }: MovePeer, signal: AbortSignal): Promise<void> {
+    const { vm, disks } = place
+    const before = this.#file.present
+    if (this.#isShared(vm)) {
+      // It has ended while it was received here.
+      if (before?.copy === 'live') return this.#file.write(vm, { copy: '' })
+      throw new MoveRefusedError(`its disks are not in ${disks}, although the storage ${vm.storage} is shared`)
+    }
+    const isBegun = before?.copy === 'files' && before.origin === vm.move && before.copied === vm.install
+    if (!isBegun) {
+      await this.#clear(place, driver, 'files')
+      this.#file.write(vm, { copied: vm.install })
+    }
+    await this.#node.transfer.fetchDisks(vm, host, port, disks, signal)
+    // Before they count as complete: the other node may be the last one with the image, and deletes it afterwards.
+    const image = driver.imageOf?.(place) ?? null
+    if (image !== null) await this.#node.images.get(image, signal, () => {})
+    this.#file.write(vm, { install: vm.install })
+  }
+
+  /** What is here of the guest is out of date. */
+  async #clear (place: GuestPlace, driver: Driver, copy: 'live' | 'files'): Promise<void> {
+    const { vm } = place
+    // The record is written before the first file.
+    if (this.#file.present === null && !this.#isShared(vm)) checkEmpty(place)
+    this.#file.write(vm, { install: 0, copy, copied: 0, origin: vm.move, ports: {} })
+    await driver.stop(place)
+    if (!this.#isShared(vm)) await driver.deprovision(place)
+  }
+
+  #isShared ({ storage }: Vm): boolean { return this.#node.storage(storage).isShared }
+
+  async #keyOf ({ id, move }: Vm): Promise<Buffer> { return await this.#node.transfer.keyFor(`move ${id} ${move}`) }
+}

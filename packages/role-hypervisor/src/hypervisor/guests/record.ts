@@ -1,0 +1,72 @@
+/** What a node remembers of a guest, in a file beside its sockets. */
+
+import { mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
+import * as z from 'zod'
+import type { Vm } from '../../shared/vm.ts'
+
+const FILE = 'guest.json'
+
+const record = z.object({
+  name: z.string(),
+  /** The definition that the guest was started with last. */
+  definition: z.record(z.string(), z.unknown()).default({}),
+  driver: z.string(),
+  storage: z.string(),
+  /** Number of the installation whose disks are complete; 0 for none. */
+  install: z.int().default(0),
+  /** Number of the move that brought the disks, and how it copied them. */
+  origin: z.int().default(0),
+  copy: z.enum(['', 'live', 'files']).default(''),
+  /** Number of the installation that files are copied of. */
+  copied: z.int().default(0),
+  /** Where the driver receives the guest of that move. */
+  ports: z.record(z.string(), z.int()).default({}),
+  /** Number of the last start for which the guest was asked to shut down. */
+  asked: z.int().default(0),
+  /** When it was seen that no resource describes it any more, in milliseconds since 1970; 0 if one does. */
+  removedAt: z.int().default(0)
+})
+export type GuestRecord = z.output<typeof record>
+
+const NEW = { definition: {}, install: 0, origin: 0, copy: '', copied: 0, ports: {}, asked: 0, removedAt: 0 } as const
+
+export class GuestFile {
+  readonly #directory: string
+  /** Undefined until it was read. */
+  #present: GuestRecord | null | undefined
+
+  constructor (directory: string) { this.#directory = directory }
+
+  /**
+   * Null when there is none.
+   *
+   * @throws when it cannot be read: without it, the disks of the guest would count as incomplete
+   */
+  get present (): GuestRecord | null {
+    if (this.#present === undefined) this.#present = readRecord(join(this.#directory, FILE))
+    return this.#present
+  }
+
+  /** Change what is given. It is on the disk when this returns: once disks are complete, others may delete theirs. */
+  write ({ name, driver, storage }: Pick<Vm, 'name' | 'driver' | 'storage'>, change: Partial<GuestRecord>): void {
+    const next = { ...this.present ?? NEW, removedAt: 0, name, driver, storage, ...change }
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    replaceFileSync(join(this.#directory, FILE), JSON.stringify(next))
+    this.#present = next
+  }
+
+  /** The directory was deleted. */
+  forget (): void { this.#present = null }
+}
+
+function readRecord (path: string): GuestRecord | null {
+  try {
+    return record.parse(JSON.parse(readFileSync(path, 'utf8')))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
+    throw new Error(`cannot read ${path}, which says whether its disks are complete: ${(error as Error).message}. ` +
+      'Without this file it is installed afresh')
+  }
+}

@@ -1,0 +1,66 @@
+/** What guests need of their node besides a driver. */
+
+import type { MoveFact } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+import type { Driver, GuestLink, ImageFile } from '../drivers/driver.ts'
+
+export interface Images {
+  /**
+   * Find an image on this node, or fetch it from another one, and say how far that is.
+   *
+   * @param wanted - its name, or its SHA-256 for disks that need it: the name may have another image by now
+   */
+  readonly get: (wanted: string, signal: AbortSignal, say: (progress: string) => void) => Promise<ImageFile>
+}
+
+export interface Networks {
+  /** Make the devices of a guest, and connect them. Can be repeated. */
+  readonly attach: (vm: Vm, device: Driver['device']) => Promise<readonly GuestLink[]>
+  /** Tell the networks that the guest is on this node now. */
+  readonly announce: (vm: Vm) => Promise<void>
+  /** Remove them. They may be gone already. */
+  readonly detach: (vm: Pick<Vm, 'id'>) => Promise<void>
+}
+
+export interface Transfer {
+  /**
+   * Fetch the disks of a guest that is stopped at another node, into an empty directory. Of one that runs there, only
+   * the directories beside its disks are fetched.
+   */
+  readonly fetchDisks: (vm: Vm, host: string, port: number, directory: string, signal: AbortSignal) => Promise<void>
+  /** A key that only the hypervisors of the cluster can derive. */
+  readonly keyFor: (purpose: string) => Promise<Buffer>
+}
+
+/** The other node of a move. */
+export interface MovePeer {
+  readonly fact: MoveFact
+  readonly host: string
+  /** Where it serves files. */
+  readonly port: number
+}
+
+export interface Storage { readonly path: string, readonly isShared: boolean }
+
+export interface NodeServices {
+  readonly self: string
+  readonly images: Images
+  readonly networks: Networks
+  readonly transfer: Transfer
+  /** @throws when the driver is not there, or does not work */
+  readonly driver: (name: string) => Driver
+  /** @throws when the settings do not contain it */
+  readonly storage: (name: string) => Storage
+  /** The newest state of a guest in the log; null when it was removed. */
+  readonly find: (id: string) => Vm | null
+  readonly peerOf: (vm: Vm) => MovePeer | null
+  /** Whether no other node can have the guest without that this one knows it. */
+  readonly isCurrent: (vm: Vm) => boolean
+  /** What happens with a running guest that no resource describes. */
+  readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'
+  readonly shutdownMs: () => number
+  readonly keepMs: () => number
+  readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
+  /** The fact of a guest, or what it says about a move, has changed. */
+  readonly changed: () => void
+}

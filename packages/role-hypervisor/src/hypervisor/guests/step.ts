@@ -1,0 +1,184 @@
+/**
+ * What a node does next for a guest. Pure.
+ *
+ * The log says which node has a guest (`parent`), and to which one it moves (`moveTo`). Only the parent lets it run. A
+ * step can be interrupted at any moment, and the next one follows from what is then true, so there is no other memory
+ * of what was begun.
+ */
+import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+
+/** What is true on this node. */
+export interface LocalGuest {
+  /** Number of the installation whose disks are complete here; 0 for none. */
+  readonly install: number
+  /** Whether it has files that this node made, complete or not. Another node may have some in the same directory. */
+  readonly hasFiles: boolean
+  /** Number of the move that brought the files here, as `moved` was when they were made. */
+  readonly origin: number
+  /** How that move copied them: `live` from a running guest, `files` from one that was stopped. */
+  readonly copy: '' | 'live' | 'files'
+  /**
+   * `incoming`: it receives a guest that still runs elsewhere. `sending`: it was interrupted while it sent one, which
+   * is paused. `held`: completely sent or received, and stopped until the log says where it goes on.
+   */
+  readonly process: 'none' | 'running' | 'incoming' | 'sending' | 'held'
+  /** Number of the start that the process is for. */
+  readonly run: number
+  /** Number of the start after which the guest shut itself down. */
+  readonly ended: number
+  /** Number of the move that the process is part of, if it does not run. */
+  readonly move: number
+}
+
+/** What else the decision depends on. */
+export interface Surroundings {
+  /** Id of this node. */
+  readonly self: string
+  /** Whether the driver moves running guests. Others are stopped first. */
+  readonly isLive: boolean
+  /** Whether both nodes use the same disks, so that none are copied or deleted. */
+  readonly isShared: boolean
+  /**
+   * Whether this node knows that it still has the guest. After a power cut, another one may have it on the same disks.
+   */
+  readonly isCurrent: boolean
+  /** What the other node of the move said last; null for nothing about this move. */
+  readonly peer: MoveFact | null
+  /** Number of the last move that this node has given up. */
+  readonly refused: number
+}
+
+export type Action =
+  /** Nothing, until something changes. */
+  | 'rest'
+  /** Make disks from the image, or delete them. */
+  | 'provision' | 'deprovision'
+  | 'start' | 'reboot' | 'shutdown' | 'stop'
+  /** Let a held guest go on. */
+  | 'resume'
+  /** Send a running guest; prepare for one; fetch the files of one that is stopped. */
+  | 'send' | 'receive' | 'fetch'
+  /** Remember that a guest was completely received. */
+  | 'accept'
+  /** Give up a move: the next node has a guest that has gone on here since. */
+  | 'refuse'
+
+export interface Step { readonly action: Action, readonly state: GuestFact['state'] }
+
+const step = (action: Action, state: GuestFact['state']): Step => ({ action, state })
+
+const USES_DISKS: ReadonlySet<Action> = new Set<Action>(['provision', 'deprovision', 'start'])
+
+export function nextStep (vm: Vm, local: LocalGuest, around: Surroundings): Step {
+  if (vm.parent === around.self) {
+    const next = asParent(vm, local, around)
+    return around.isCurrent || !USES_DISKS.has(next.action) ? next : step('rest', 'stopped')
+  }
+  if (vm.moveTo === around.self) return asTarget(vm, local, around)
+  return asOther(vm, local, around)
+}
+
+function asParent (vm: Vm, local: LocalGuest, { isLive, isShared, peer, refused }: Surroundings): Step {
+  const { process, install } = local
+  const isMoving = vm.moveTo !== ''
+  if (!vm.installed) {
+    if (process !== 'none') return step('stop', 'stopping')
+    return local.hasFiles ? step('deprovision', 'wiping') : step('rest', 'stopped')
+  }
+  if (isMoving && refused !== vm.move) {
+    // What was completely sent is never sent again: the log may already say that the other node has it.
+    const isLost = process === 'held' && local.move === vm.move && peer?.ports !== undefined
+    if (isLost || (process !== 'held' && peer?.complete === true)) return step('refuse', 'migrating')
+  }
+  if (process === 'held' || process === 'sending' || process === 'incoming') {
+    if (isMoving && local.move === vm.move)
+      return step(process === 'sending' && peer?.ports !== undefined ? 'send' : 'rest', 'migrating')
+    // It has come here, or its move was given up. What was received for such a move is incomplete or out of date.
+    const isNewest = process !== 'incoming' && (local.copy !== 'live' || local.move === vm.moved)
+    return vm.wanted === 'running' && isNewest ? step('resume', 'starting') : step('stop', 'stopping')
+  }
+  if (process === 'running') {
+    if (vm.wanted === 'stopped') return step(vm.force ? 'stop' : 'shutdown', 'stopping')
+    // It moves with the disks that were ordered, not with those that are about to be deleted.
+    if (isMoving && install !== vm.install) return step('reboot', 'restarting')
+    if (isMoving && !isLive) return step('shutdown', 'migrating')
+    if (isMoving) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
+    return vm.run === local.run ? step('rest', 'running') : step('reboot', 'restarting')
+  }
+  if (install !== vm.install) {
+    // The log may already say that the other node has it, and that one may be installing it afresh on the same disks.
+    if (isMoving && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
+    return step('provision', 'installing')
+  }
+  if (isMoving) return step('rest', 'migrating') // The other node fetches the files.
+  return vm.wanted === 'running' && local.ended !== vm.run ? step('start', 'starting') : step('rest', 'stopped')
+}
+
+function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: Surroundings): Step {
+  // The log may already say that the guest is here, so what was completely received stays.
+  if (hasAccepted(vm, local) || peer?.source === undefined) return step('rest', 'migrating')
+  const isCurrent = local.move === vm.move
+  if (peer.source === 'running') {
+    if (isCurrent && local.process === 'held') return step('accept', 'migrating')
+    return step(isCurrent && local.process === 'incoming' ? 'rest' : 'receive', 'migrating')
+  }
+  if (local.process !== 'none') return step('stop', 'migrating')
+  return step(hasFetched(vm, local, isShared) ? 'rest' : 'fetch', 'migrating')
+}
+
+function asOther (vm: Vm, local: LocalGuest, { isShared }: Surroundings): Step {
+  // Its node was removed from the cluster, or `placement` has yet to find it. Even an old copy may be all that is left.
+  if (vm.parent === '') return step('rest', local.process === 'running' ? 'running' : 'stopped')
+  if (local.process !== 'none') return step('stop', 'stopping')
+  const isUseless = !vm.installed || local.install < vm.install || isCopy(vm, local)
+  return local.hasFiles && isUseless && !isShared ? step('deprovision', 'wiping') : step('rest', 'stopped')
+}
+
+/**
+ * Whether the files here are not those of the guest, but a copy for a move that did not happen, or what a move has
+ * left. Each move that happens makes the copy at the next node the only valid one.
+ */
+const isCopy = (vm: Vm, { origin }: LocalGuest): boolean => origin !== vm.moved
+
+/** Whether this node has the disks of a guest that was sent while it ran. Its memory is lost if the node restarts. */
+const hasAccepted = (vm: Vm, { copy, origin, install }: LocalGuest): boolean =>
+  copy === 'live' && origin === vm.move && install === vm.install
+
+/** The storages of two nodes may have the same name, and not the same files. */
+const hasFetched = (vm: Vm, { copy, origin, install }: LocalGuest, isShared: boolean): boolean =>
+  install === vm.install && (isShared || (copy === 'files' && origin === vm.move))
+
+/**
+ * What this node has sent or received completely, and how; empty for nothing. The guest moves when both nodes say the
+ * same. The connection may break when the next node has everything and the present one does not know it: then the guest
+ * goes on here, and what was received is out of date. So a guest that was received while it ran does not count when the
+ * present node offers the files of a stopped one.
+ */
+export function exchanged (vm: Vm, local: LocalGuest, { self, isShared, peer }: Surroundings): string {
+  if (vm.moveTo === '' || vm.moveTo === vm.parent) return ''
+  if (vm.parent === self) {
+    if (local.install !== vm.install) return ''
+    if (local.process === 'held' && local.move === vm.move) return `live-${vm.move}`
+    return local.process === 'none' ? `files-${vm.move}` : ''
+  }
+  if (vm.moveTo !== self) return ''
+  if (hasAccepted(vm, local)) return `live-${vm.move}`
+  const isComplete = local.process === 'none' && hasFetched(vm, local, isShared)
+  return isComplete && peer?.source === 'files' ? `files-${vm.move}` : ''
+}
+
+/** What this node tells the other one of a move. @param ports - where the guest can be sent, if it listens */
+export function moveFactOf (
+  vm: Vm, local: LocalGuest, { self, isLive }: Surroundings, ports: Readonly<Record<string, number>>
+): MoveFact | null {
+  if (vm.moveTo === '') return null
+  const { move } = vm
+  if (vm.parent === self) {
+    if (local.process === 'none') return local.install === vm.install ? { move, source: 'files' } : { move }
+    return isLive ? { move, source: 'running' } : { move }
+  }
+  if (hasAccepted(vm, local)) return { move, complete: true }
+  const isListening = local.process === 'incoming' && local.move === move && Object.keys(ports).length > 0
+  return isListening ? { move, ports } : { move }
+}

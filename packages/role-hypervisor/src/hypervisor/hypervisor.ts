@@ -1,0 +1,285 @@
+/** Connects the guests of this node with what the role is told and tells others. */
+import { mkdirSync, statfsSync } from 'node:fs'
+import { availableParallelism, totalmem } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Context } from '@hivemind/role'
+import {
+  factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact, MOVES, storageProblem
+} from '../shared/facts.ts'
+import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
+import { readVm, type Vm } from '../shared/vm.ts'
+import type { ConsoleGuest } from './commands/console.ts'
+import type { SnapshotGuest } from './commands/snapshots.ts'
+import type { Config } from './config.ts'
+import { Drivers } from './drivers/drivers.ts'
+import { Directories } from './guests/directories.ts'
+import { Guests } from './guests/guests.ts'
+import type { MovePeer, NodeServices, Storage } from './guests/services.ts'
+import { ImageStore } from './images/image-store.ts'
+import { NodeNetworks } from './networks/node-networks.ts'
+import { type DiskCopy, type OfferedDisks, PeerTransfer } from './transfer/peer-transfer.ts'
+import { imageFacts, PORT_FACT, type View } from './view.ts'
+
+export type HypervisorContext = Context<Config, View>
+
+const MIB = 1_048_576
+/** Changes of many guests at a time are told together. */
+const TELL_MS = 20
+const RETRY_MS = 1_000
+/** A fact is short, and nodes that have an image are only preferred. */
+const OFFERED_IMAGES_MAX = 80
+
+/** States of a guest that has a process. */
+const HAS_CONSOLE: ReadonlySet<GuestFact['state']> = new Set(['running', 'restarting', 'stopping', 'migrating'])
+
+export class Hypervisor {
+  readonly #drivers = new Drivers()
+  readonly images = new ImageStore({
+    self: () => this.#now.self.id,
+    directory: () => join(this.#directory, 'images'),
+    images: () => this.#now.view.images,
+    others: () => this.#now.view.others,
+    disks: () => this.#storageNames.map(name => this.#storage(name).path),
+    fetch: async request => await this.#transfer.fetchImage(request),
+    log: (level, message) => this.#now.log(level, message),
+    changed: () => {
+      this.publishOffer(this.#now)
+      this.#tell()
+    }
+  })
+  readonly #transfer: PeerTransfer = new PeerTransfer({
+    self: () => this.#now.self.id,
+    secret: async () => await this.#now.secretBytes(TRANSFER_SECRET),
+    imageFile: sha256 => this.images.fileOf(sha256),
+    imageSources: sha256 => this.#now.view.others
+      .filter(({ reachable, images }) => reachable && images.includes(sha256))
+      .flatMap(({ name, port, addresses }) => addresses.slice(0, 1).map(host => ({ name, host, port }))),
+    disksOf: copy => this.#disksOf(copy),
+    log: (level, message) => this.#now.log(level, message),
+    changed: () => this.#tell()
+  })
+  readonly #networks = new NodeNetworks(() => {
+    const { cluster, self, view: { networks, networkNodes } } = this.#now
+    return { cluster: cluster.id, self: self.id, networks, networkNodes }
+  })
+  readonly #snapshotting = new Set<string>()
+  #directories: Directories | null = null
+  #guests: Guests | null = null
+  /** Ends the work of `#guests`. */
+  #signal: AbortSignal | null = null
+  /** Whether the log was read since this process has begun. */
+  #hasCaughtUp = false
+  #context: HypervisorContext | null = null
+  #telling: NodeJS.Timeout | null = null
+
+  async reconcile (view: View, context: HypervisorContext): Promise<void> {
+    this.#context = context
+    const isNew = this.#signal !== context.signal
+    const guests = this.#guests === null || isNew ? await this.#begin(view, context) : this.#guests
+    this.#serveFiles(context)
+    guests.update(view, context.before)
+    await this.#updateNetworks(isNew)
+    this.#tell()
+  }
+
+  /** Find the guests of this node again. If something fails, all of it is repeated. */
+  async #begin (view: View, context: HypervisorContext): Promise<Guests> {
+    const { config, signal } = context
+    // After an update of the role on all nodes, this process goes on with another signal. Nothing is done twice at
+    // once.
+    await this.#guests?.ended()
+    this.#findDirectory(view, context)
+    await this.#drivers.load(config.drivers)
+    this.images.clean()
+    this.publishOffer(context)
+    this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
+    this.#signal = signal
+    signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
+    void this.#catchUp(context)
+    return this.#guests
+  }
+
+  /** @throws when it has lost its content */
+  #findDirectory ({ here }: View, { config: { directory }, publish, report }: HypervisorContext): void {
+    try {
+      this.#directories ??= new Directories()
+      if (!this.#directories.change(directory))
+        report(`the setting "directory" is not used yet: this node has guests in ${this.#directory}`)
+    } catch (error) {
+      const unknown = { state: 'unknown', problem: (error as Error).message.slice(0, 500) }
+      publish(GUESTS, Object.fromEntries([...here.keys()].map(id => [factName(id), unknown])))
+      throw error
+    }
+  }
+
+  /** A node that was off starts with the log that it had. */
+  async #catchUp ({ refresh, signal }: HypervisorContext): Promise<void> {
+    while (!this.#hasCaughtUp && !signal.aborted) {
+      try {
+        await refresh()
+        this.#hasCaughtUp = true
+      } catch { await delay(RETRY_MS, undefined, { signal }).catch(() => {}) }
+    }
+  }
+
+  /** Tell `placement` what this node has for guests. */
+  publishOffer ({ config, publish }: HypervisorContext): void {
+    const problems = { ...this.#drivers.problems }
+    const offer: HypervisorFact = {
+      cpus: availableParallelism(),
+      memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
+      storages: Object.fromEntries(
+        this.#storageNames.flatMap(name => {
+          try {
+            const { path, isShared } = this.#storage(name)
+            const { bavail, bsize } = statfsSync(path)
+            // Rounded, so that not every written block is news.
+            return [[name, { freeMiB: Math.floor((bavail * bsize) / MIB / 256) * 256, shared: isShared }]]
+          } catch (error) {
+            problems[storageProblem(name)] = (error as Error).message
+            return []
+          }
+        })
+      ),
+      drivers: [...this.#drivers.working],
+      problems,
+      keepRemovedDays: config.keepRemovedDays,
+      images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
+    }
+    publish(HYPERVISORS, { node: offer })
+  }
+
+  async checkDrivers (context: HypervisorContext): Promise<void> {
+    await this.#drivers.check()
+    this.publishOffer(context)
+    this.#serveFiles(context)
+    await this.#transfer.refreshKey()
+    await this.#updateNetworks(true)
+  }
+
+  /** This node hosts no more guests. Those that run go on, with their networks. */
+  async leave (context: HypervisorContext): Promise<void> {
+    this.#context = context
+    await this.#networks.leave()
+  }
+
+  #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {
+    if (address !== undefined) void this.#transfer.serve(address, config.port)
+  }
+
+  /** Guests that need no network do not depend on it. Others say what is wrong. */
+  async #updateNetworks (isRepair: boolean): Promise<void> {
+    try {
+      if (isRepair) await this.#networks.keepOnly(() => [...this.#guests?.all ?? []].map(({ id }) => id))
+      await this.#networks.update(isRepair)
+    } catch (error) {
+      if (this.#now.view.networks.length > 0) this.#now.log('warn', (error as Error).message)
+    }
+  }
+
+  /** @throws when it does not run on this node */
+  findRunning (id: string): ConsoleGuest {
+    const vm = this.#find(id)
+    const worker = this.#guests?.get(id)
+    if (vm === null || worker === undefined || !HAS_CONSOLE.has(worker.fact?.state ?? 'stopped'))
+      throw new Error(`${vm?.name ?? id} does not run on ${this.#now.self.name}; hivemind vm list shows where it is`)
+    const driver = this.#drivers.get(vm.driver)
+    return { id, name: vm.name, openConsole: async () => await driver.console(worker.placeOf(vm)) }
+  }
+
+  /** @throws when the guest is not on this node, or has none */
+  findSnapshots (id: string): SnapshotGuest {
+    const vm = this.#find(id)
+    const worker = this.#guests?.get(id)
+    if (vm === null || worker === undefined || vm.parent !== this.#now.self.id)
+      throw new Error(`${vm?.name ?? id} is not on ${this.#now.self.name}; hivemind vm list shows where it is`)
+    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
+    const { snapshots } = this.#drivers.get(vm.driver)
+    if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
+    const wake = (): void => {
+      worker.wake()
+      this.#tell()
+    }
+    return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, changing: this.#snapshotting, wake }
+  }
+
+  get #now (): HypervisorContext {
+    if (this.#context === null) throw new Error('the role has not started yet')
+    return this.#context
+  }
+
+  get #directory (): string {
+    if (this.#directories === null) throw new Error('the role has not started yet')
+    return this.#directories.main
+  }
+
+  get #storageNames (): readonly string[] { return ['local', ...Object.keys(this.#now.config.storages)] }
+
+  #storage (name: string): Storage {
+    const { storages } = this.#now.config
+    const given = storages[name]
+    if (given === undefined && name !== 'local') throw new Error(`this node has no storage "${name}"`)
+    const path = given?.path ?? join(this.#directory, 'disks')
+    this.#directories?.use(given?.path ?? this.#directory)
+    mkdirSync(path, { recursive: true, mode: 0o700 })
+    return { path, isShared: given?.shared ?? false }
+  }
+
+  #find (id: string): Vm | null {
+    const row = this.#now.view.vms.get(id)
+    const vm = row === undefined ? null : readVm(row)
+    if (typeof vm === 'string') throw new Error(vm)
+    return vm
+  }
+
+  #services (): NodeServices {
+    return {
+      self: this.#now.self.id,
+      images: this.images, networks: this.#networks, transfer: this.#transfer,
+      driver: name => this.#drivers.get(name),
+      storage: name => this.#storage(name),
+      find: id => this.#find(id),
+      peerOf: vm => peerOf(vm, this.#now),
+      // Even one that waits for its node may have got another one by now: the log of this node can be old.
+      isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
+      unknownGuests: () => this.#now.config.unknownGuests,
+      shutdownMs: () => this.#now.config.shutdownSeconds * 1_000,
+      keepMs: () => this.#now.config.keepRemovedDays * 86_400_000,
+      log: (level, message) => this.#now.log(level, message),
+      changed: () => this.#tell()
+    }
+  }
+
+  /** The files of a guest that another node fetches. A stopped one does not start before the move has ended. */
+  #disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
+    const vm = this.#find(id)
+    const guest = this.#guests?.get(id)
+    if (vm?.moveTo !== node || vm.install !== install || guest?.move?.move !== move) return null
+    const isRunning = guest.move.source === 'running'
+    const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
+    return isReady ? { directory: join(this.#storage(vm.storage).path, id), isRunning } : null
+  }
+
+  #tell (): void {
+    this.#telling ??= setTimeout(() => {
+      this.#telling = null
+      if (this.#guests === null) return
+      const { publish, observe, log } = this.#now
+      try {
+        publish(MOVES, {
+          [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes), ...this.#guests.moves(this.#snapshotting)
+        })
+        publish(GUESTS, this.#guests.facts())
+        observe(this.#guests.observations())
+      } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
+    }, TELL_MS)
+  }
+}
+
+function peerOf ({ id, parent, moveTo }: Vm, { self, view }: HypervisorContext): MovePeer | null {
+  const other = view.others.find(one => one.id === (parent === self.id ? moveTo : parent))
+  const fact = other?.moves[factName(id)]
+  const [host] = other?.addresses ?? []
+  return other === undefined || fact === undefined || host === undefined ? null : { fact, host, port: other.port }
+}

@@ -1,0 +1,190 @@
+/**
+ * The images on the disk of this node, as files with their SHA-256 as names. Each one is fetched once, however many
+ * guests wait for it.
+ */
+import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Image } from '../../shared/image.ts'
+import type { ImageFile } from '../drivers/driver.ts'
+import type { Images } from '../guests/services.ts'
+import type { ImageRequest } from '../transfer/peer-transfer.ts'
+import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
+import { checkSpace, syncFile } from './copy-file.ts'
+import { examine } from './examine.ts'
+import { type ImageFacts, type ImportRequest, importImage } from './import-image.ts'
+import { type ImageNode, imagesToFetch, unusedImages } from './keep.ts'
+import { unpackKernel } from './kernel-image.ts'
+import { usedImages } from './used-images.ts'
+
+const HASH = /^[0-9a-f]{64}$/
+const WORK = 'import-'
+const PART = /\.new(\.part)?$/
+const PART_MS = 86_400_000
+const UNPACKED = '.files'
+
+/** What it needs of the node. */
+export interface ImageNeeds {
+  readonly self: () => string
+  /** Where images are kept; the directory may be missing. */
+  readonly directory: () => string
+  /** Those in the log. */
+  readonly images: () => readonly Image[]
+  readonly others: () => readonly ImageNode[]
+  /** Directories with disks of guests. */
+  readonly disks: () => readonly string[]
+  readonly fetch: (request: ImageRequest) => Promise<void>
+  readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
+  /** An image was added or deleted. */
+  readonly changed: () => void
+}
+
+interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
+
+/** Of an image that disks need. Kernels are none. */
+async function formatOf (path: string): Promise<ImageFile['format']> {
+  const { type } = await examine(path)
+  return type === 'qcow2' || type === 'rootfs' ? type : 'raw'
+}
+
+export class ImageStore implements Images {
+  readonly #node: ImageNeeds
+  readonly #fetching = new Map<string, Fetching>()
+  readonly #lacking = new Map<string, number>()
+  #hashes: readonly string[] | null = null
+  /** Why the last copies could not be fetched; empty if they could. */
+  #problem = ''
+
+  constructor (node: ImageNeeds) { this.#node = node }
+
+  /** SHA-256 of all that are complete. */
+  get hashes (): readonly string[] {
+    this.#hashes ??= readdirSync(this.#directory).filter(name => HASH.test(name))
+    return this.#hashes
+  }
+
+  /** The file with that hash, for other nodes; null when it is not complete here. */
+  fileOf (sha256: string): string | null {
+    return HASH.test(sha256) && this.hashes.includes(sha256) ? join(this.#directory, sha256) : null
+  }
+
+  /** @param wanted - a name, or a SHA-256, which is longer than names: the log may have no such image any more */
+  async get (wanted: string, signal: AbortSignal, say: (progress: string) => void = () => {}): Promise<ImageFile> {
+    const isHash = HASH.test(wanted)
+    const image = this.#node.images().find(({ name, sha256 }) => (isHash ? sha256 : name) === wanted)
+    if (image === undefined && !isHash) throw new Error(`there is no image "${wanted}"; hivemind image list shows all`)
+    const { sha256, parameters } = image ?? { sha256: wanted, parameters: '' }
+    const file = join(this.#directory, sha256)
+    if (this.fileOf(sha256) === null) {
+      await this.#fetch(sha256, signal, percent => say(`fetching the image, ${percent} %`))
+      say('')
+    }
+    utimesSync(file, new Date(), new Date())
+    const format = image?.format ?? await formatOf(file)
+    const path = format === 'kernel' ? `${file}${UNPACKED}` : file
+    if (format === 'kernel') await unpackKernel(file, path, signal)
+    return { sha256, format, parameters, path }
+  }
+
+  /** Add an image from a file or a URL. */
+  async import (request: ImportRequest, signal: AbortSignal, say: (progress: string) => void): Promise<ImageFacts> {
+    const work = await mkdtemp(join(this.#directory, WORK))
+    try {
+      const { path, facts } = await importImage(request, { work, signal, say })
+      await this.#add(path, facts.sha256)
+      return facts
+    } finally { await rm(work, { recursive: true, force: true }) }
+  }
+
+  /** Fetch what too few nodes have, and delete what nobody needs. */
+  async tend (signal: AbortSignal): Promise<void> {
+    const { self, others, images, disks, log } = this.#node
+    const directory = this.#directory
+    const here = {
+      self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: Date.now(),
+      present: new Map(this.hashes.map(sha256 => [sha256, statSync(join(directory, sha256)).mtimeMs]))
+    }
+    const unused = unusedImages(here)
+    const used = unused.length === 0 ? new Set() : usedImages(disks(), unused)
+    for (const sha256 of unused) {
+      if (used.has(sha256)) utimesSync(join(directory, sha256), new Date(), new Date())
+      else this.#remove(sha256)
+    }
+    let problem = ''
+    for (const sha256 of imagesToFetch(here, this.#lacking))
+      await this.#fetch(sha256, signal).catch((error: Error) => { problem = error.message })
+    // It is tried every minute.
+    if (problem !== '' && problem !== this.#problem) log('warn', `cannot keep a copy of an image: ${problem}`)
+    this.#problem = problem
+  }
+
+  /** Delete what interrupted work has left. Call it before any is begun. A fetch continues, if it is soon. */
+  clean (): void {
+    for (const name of readdirSync(this.#directory)) {
+      const path = join(this.#directory, name)
+      const isOld = (): boolean => Date.now() - statSync(path).mtimeMs > PART_MS
+      if (name.startsWith(WORK) || name.includes(`${UNPACKED}.new-`) || (PART.test(name) && isOld()))
+        rmSync(path, { recursive: true, force: true })
+    }
+  }
+
+  get #directory (): string {
+    const path = this.#node.directory()
+    mkdirSync(path, { recursive: true, mode: 0o700 })
+    return path
+  }
+
+  async #fetch (sha256: string, signal: AbortSignal, listener: (percent: number) => void = () => {}): Promise<void> {
+    const fetching = this.#fetching.get(sha256) ?? this.#begin(sha256, signal)
+    fetching.listeners.add(listener)
+    try { await fetching.done } finally { fetching.listeners.delete(listener) }
+  }
+
+  #begin (sha256: string, signal: AbortSignal): Fetching {
+    const listeners = new Set<(percent: number) => void>()
+    let last = -1
+    const progress = (doneBytes: number, bytes: number): void => {
+      const percent = Math.floor(100 * doneBytes / Math.max(1, bytes))
+      if (percent !== last) for (const listener of listeners) listener(percent)
+      last = percent
+    }
+    const fetching = { listeners, done: this.#receive(sha256, signal, progress) }
+    this.#fetching.set(sha256, fetching)
+    const end = (): void => { this.#fetching.delete(sha256) }
+    fetching.done.then(end, end)
+    return fetching
+  }
+
+  async #receive (sha256: string, signal: AbortSignal, progress: ImageRequest['progress']): Promise<void> {
+    // Not under its name before it was examined.
+    const path = join(this.#directory, `${sha256}.new`)
+    const { bytes = 0 } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
+    const begun = statSync(`${path}${PARTIAL_SUFFIX}`, { throwIfNoEntry: false })?.size ?? 0
+    await checkSpace(path, Math.max(0, bytes - begun))
+    await this.#node.fetch({ sha256, path, signal, ...progress === undefined ? {} : { progress } })
+    try { await examine(path) } catch (error) {
+      rmSync(path, { force: true })
+      throw new Error(`image ${sha256} is not usable: ${(error as Error).message}`)
+    }
+    await this.#add(path, sha256)
+  }
+
+  /** Under its name, a file counts as complete: all of it must be on the disk before. */
+  async #add (path: string, sha256: string): Promise<void> {
+    chmodSync(path, 0o400)
+    await syncFile(path)
+    renameSync(path, join(this.#directory, sha256))
+    await syncFile(this.#directory)
+    this.#hashes = null
+    this.#node.changed()
+  }
+
+  #remove (sha256: string): void {
+    const path = join(this.#directory, sha256)
+    rmSync(path, { force: true })
+    if (existsSync(`${path}${UNPACKED}`)) rmSync(`${path}${UNPACKED}`, { recursive: true })
+    this.#hashes = null
+    this.#node.log('info', `deleted the image ${sha256}, which no guest here needs`)
+    this.#node.changed()
+  }
+}

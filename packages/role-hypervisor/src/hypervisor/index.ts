@@ -1,0 +1,43 @@
+/** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
+import { defineRole } from '@hivemind/role'
+import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
+import { FENCE_KIND } from '../shared/fence.ts'
+import { IMAGE_KIND } from '../shared/image.ts'
+import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
+import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
+import { VM_KIND } from '../shared/vm.ts'
+import { consoleAsks } from './commands/console.ts'
+import { imageImportAsk, imageImportCommand } from './commands/image-import.ts'
+import { snapshotAsks } from './commands/snapshots.ts'
+import { config } from './config.ts'
+import { Hypervisor } from './hypervisor.ts'
+import { trackView } from './view.ts'
+
+const hypervisor = new Hypervisor()
+
+export const role = defineRole({
+  name: 'hypervisor',
+  version: '1.0.0',
+  about: 'Runs virtual machines and containers. They go on when the agent or the role stops.',
+  holders: 'every',
+  degraded: 'continue',
+  watches: {
+    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND], feeds: [MOVES]
+  },
+  observes: [VM_KIND],
+  publishes: { [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 } },
+  secrets: [TRANSFER_SECRET],
+  config,
+  track: trackView,
+  reconcile: async (view, context) => await hypervisor.reconcile(view, context),
+  release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },
+  asks: {
+    ...consoleAsks(id => hypervisor.findRunning(id)), ...snapshotAsks(id => hypervisor.findSnapshots(id)),
+    'image-import': imageImportAsk(hypervisor.images)
+  },
+  commands: { 'image import': imageImportCommand },
+  every: {
+    drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
+    images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }
+  }
+})

@@ -1,0 +1,100 @@
+/**
+ * Rules for nft(8), in tables of our own: guests have no other addresses than theirs, each node's gateway serves its
+ * own guests, and guests reach the outside with the address of their node. Pure.
+ *
+ * Every script can be repeated.
+ */
+
+import { addressOf } from '../../shared/subnet.ts'
+import type { GuestLink } from '../drivers/driver.ts'
+import type { Links } from './links.ts'
+import { clusterPrefix } from './names.ts'
+import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
+
+const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
+
+/** The rules of each port are in a chain of its own, so that guests do not wait for each other. */
+function bridgeRules (cluster: string): readonly string[] {
+  const table = tableOf(cluster)
+  const between = `"${clusterPrefix(cluster)}x*"`
+  return [
+    `add table bridge ${table}`, `add map bridge ${table} ports { type ifname : verdict; }`,
+    `add chain bridge ${table} arriving { type filter hook prerouting priority -300; policy accept; }`,
+    `add chain bridge ${table} crossing { type filter hook forward priority 0; policy accept; }`,
+    `flush chain bridge ${table} arriving`, `flush chain bridge ${table} crossing`,
+    `add rule bridge ${table} arriving iifname vmap @ports`,
+    `add rule bridge ${table} arriving iifname ${between} ether saddr ${GATEWAY_MAC} drop`,
+    `add rule bridge ${table} crossing oifname ${between} ether saddr ${GATEWAY_MAC} drop`
+  ]
+}
+
+export function networkRules (cluster: string, networks: readonly LocalNetwork[]): readonly string[] {
+  const table = tableOf(cluster)
+  const routed = networks.filter(({ network: { gateway } }) => gateway !== '')
+  return [
+    ...bridgeRules(cluster), `add table ip ${table}`,
+    `add chain ip ${table} leaving { type nat hook postrouting priority srcnat; policy accept; }`,
+    `flush chain ip ${table} leaving`,
+    // With br_netfilter, frames on their way through the bridge to the gateway pass these hooks too. They must not be
+    // tracked there, or the decision about their source address falls before they are routed.
+    `add chain ip ${table} bridged { type filter hook prerouting priority raw; policy accept; }`,
+    `flush chain ip ${table} bridged`,
+    `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
+    ...routed.map(({ network: { subnet: { first, prefix } } }) =>
+      `add rule ip ${table} leaving ip saddr ${addressOf(first)}/${prefix} ` +
+      `oifname != "${clusterPrefix(cluster)}*" masquerade`)
+  ]
+}
+
+/** The port of a guest, and what the guest may use. */
+export interface GuestPort extends Pick<GuestLink, 'mac' | 'address'> { readonly port: string }
+
+/** The port itself remembers it, as the alias of its device: guests outlive this process, and the rules. */
+export const aliasOf = (cluster: string, { mac, address }: Pick<GuestLink, 'mac' | 'address'>): string =>
+  `${clusterPrefix(cluster)}/${mac}/${address}`
+
+export const guestPorts = (cluster: string, links: Links): readonly GuestPort[] =>
+  [...links.values()].flatMap(({ ifname, ifalias = '' }) => {
+    const [prefix, mac = '', address = ''] = ifalias.split('/')
+    return prefix === clusterPrefix(cluster) ? [{ port: ifname, mac, address }] : []
+  })
+
+export const guestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] =>
+  [...bridgeRules(cluster), ...ports.flatMap(port => portRules(tableOf(cluster), port))]
+
+/** The same, without the rules of ports that are gone. Rules apply all at once, so none is missing meanwhile. */
+export const onlyGuestRules = (cluster: string, ports: readonly GuestPort[]): readonly string[] => [
+  `add table bridge ${tableOf(cluster)}`, `delete table bridge ${tableOf(cluster)}`, ...guestRules(cluster, ports)
+]
+
+/**
+ * A guest sends only from its own MAC and address. Before it has an address, it may ask whether somebody has it. With
+ * IPv6 it could tell all others that it is their router. QEMU announces a guest that has moved with RARP (0x8035).
+ */
+function portRules (table: string, { port, mac, address }: GuestPort): readonly string[] {
+  const others = `!= { ${address}, 0.0.0.0 } drop`
+  return [
+    `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    `add rule bridge ${table} ${port} ether saddr != ${mac} drop`,
+    `add rule bridge ${table} ${port} ether type != { ip, arp, 0x8035 } drop`,
+    `add rule bridge ${table} ${port} arp saddr ip ${others}`, `add rule bridge ${table} ${port} ip saddr ${others}`,
+    `add element bridge ${table} ports { "${port}" : jump ${port} }`
+  ]
+}
+
+export function withoutGuestRules (cluster: string, port: string): readonly string[] {
+  const table = tableOf(cluster)
+  // What does not exist cannot be deleted, so it is made first.
+  return [
+    ...bridgeRules(cluster), `add chain bridge ${table} ${port}`, `flush chain bridge ${table} ${port}`,
+    `add element bridge ${table} ports { "${port}" : jump ${port} }`,
+    `delete element bridge ${table} ports { "${port}" }`, `delete chain bridge ${table} ${port}`
+  ]
+}
+
+/** When no network is left. */
+export const withoutRules = (cluster: string): readonly string[] =>
+  ['bridge', 'ip'].flatMap(family => [
+    `add table ${family} ${tableOf(cluster)}`,
+    `delete table ${family} ${tableOf(cluster)}`
+  ])

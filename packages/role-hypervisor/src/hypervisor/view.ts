@@ -1,0 +1,158 @@
+/**
+ * What a hypervisor sees of the cluster: the guests that concern it, networks, images and the other hypervisors.
+ *
+ * Pure. There may be thousands of guests, of which few concern a node, so only changes are looked at.
+ */
+import { addressesOf, type MemberRow, type ResourceRow, type StateChanges, type StateTracker } from '@hivemind/role'
+import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
+import { FENCE_KIND } from '../shared/fence.ts'
+import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
+import {
+  NETWORK_KIND,
+  type Network,
+  NODE_ADDRESS_KIND,
+  type NodeAddress,
+  readNetwork,
+  readNodeAddress
+} from '../shared/network.ts'
+import { validRows } from '../shared/valid-rows.ts'
+import { readVm, VM_KIND } from '../shared/vm.ts'
+
+/** Another node with the role. */
+export interface OtherNode {
+  readonly id: string
+  readonly name: string
+  readonly addresses: readonly string[]
+  readonly reachable: boolean
+  /** What it says about moves, by `factName`. */
+  readonly moves: Readonly<Record<string, MoveFact>>
+  /** Where it serves images and disks; 0 while it does not. */
+  readonly port: number
+  /** SHA-256 of the images that it has. */
+  readonly images: readonly string[]
+}
+
+/** Address of a hypervisor in a network of guests, and those at which other nodes reach it. */
+export interface NetworkNode extends NodeAddress { readonly hosts: readonly string[] }
+
+export interface View {
+  /** Of this node; empty until the log has it. */
+  readonly addresses: readonly string[]
+  /** All guests of the cluster, in the newest state. */
+  readonly vms: ReadonlyMap<string, ResourceRow>
+  /** The guests that are on this node, or move to or from it. */
+  readonly here: ReadonlyMap<string, ResourceRow>
+  readonly networks: readonly Network[]
+  readonly networkNodes: readonly NetworkNode[]
+  readonly images: readonly Image[]
+  readonly others: readonly OtherNode[]
+  /** Whether others take this node for switched off: its guests may have other nodes by now. */
+  readonly isFenced: boolean
+}
+
+export const trackView = (): StateTracker<View> => new ViewTracker()
+
+class ViewTracker implements StateTracker<View> {
+  readonly #vms = new Map<string, ResourceRow>()
+  /** Networks and images. */
+  readonly #rest = new Map<string, ResourceRow>()
+  readonly #members = new Map<string, MemberRow>()
+  readonly #facts = new Map<string, Readonly<Record<string, unknown>>>()
+  readonly #changed = new Set<string>()
+  #isStale = true
+  #view: View = {
+    addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
+    isFenced: false
+  }
+
+  apply ({ members, resources, feeds }: StateChanges): void {
+    for (const row of members.put) this.#members.set(row.id, row)
+    for (const id of members.drop) this.#members.delete(id)
+    for (const { topic, origin, facts } of feeds.put) if (topic === MOVES) this.#facts.set(origin, facts)
+    for (const { topic, origin } of feeds.drop) if (topic === MOVES) this.#facts.delete(origin)
+    this.#isStale ||= [members, feeds].some(({ put, drop }) => put.length + drop.length > 0)
+    for (const row of resources.put) {
+      if (row.kind === VM_KIND) {
+        this.#vms.set(row.id, row)
+        this.#changed.add(row.id)
+      } else {
+        this.#rest.set(row.id, row)
+        this.#isStale = true
+      }
+    }
+    for (const id of resources.drop) {
+      if (this.#vms.delete(id)) this.#changed.add(id)
+      if (this.#rest.delete(id)) this.#isStale = true
+    }
+  }
+
+  view ({ self }: { readonly self: { readonly id: string } }): View {
+    const here = this.#updateHere(self.id)
+    if (here === this.#view.here && !this.#isStale) return this.#view
+    this.#isStale = false
+    const rest = [...this.#rest.values()].sort((one, other) => one.name < other.name ? -1 : 1)
+    const own = this.#members.get(self.id)
+    this.#view = {
+      addresses: own === undefined ? [] : addressesOf(own),
+      vms: this.#vms,
+      here,
+      networks: validRows(rest, NETWORK_KIND, readNetwork),
+      networkNodes: validRows(rest, NODE_ADDRESS_KIND, readNodeAddress)
+        .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
+      images: validRows(rest, IMAGE_KIND, readImage),
+      isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
+      others: [...this.#members.values()]
+        .filter(({ id }) => id !== self.id && this.#facts.has(id))
+        .map(member => otherNode(member, this.#facts.get(member.id) ?? {}))
+    }
+    return this.#view
+  }
+
+  /** @returns the same map as before when nothing has changed in it */
+  #updateHere (self: string): View['here'] {
+    const { here } = this.#view
+    let next: Map<string, ResourceRow> | null = null
+    for (const id of this.#changed) {
+      const row = this.#vms.get(id)
+      const isHere = row !== undefined && concerns(row, self)
+      if (!isHere && !here.has(id)) continue
+      next ??= new Map(here)
+      if (isHere) next.set(id, row)
+      else next.delete(id)
+    }
+    this.#changed.clear()
+    return next ?? here
+  }
+}
+
+function concerns (row: ResourceRow, self: string): boolean {
+  if (row.parent === self) return true
+  const vm = readVm(row)
+  return typeof vm !== 'string' && vm.moveTo === self
+}
+
+/** Besides moves, the topic has facts about the node itself: its port, and its images. */
+export const PORT_FACT = 'port'
+const IMAGES_FACT = 'images-'
+/** A fact has at most 8 KiB, and each hash 64 characters. */
+const IMAGES_MAX = 100
+
+export const imageFacts = (hashes: readonly string[]): Readonly<Record<string, readonly string[]>> =>
+  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / IMAGES_MAX) }, (_, at) =>
+    [`${IMAGES_FACT}${at}`, hashes.slice(at * IMAGES_MAX, (at + 1) * IMAGES_MAX)]))
+
+function otherNode (
+  member: MemberRow, { [PORT_FACT]: port, ...facts }: Readonly<Record<string, unknown>>
+): OtherNode {
+  const all = Object.entries(facts)
+  const images = all.filter(([name]) => name.startsWith(IMAGES_FACT)).flatMap(([, hashes]) => hashes)
+  const read = all.flatMap(([id, fact]) => {
+    const { data } = moveFact.safeParse(fact)
+    return data === undefined ? [] : [[id, data] as const]
+  })
+  return {
+    id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
+    moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
+    images: images.filter(one => typeof one === 'string')
+  }
+}

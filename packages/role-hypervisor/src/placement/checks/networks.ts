@@ -1,0 +1,75 @@
+/** Why a network, or a guest's card in one, cannot be as a user wants it. Pure. */
+import { addressesOf, type ResourceRow } from '@hivemind/role'
+import { addressProblem, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
+import { addressOf, numberOf, overlaps } from '../../shared/subnet.ts'
+import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import type { PlacementView } from '../view.ts'
+
+type Checked = Pick<ResourceRow, 'id' | 'kind' | 'name' | 'definition'>
+type NetworkView = Pick<PlacementView, 'vms' | 'members' | 'networks' | 'nodeAddresses'>
+
+export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
+
+/** Guests with a card in a network. */
+export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[] =>
+  [...vms.values()].filter(({ networks }) => networks.some(({ network }) => network === name))
+
+/** @returns null for other resources, and those that can be written */
+export function networkProblem (row: ResourceRow, view: NetworkView): string | null {
+  if (row.kind === NETWORK_KIND) return checkNetwork(row, view)
+  return row.kind === VM_KIND ? checkCards(row, view) : null
+}
+
+export function checkNetwork (row: Omit<Checked, 'kind'>, view: NetworkView): string | null {
+  const network = readNetwork(row)
+  if (typeof network === 'string') return network
+  const others = view.networks.filter(({ id }) => id !== network.id)
+  const near = others.find(({ subnet }) => overlaps(subnet, network.subnet))
+  if (near !== undefined) return `subnet: ${subnetText(network)} overlaps with network ${near.name}, ${subnetText(near)}`
+  const isSame = ({ bridge, vxlan }: Network): boolean =>
+    network.bridge === bridge && (bridge !== '' || vxlan === network.vxlan)
+  const same = network.bridge === '' ? others.find(isSame) : undefined
+  if (same !== undefined) return `vxlan: network ${same.name} has the number ${network.vxlan} already`
+  const inside = network.bridge === '' ? memberIn(network, view) : null
+  if (inside !== null) return `subnet: ${subnetText(network)} contains ${inside}; guests need a network of their own`
+  const before = view.networks.find(({ id }) => id === network.id)
+  if (before === undefined) return null
+  const { length } = guestsIn(before, view)
+  const isMoved = before.name !== network.name || subnetText(before) !== subnetText(network) || !isSame(before)
+  return length > 0 && isMoved
+    ? `${length} guests use the network ${before.name}, so its name, subnet, vxlan and bridge cannot be changed`
+    : null
+}
+
+/** A node that would not find the others any more, because their addresses seem to be in the network of guests. */
+function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkView): string | null {
+  for (const member of members.values()) {
+    const found = addressesOf(member).find(address => {
+      const number = numberOf(address)
+      return number !== null && number >= first && number <= last
+    })
+    if (found !== undefined) return `${found}, the address of ${member.name}`
+  }
+  return null
+}
+
+/** Cards that the guest has already are not checked again. */
+function checkCards (row: ResourceRow, { vms, networks, nodeAddresses }: NetworkView): string | null {
+  const vm = readVm(row)
+  if (typeof vm === 'string') return vm
+  const before = vms.get(vm.id)?.networks ?? []
+  for (const { network: name, address } of vm.networks) {
+    if (before.some(card => card.network === name && card.address === address)) continue
+    const network = networks.find(one => one.name === name)
+    const problem = network === undefined
+      ? `there is no network "${name}"; hivemind network list shows all`
+      : address === '' ? null : addressProblem(network, address)
+    if (problem !== null) return `networks: ${problem}`
+    if (address !== '' && nodeAddresses.some(one => one.address === address))
+      return `networks: ${address} is the address of a node in the network ${name}`
+    const holder = [...vms.values()].find(other =>
+      other.id !== vm.id && address !== '' && other.networks.some(card => card.address === address))
+    if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
+  }
+  return null
+}

@@ -1,0 +1,26 @@
+/** `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console. */
+import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { guestState } from '../guest-state.ts'
+import { findVm, guestName, viewOf } from '../lookup.ts'
+
+export const consoleAsks: Readonly<Record<string, Ask>> = {
+  'vm-locate': defineAsk(z.strictObject({ name: guestName.describe('Name of the guest.') }),
+    ({ name }, context) => {
+      const view = viewOf(context)
+      const vm = findVm(name, view)
+      const { state, node } = guestState(vm, view)
+      if (node === '' || state === 'stopped')
+        throw new Error(`${vm.name} does not run; start it with: hivemind vm start ${vm.name}`)
+      return { on: vm.parent, vm: vm.id }
+    }, { reads: true })
+}
+
+export const consoleCommands: Readonly<Record<string, CommandInput>> = {
+  'vm console': {
+    about: 'Use the console of a guest. Leave it with Ctrl-].', ask: 'vm-locate', arguments: ['name'],
+    details: 'Several people can use it at the same time. Without a terminal, stdin and stdout are copied.',
+    examples: ['hivemind vm console web', 'hivemind vm console web < /dev/null > boot.log'],
+    next: { role: 'hypervisor', ask: 'console' }, terminal: { input: 'console-input' }
+  }
+}

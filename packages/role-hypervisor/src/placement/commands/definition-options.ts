@@ -1,0 +1,77 @@
+/** The options of `hivemind vm define`, and the definition that they make. Pure. */
+import { parseSize, type Tags } from '@hivemind/role'
+import * as z from 'zod'
+import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+
+const MIB = 1_048_576
+
+/** Parse `2G`, which means GiB for memory and disks, or any other size. @returns MiB */
+export function parseMiB (text: string): number {
+  try {
+    return Math.ceil(parseSize(text.trim().replace(/^([\d.]+\s*[kmgt])$/i, '$1iB')) / MIB)
+  } catch (error) { throw new Error(`expected ${(error as Error).message}`) }
+}
+
+const size = (about: string) => z.string().max(32).optional().describe(about)
+const word = z.string().min(1).max(63)
+
+export const definitionOptions = {
+  image: word.optional().describe('Image that its first disk begins with: hivemind image list.'),
+  cpus: z.int().min(1).max(1_024).optional().describe('Number of CPUs; 1 for a new guest.'),
+  memory: size('Memory, such as 2G; 512M for a new guest.'),
+  disk: size('Size of its first disk, such as 20G; by default that of the image.'),
+  network: z.array(z.string().min(1).max(80)).max(8).optional()
+    .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
+  'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
+  command: z.array(z.string().max(4_096)).max(256).optional()
+    .describe('Program and arguments of a container, as JSON, instead of those of its image.'),
+  environment: z.array(z.string().max(4_224)).max(256).optional()
+    .describe('Environment variables of a container: NAME=VALUE.'),
+  driver: word.optional().describe('Driver that runs it; qemu for a new guest.'),
+  storage: word.optional().describe('Storage of its disks; local for a new guest.'),
+  tags: z.array(z.string().max(200)).max(64).optional()
+    .describe('Tags, such as service=web. Guests with the same tag are spread over nodes.'),
+  hint: word.optional().describe('Node that it gets if it fits there.'),
+  'node-tags': z.string().max(500).optional().describe('Only nodes with these tags, such as zone=ams.'),
+  'when-lost': z.enum(['wait', 'restart']).optional()
+    .describe('What happens when its node is lost: restart needs a shared storage.')
+}
+const given = z.object(definitionOptions)
+export type DefinitionOptions = z.output<typeof given>
+
+/** @returns undefined if none are given */
+export const tagsOf = ({ tags }: DefinitionOptions): Tags | undefined => tags && pairsOf(tags)
+
+const pairsOf = (texts: readonly string[]): Readonly<Record<string, string>> => Object.fromEntries(texts.map(text => {
+  const [key = '', ...value] = text.split('=')
+  return [key, value.join('=')]
+}))
+
+/**
+ * The fields that the options change.
+ *
+ * @param present - the guest; null for a new one
+ */
+export function readOptions (options: DefinitionOptions, present: Vm | null): Partial<VmFields> {
+  const {
+    image, cpus, memory, disk, network, command, environment, driver, storage, hint,
+    'user-data': userData, 'when-lost': whenLost, 'node-tags': nodeTags
+  } = options
+  const [root, ...others] = (present ?? newVm('')).disks
+  const all = {
+    image, cpus, command, driver, storage, hint, userData, whenLost, nodeTags,
+    environment: environment && pairsOf(environment),
+    memoryMiB: memory === undefined ? undefined : parseMiB(memory),
+    disks: disk === undefined ? undefined : [{ name: root?.name ?? 'root', sizeMiB: parseMiB(disk) }, ...others],
+    networks: network?.map(text => readCard(text, present?.networks ?? []))
+  }
+  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Partial<VmFields>
+}
+
+/** A card in a network that the guest has already keeps what is not given. An empty address would be a unique key. */
+function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinition['networks']>[number] {
+  const [network = '', given = ''] = text.split(/:(.*)/)
+  const { address = '', mac = '' } = present.find(card => card.network === network) ?? {}
+  const wanted = given || address
+  return { network, ...wanted === '' ? {} : { address: wanted }, ...mac === '' ? {} : { mac } }
+}

@@ -1,0 +1,97 @@
+/** `hivemind image`: names images that a hypervisor has, shows and removes them. */
+
+import { setTimeout as delay } from 'node:timers/promises'
+import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
+import * as z from 'zod'
+import { IMAGE_KIND, type Image, imageFields } from '../../shared/image.ts'
+import { guestsOf, replacementProblem, useProblem } from '../checks/images.ts'
+import type { PlacementView } from '../view.ts'
+
+type ViewContext = Context<unknown, PlacementView>
+const typed = (context: Context<unknown>): ViewContext => context as ViewContext
+
+const name = z.string().min(1).max(63).describe('Name of the image.')
+
+/** Each node tells others the hashes of its images, for which a topic has 32 KiB. */
+const IMAGES_MAX = 256
+/** Time until what a hypervisor says has arrived. */
+const SEEN = { limitMs: 10_000, lookMs: 50 } as const
+
+function find (name: string, { images }: PlacementView): Image {
+  const found = images.find(one => one.name === name)
+  if (found === undefined) throw new Error(`there is no image "${name}"; hivemind image list shows all`)
+  return found
+}
+
+const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] =>
+  [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
+
+function describe ({ name, format, bytes, sizeMiB, sha256, parameters }: Image, view: PlacementView) {
+  return {
+    name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
+    nodes: nodesWith(sha256, view), guests: guestsOf(name, view), sha256, bytes, parameters
+  }
+}
+
+function refuse (problem: string | null): void {
+  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+}
+
+async function awaitCopy (sha256: string, context: ViewContext): Promise<void> {
+  const endMs = performance.now() + SEEN.limitMs
+  while (nodesWith(sha256, context.view).length === 0) {
+    if (performance.now() > endMs)
+      throw new Error(`no hypervisor says that it has the image ${sha256}; import it again. Nothing was changed`)
+    await delay(SEEN.lookMs, undefined, { signal: context.signal })
+  }
+}
+
+export const imageAsks: Readonly<Record<string, Ask>> = {
+  'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, given) => {
+    const context = typed(given)
+    await context.refresh()
+    await awaitCopy(definition.sha256, context)
+    const { view: { images, rows }, resources } = context
+    const present = images.find(one => one.name === name)
+    if (present === undefined) {
+      if (images.length >= IMAGES_MAX)
+        throw new Error(`there are ${images.length} images, and no more are possible; remove some with: hivemind image remove`)
+      await resources.create(IMAGE_KIND, name, { definition })
+    } else {
+      refuse(replacementProblem({ id: present.id, name, definition }, context.view))
+      const row = rows.get(present.id)
+      if (row !== undefined) await resources.change(row, { definition })
+    }
+    return describe(find(name, context.view), context.view)
+  }),
+  'image-list': defineAsk(z.strictObject({}), (_, given) => {
+    const { view } = typed(given)
+    return view.images.map(image => describe(image, view)).sort((one, other) => one.name < other.name ? -1 : 1)
+  }, { reads: true }),
+  'image-show': defineAsk(z.strictObject({ name }), ({ name }, given) => {
+    const { view } = typed(given)
+    return describe(find(name, view), view)
+  }, { reads: true }),
+  'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
+    const context = typed(given)
+    await context.refresh()
+    const { id } = find(name, context.view)
+    refuse(useProblem(name, context.view))
+    const row = context.view.rows.get(id)
+    if (row !== undefined) await context.resources.remove(row)
+    return { name, state: 'removed' }
+  })
+}
+
+export const imageCommands: Readonly<Record<string, CommandInput>> = {
+  'image list': {
+    about: 'List images: their size as a file and as a disk, and the nodes that have them.',
+    columns: ['name', 'format', 'size', 'disk', 'nodes', 'guests']
+  },
+  'image show': { about: 'Show an image.', arguments: ['name'], examples: ['hivemind image show debian-12'] },
+  'image remove': {
+    about: 'Remove an image that no guest uses.', arguments: ['name'], columns: ['name', 'state'],
+    examples: ['hivemind image remove debian-12']
+  }
+}

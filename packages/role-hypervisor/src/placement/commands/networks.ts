@@ -1,0 +1,127 @@
+/** `hivemind network`: commands that add, show and remove networks of guests. */
+import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { NETWORK_KIND, type Network } from '../../shared/network.ts'
+import { addressOf, numberOf, parseSubnet } from '../../shared/subnet.ts'
+import { checkNetwork, guestsIn, subnetText } from '../checks/networks.ts'
+import type { PlacementView } from '../view.ts'
+
+type ViewContext = Context<unknown, PlacementView>
+const typed = (context: Context<unknown>): ViewContext => context as ViewContext
+
+const name = z.string().min(1).max(63).describe('Name of the network.')
+
+function find (name: string, { view: { networks } }: ViewContext): Network {
+  const found = networks.find(one => one.name === name)
+  if (found === undefined) throw new Error(`there is no network "${name}"; hivemind network list shows all`)
+  return found
+}
+
+/** Addresses that guests can still get by themselves. */
+function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeAddresses }: PlacementView): number {
+  const isInRange = (address: string): boolean => {
+    const number = numberOf(address) ?? 0
+    return number >= first && number <= last
+  }
+  const used = new Set([
+    gateway, ...nodeAddresses.filter(({ network }) => network === id).map(({ address }) => address),
+    ...[...vms.values()].flatMap(({ networks }) => networks.map(({ address }) => address))
+  ].filter(isInRange))
+  return last - first + 1 - used.size
+}
+
+function describe (network: Network, view: PlacementView) {
+  const { name, vxlan, bridge, gateway, nameServers } = network
+  return {
+    name, subnet: subnetText(network), gateway, dns: nameServers, vxlan: bridge === '' ? vxlan : null, bridge,
+    guests: guestsIn(network, view).length, free: countFree(network, view)
+  }
+}
+
+/** The smallest number that no network has. */
+function freeVxlan ({ networks }: PlacementView): number {
+  const used = new Set(networks.map(({ vxlan }) => vxlan))
+  let number = 1
+  while (used.has(number)) number++
+  return number
+}
+
+export const networkAsks: Readonly<Record<string, Ask>> = {
+  'network-add': defineAsk(z.strictObject({
+    name,
+    subnet: z.string().max(18).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
+    gateway: z.string().max(15).optional().describe('Way to the outside: by default the first address, on each node; "none" for no way out. With --bridge: your router, by default none.'),
+    dns: z.array(z.string().max(15)).max(4).optional().describe('Name servers of the guests.'),
+    range: z.string().max(31).optional().describe('Addresses that guests get by themselves: FIRST-LAST. By default all.'),
+    bridge: z.string().max(15).optional().describe('Existing bridge of each node that is used instead of a VXLAN.'),
+    vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
+  }), async ({ name, subnet, gateway, dns, range, bridge, vxlan }, given) => {
+    const context = typed(given)
+    await context.refresh()
+    const parsed = parseSubnet(subnet)
+    const standard = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
+    const way = gateway ?? standard
+    const definition = {
+      subnet, ...way === 'none' ? {} : { gateway: way }, ...dns === undefined ? {} : { nameServers: dns },
+      ...range === undefined ? {} : { range },
+      ...bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view) } : { bridge }
+    }
+    const present = context.view.networks.find(one => one.name === name)
+    if (present !== undefined) throw new Error(`there is a network ${name} already: ${subnetText(present)}. Nothing was changed`)
+    const problem = checkNetwork({ id: '', name, definition }, context.view)
+    if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+    await context.resources.create(NETWORK_KIND, name, { definition })
+    return describe(find(name, context), context.view)
+  }),
+  'network-list': defineAsk(z.strictObject({}), (_, given) => {
+    const { view } = typed(given)
+    return view.networks.map(network => describe(network, view)).sort((one, other) => one.name < other.name ? -1 : 1)
+  }, { reads: true }),
+  'network-show': defineAsk(z.strictObject({ name }), ({ name }, given) => {
+    const { view } = typed(given)
+    const network = find(name, typed(given))
+    const nodes = view.nodeAddresses.filter(one => one.network === network.id)
+      .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
+    const cards = guestsIn(network, view).flatMap(vm => vm.networks.filter(card => card.network === name)
+      .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac })))
+    return [...nodes.sort(byName), ...cards.sort(byName)]
+  }, { reads: true }),
+  'network-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
+    const context = typed(given)
+    await context.refresh()
+    const network = find(name, context)
+    const guests = guestsIn(network, context.view)
+    if (guests.length > 0) {
+      const some = guests.slice(0, 5).map(vm => vm.name).join(', ') + (guests.length > 5 ? ' and others' : '')
+      throw new Error(`${guests.length} guests use the network ${name}: ${some}. Nothing was changed`)
+    }
+    const row = context.view.rows.get(network.id)
+    if (row !== undefined) await context.resources.remove(row)
+    return { name, state: 'removed' }
+  })
+}
+
+const byName = (one: { readonly name: string }, other: { readonly name: string }): number =>
+  one.name < other.name ? -1 : 1
+
+const NETWORK_COLUMNS = ['name', 'subnet', 'gateway', 'vxlan', 'bridge', 'guests', 'free']
+
+export const networkCommands: Readonly<Record<string, CommandInput>> = {
+  'network add': {
+    about: 'Add a network for virtual machines and containers that spans all nodes.', arguments: ['name', 'subnet'],
+    columns: NETWORK_COLUMNS,
+    examples: [
+      'hivemind network add lan 10.20.0.0/16',
+      'hivemind network add office 192.168.1.0/24 --bridge br0 --gateway 192.168.1.1 --range 192.168.1.200-192.168.1.250'
+    ]
+  },
+  'network list': { about: 'List the networks of guests.', columns: NETWORK_COLUMNS },
+  'network show': {
+    about: 'Show who has which address in a network.', arguments: ['name'], columns: ['address', 'type', 'name', 'mac'],
+    examples: ['hivemind network show lan']
+  },
+  'network remove': {
+    about: 'Remove a network that no guest uses.', arguments: ['name'], columns: ['name', 'state'],
+    examples: ['hivemind network remove lan']
+  }
+}

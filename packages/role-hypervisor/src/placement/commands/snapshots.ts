@@ -1,0 +1,44 @@
+/** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
+import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { guestState } from '../guest-state.ts'
+import { findVm, guestName, viewOf } from '../lookup.ts'
+
+const guest = guestName.describe('Name of the guest.')
+const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')
+
+function locate (name: string, context: Context<unknown>): { readonly on: string, readonly vm: string } {
+  const vm = findVm(name, viewOf(context))
+  if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
+  const { state, problem } = guestState(vm, viewOf(context))
+  if (state === 'unknown') throw new Error(`cannot ask the node of ${vm.name}: ${problem}`)
+  return { on: vm.parent, vm: vm.id }
+}
+
+export const snapshotAsks: Readonly<Record<string, Ask>> = {
+  'vm-snapshots': defineAsk(z.strictObject({ guest }), ({ guest }, context) => locate(guest, context), { reads: true }),
+  'vm-snapshot': defineAsk(z.strictObject({ guest, snapshot }),
+    ({ guest, snapshot }, context) => ({ ...locate(guest, context), snapshot }), { reads: true })
+}
+
+const change = { ask: 'vm-snapshot', arguments: ['guest', 'snapshot'], columns: ['message'] }
+
+export const snapshotCommands: Readonly<Record<string, CommandInput>> = {
+  'vm snapshot': {
+    about: 'Take a snapshot of all disks of a guest, also while it runs.', ...change,
+    examples: ['hivemind vm snapshot web before-update'], next: { role: 'hypervisor', ask: 'snapshot' }
+  },
+  'vm snapshots': {
+    about: 'List the snapshots of a guest.', arguments: ['guest'], columns: ['name', 'createdAt', 'sizeMiB'],
+    examples: ['hivemind vm snapshots web'], next: { role: 'hypervisor', ask: 'snapshots', reads: true }
+  },
+  'vm restore': {
+    about: 'Make the disks of a stopped guest as they were in a snapshot.', ...change,
+    details: 'What was written since is lost, unless you take a snapshot of that first.',
+    examples: ['hivemind vm restore web before-update'], next: { role: 'hypervisor', ask: 'restore' }
+  },
+  'vm snapshot-remove': {
+    about: 'Remove a snapshot.', ...change,
+    examples: ['hivemind vm snapshot-remove web before-update'], next: { role: 'hypervisor', ask: 'snapshot-remove' }
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and is the only
+ * one that writes `vm` resources. See docs/vms.md.
+ */
+import { defineRole } from '@hivemind/role'
+import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
+import { FENCE_KIND, fenceSchema } from '../shared/fence.ts'
+import { IMAGE_KIND, imageSchema } from '../shared/image.ts'
+import { NETWORK_KIND, NODE_ADDRESS_KIND, networkSchema, nodeAddressSchema } from '../shared/network.ts'
+import { VM_KIND, vmSchema } from '../shared/vm.ts'
+import { actions } from './actions.ts'
+import { resourceProblem } from './checks/resources.ts'
+import { consoleAsks, consoleCommands } from './commands/console.ts'
+import { definitionAsks, definitionCommands } from './commands/definitions.ts'
+import { fenceAsks, fenceCommands } from './commands/fence.ts'
+import { imageAsks, imageCommands } from './commands/images.ts'
+import { networkAsks, networkCommands } from './commands/networks.ts'
+import { orderAsks, orderCommands } from './commands/orders.ts'
+import { queryAsks, queryCommands } from './commands/queries.ts'
+import { snapshotAsks, snapshotCommands } from './commands/snapshots.ts'
+import { config } from './config.ts'
+import { Placement } from './placement.ts'
+import { trackPlacement } from './view.ts'
+
+const KINDS = [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND]
+
+const placement = new Placement()
+
+export const role = defineRole({
+  name: 'placement',
+  version: '1.0.0',
+  about: 'Decides which node runs which virtual machine or container.',
+  holders: 'one',
+  degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
+  watches: { members: true, resources: KINDS, feeds: [GUESTS, HYPERVISORS] },
+  proposes: { resources: KINDS },
+  kinds: {
+    [VM_KIND]: vmSchema, [NETWORK_KIND]: networkSchema, [NODE_ADDRESS_KIND]: nodeAddressSchema,
+    [IMAGE_KIND]: imageSchema, [FENCE_KIND]: fenceSchema
+  },
+  config,
+  track: trackPlacement,
+  checkResource: resourceProblem,
+  reconcile: async (view, context) => await placement.reconcile(view, context),
+  actions,
+  asks: {
+    ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
+    ...snapshotAsks
+  },
+  commands: {
+    ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
+    ...consoleCommands, ...snapshotCommands
+  }
+})

@@ -1,0 +1,63 @@
+/** Finds guests by the names that users type. Pure. */
+import { type Context, didYouMean, type ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import type { Vm } from '../shared/vm.ts'
+import type { PlacementView } from './view.ts'
+
+export const viewOf = ({ view }: Context<unknown>): PlacementView => view as PlacementView
+
+export const guestName = z.string().min(1).max(128)
+export const guestNames = z.array(guestName).min(1).max(10_000)
+  .describe('Names of guests, also with * for any characters.')
+
+/** Whether a name matches a pattern, in which * stands for any characters. */
+export function matcherOf (pattern: string): (name: string) => boolean {
+  if (!pattern.includes('*')) return name => name === pattern
+  const parts = pattern.split('*')
+  const [first = '', last = ''] = [parts[0], parts.at(-1)]
+  return name => {
+    if (name.length < first.length + last.length || !name.startsWith(first) || !name.endsWith(last)) return false
+    let at = first.length
+    for (const part of parts.slice(1, -1)) {
+      const found = name.indexOf(part, at)
+      if (found < 0 || found + part.length > name.length - last.length) return false
+      at = found + part.length
+    }
+    return true
+  }
+}
+
+export const invalidVm = (name: string, problem: string): Error => new Error(
+  `the definition of ${name} cannot be used: ${problem}. Correct it with: hivemind resource change vm/${name}, ` +
+  `or remove it: hivemind resource remove vm/${name}. Nothing was changed`
+)
+
+/** @throws {Error} for a name that no guest has, with the closest one */
+export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {
+  const byName = new Map([...vms.values()].map(vm => [vm.name, vm]))
+  const found = new Map<string, Vm>()
+  for (const name of names) {
+    const one = byName.get(name) ?? vms.get(name)
+    const matches = one !== undefined
+      ? [one]
+      : name.includes('*') ? [...vms.values()].filter(vm => matcherOf(name)(vm.name)) : []
+    if (matches.length === 0) {
+      const unusable = invalid.find(vm => vm.name === name || vm.id === name)
+      if (unusable !== undefined) throw invalidVm(unusable.name, unusable.problem)
+      const hint = didYouMean(name, [...byName.keys()]) || '; hivemind vm list shows all'
+      throw new Error(`there is no guest "${name}"${hint.replace(/\?$/, '? Nothing was changed')}`)
+    }
+    for (const vm of matches) found.set(vm.id, vm)
+  }
+  return [...found.values()]
+}
+
+export function findVm (name: string, view: PlacementView): Vm {
+  const [vm, ...others] = findVms([name], view)
+  if (vm === undefined || others.length > 0)
+    throw new Error(`expected the name of one guest; "${name}" matches several`)
+  return vm
+}
+
+export const rowsOf = (vms: readonly Vm[], { rows }: PlacementView): readonly ResourceRow[] =>
+  vms.map(({ id }) => rows.get(id)).filter(row => row !== undefined)

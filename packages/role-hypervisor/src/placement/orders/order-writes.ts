@@ -1,0 +1,43 @@
+/** Writes orders for many guests in few requests. */
+import type { Context, ResourceRow } from '@hivemind/role'
+import { readVm, type Vm } from '../../shared/vm.ts'
+import type { Order } from './orders.ts'
+
+function expectVm (row: ResourceRow): Vm {
+  const vm = readVm(row)
+  if (typeof vm === 'string') throw new Error(`the definition of ${row.name} is invalid: ${vm}`)
+  return vm
+}
+
+const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] =>
+  ({ ...row.definition, ...order(expectVm(row)) })
+
+/**
+ * Give an order to guests. If it is refused for one of them, nothing is written.
+ *
+ * @param rows - as in the view
+ * @returns the guests as they are in the log since then
+ */
+export async function giveOrder (
+  order: Order, rows: readonly ResourceRow[], { proposeAll, resources, refresh }: Context<unknown>
+): Promise<readonly Vm[]> {
+  const changes = rows.map(row => ({ row, change: order(expectVm(row)) }))
+  const changed = changes.filter(({ change }) => Object.keys(change).length > 0)
+  // Many commands for one guest each can come at the same time, and few batches can.
+  const results = changed.length === 1 ? [] : await proposeAll(changed.map(({ row, change }) => {
+    const { id, version: from, name, tags, parent, keys } = row
+    const definition = { ...row.definition, ...change }
+    return { type: 'resource-changed' as const, body: { id, from, name, definition, tags, parent, keys } }
+  }))
+  const ordered = new Map(changes.map(({ row, change }) => [row.id, { ...expectVm(row), ...change }]))
+  for (const [at, { row }] of changed.entries()) {
+    const result = results[at]
+    if (result !== undefined && result.error === undefined) continue
+    if (result !== undefined && result.error.code !== 'HIVE_RESOURCE_CHANGED') throw result.error
+    // Its node or its address may be written at the same time.
+    const present = await resources.change({ id: row.id }, now => ({ definition: revised(now, order) }))
+    ordered.set(row.id, expectVm(present))
+  }
+  if (changed.length > 0) await refresh()
+  return [...ordered.values()]
+}

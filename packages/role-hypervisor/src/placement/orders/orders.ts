@@ -1,0 +1,83 @@
+/**
+ * What users order for a guest, as a change of its definition. Pure.
+ *
+ * An order that is given again changes nothing, except `reboot` and `provision`.
+ */
+import type { Vm, VmFields } from '../../shared/vm.ts'
+import type { ClusterCapacity } from '../scoring/rank.ts'
+import type { PlacementView } from '../view.ts'
+
+/** @throws {Error} when the guest is not in a state for it; then nothing is changed */
+export type Order = (vm: Vm) => Partial<VmFields>
+
+/** Another installation on the node that the guest has, or on the one that it gets. */
+const nextInstallation = ({ install, parent, placed }: Vm): Partial<VmFields> =>
+  ({ installed: true, install: install + 1, placed: parent === '' ? placed : install + 1 })
+
+/**
+ * A stopped guest keeps its node, but not its memory there.
+ *
+ * @param capacity - the guests that start are added to it
+ */
+export const start = (capacity: ClusterCapacity): Order => {
+  const counted = new Set<string>()
+  return vm => {
+    const { id, name, parent, wanted, run, memoryMiB } = vm
+    if (wanted === 'running') return {}
+    const free = capacity.freeMemoryMiB(parent)
+    if (free !== null && !counted.has(id)) {
+      if (free < memoryMiB)
+        throw new Error(`the node of ${name} has ${Math.max(0, free)} MiB of memory left, and it needs ${memoryMiB}. ` +
+          `Move it first: hivemind vm migrate ${name}. Nothing was changed`)
+      capacity.add(parent, { ...vm, wanted: 'running' })
+      counted.add(id)
+    }
+    return { wanted: 'running', run: run + 1, force: false, problem: '', ...vm.installed ? {} : nextInstallation(vm) }
+  }
+}
+
+/** End it without asking. */
+export const stop: Order = ({ wanted, force }) =>
+  wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' }
+
+export const shutdown: Order = ({ wanted }) =>
+  wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' }
+
+export const reboot: Order = ({ name, wanted, run }) => {
+  if (wanted === 'stopped') throw new Error(`${name} is stopped; start it with: hivemind vm start ${name}`)
+  return { run: run + 1, problem: '' }
+}
+
+/** Install it afresh. A running guest runs again afterwards, and one that moves stays, since its data is not needed. */
+export const provision: Order = vm => ({
+  ...nextInstallation(vm), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
+  ...vm.moveTo === '' ? {} : { moveTo: '' }
+})
+
+/** Wipe its disks. */
+export const deprovision: Order = ({ name, wanted }) => {
+  if (wanted === 'running') throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
+  return { installed: false, problem: '' }
+}
+
+/** @param to - name or id of a node; by default the best one */
+export const migrate = (to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity): Order => vm => {
+  if (vm.parent === '' || !vm.installed) throw new Error(`${vm.name} is on no node; it gets one when it starts`)
+  if (vm.moveTo !== '') {
+    if (to === undefined || isNode(hosts, vm.moveTo, to)) return {}
+    throw new Error(`${vm.name} moves already, to ${hosts.get(vm.moveTo)?.name ?? vm.moveTo}`)
+  }
+  if (to !== undefined && isNode(hosts, vm.parent, to)) return {}
+  const nodes = capacity.rank(vm).filter(({ id }) => id !== vm.parent)
+  const target = to === undefined
+    ? nodes.find(({ score }) => score !== null)
+    : nodes.find(({ id, name }) => id === to || name === to)
+  if (target === undefined) throw new Error(to === undefined
+    ? `no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`
+    : `there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
+  if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
+  return { moveTo: target.id, move: vm.move + 1, problem: '' }
+}
+
+const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>
+  id === text || hosts.get(id)?.name === text

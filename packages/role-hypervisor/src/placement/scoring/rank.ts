@@ -1,0 +1,137 @@
+/** On which node a guest fits best, and why. Pure. */
+import { factName } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { diskMiB, type NodeCapacity, refusalsOf, type Scorer, scoreNode } from './scoring.ts'
+
+export interface RankedNode {
+  readonly id: string
+  readonly name: string
+  /** Larger is better; null if the guest cannot run there. */
+  readonly score: number | null
+  /** What speaks for it and against it, or why the guest cannot run there. */
+  readonly reasons: readonly string[]
+}
+
+interface Used {
+  memoryMiB: number
+  cpus: number
+  guests: number
+  /** Guests that move away. */
+  leaving: number
+  readonly reservedMiB: Map<string, number>
+  readonly tags: Map<string, number>
+}
+
+type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images'>>
+
+/** What guests use of each node. Made with one look at all guests, so that thousands are placed one after the other. */
+export class ClusterCapacity {
+  readonly #used = new Map<string, Used>()
+  /** Guests with each tag, on all nodes. */
+  readonly #tags = new Map<string, number>()
+  readonly #images: ReadonlyMap<string, string>
+  readonly #hosts: PlacementView['hosts']
+  readonly #score: Scorer
+
+  constructor ({ hosts, vms, images = [] }: View, score: Scorer = scoreNode) {
+    this.#hosts = hosts
+    this.#score = score
+    this.#images = new Map(images.map(({ name, sha256 }) => [name, sha256]))
+    for (const vm of vms.values()) {
+      this.add(vm.parent, vm)
+      if (vm.moveTo === '') continue
+      this.add(vm.moveTo, vm)
+      this.#of(vm.parent).leaving++
+    }
+  }
+
+  #of (node: string): Used {
+    const known = this.#used.get(node)
+    if (known !== undefined) return known
+    const used = {
+      memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map()
+    }
+    this.#used.set(node, used)
+    return used
+  }
+
+  /** Count a guest on a node. */
+  add (node: string, vm: Vm): void {
+    if (node === '') return
+    const used = this.#of(node)
+    used.guests++
+    for (const [key, value] of Object.entries(vm.tags)) {
+      const tag = `${key}=${value}`
+      used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
+      this.#tags.set(tag, (this.#tags.get(tag) ?? 0) + 1)
+    }
+    // Its disks take space on the node as they are written. Until they are there, that space must stay free.
+    const isThere = this.#hosts.get(node)?.guests.get(factName(vm.id))?.install === vm.install
+    if (vm.installed && !isThere)
+      used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
+    if (vm.wanted === 'stopped') return
+    used.memoryMiB += vm.memoryMiB
+    used.cpus += vm.cpus
+  }
+
+  /** Whether a node has a storage that others use, too. */
+  sharesStorage (node: string, storage: string): boolean {
+    return this.#hosts.get(node)?.offer?.storages[storage]?.shared === true
+  }
+
+  /** Memory that a node has for more guests; null if it has not reported yet. */
+  freeMemoryMiB (node: string): number | null {
+    const offer = this.#hosts.get(node)?.offer ?? null
+    return offer === null ? null : offer.memoryMiB - this.#of(node).memoryMiB
+  }
+
+  /** Guests that are moving away from a node. */
+  leaving (node: string): number { return this.#of(node).leaving }
+
+  /** Count a move that begins. */
+  move ({ parent }: Vm): void { this.#of(parent).leaving++ }
+
+  #capacityOf (host: Host, vm: Vm): NodeCapacity {
+    const { memoryMiB, cpus, guests, reservedMiB, tags } = this.#of(host.id)
+    const { offer } = host
+    let related = { share: 0, count: 0, tag: '' }
+    for (const [key, value] of Object.entries(vm.tags)) {
+      const tag = `${key}=${value}`
+      const count = tags.get(tag) ?? 0
+      const share = count / Math.max(1, this.#tags.get(tag) ?? 0)
+      if (share > related.share) related = { share, count, tag }
+    }
+    return {
+      host, guests, related, reservedMiB,
+      freeMemoryMiB: (offer?.memoryMiB ?? 0) - memoryMiB, cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
+      hasImage: offer?.images.includes(this.#images.get(vm.image) ?? '') === true
+    }
+  }
+
+  /** All nodes for a guest, the best one first. */
+  rank (vm: Vm): readonly RankedNode[] {
+    return [...this.#hosts.values()].map(host => this.#rankHost(vm, host)).sort((one, other) =>
+      (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
+  }
+
+  #rankHost (vm: Vm, host: Host): RankedNode {
+    const { id, name } = host
+    const capacity = this.#capacityOf(host, vm)
+    const refusals = refusalsOf(vm, capacity)
+    if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
+    const { score, reasons } = this.#score(vm, capacity)
+    const isHinted = vm.hint === id || vm.hint === name
+    return {
+      id, name, score: Math.round(10 * score) / 10 + (isHinted ? 1_000 : 0),
+      reasons: isHinted ? ['it was asked for', ...reasons] : reasons
+    }
+  }
+
+  /** Why no node can run a guest, besides the one that it leaves. */
+  explainRefusal (vm: Vm): string {
+    const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
+    return nodes.map(({ name, reasons }) => `${name}: ${reasons.join(', ')}`).join('; ') ||
+      (vm.parent === '' ? 'no node has the role hypervisor' : 'there is no other node')
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * The resource kind `network`: a network for guests that spans all hypervisors; and `network-address`, the address that
+ * a hypervisor has in one. Pure.
+ */
+import type { ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import { addressOf, numberOf, parseSubnet, type Subnet } from './subnet.ts'
+
+export const NETWORK_KIND = 'network'
+
+const address = z.string().refine(text => numberOf(text) !== null, 'expected an IPv4 address')
+
+const fields = z.object({
+  subnet: z.string().transform((text, context): Subnet => {
+    const subnet = parseSubnet(text)
+    if (subnet !== null) return subnet
+    context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
+    return z.NEVER
+  }),
+  /** Number of the VXLAN between the hypervisors. */
+  vxlan: z.int().min(1).max(16_777_215).default(1),
+  /** An existing bridge of each node that is used instead of a VXLAN; empty for none. */
+  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge').default(''),
+  /** Empty for none. In a VXLAN, each hypervisor has it, for its own guests. */
+  gateway: address.or(z.literal('')).default(''),
+  nameServers: z.array(address).max(4).default([]),
+  /** Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all. */
+  range: z.string().default('')
+})
+
+export interface Network extends Omit<z.output<typeof fields>, 'range'> {
+  readonly id: string
+  readonly name: string
+  /** Numbers of the first and last address that guests get by themselves. */
+  readonly range: readonly [first: number, last: number]
+}
+
+/** What the log checks. Nobody else can have the address of a gateway. */
+export const networkSchema = {
+  type: 'object', required: ['subnet'],
+  properties: {
+    subnet: { type: 'string', maxLength: 18 }, vxlan: { type: 'integer', minimum: 1, maximum: 16_777_215 },
+    bridge: { type: 'string', maxLength: 15 }, gateway: { type: 'string', key: 'ip' },
+    nameServers: { type: 'array', maxItems: 4, items: { type: 'string' } }, range: { type: 'string', maxLength: 31 }
+  }
+}
+
+/** @returns what is wrong with it, if it cannot be used */
+export function readNetwork ({
+  id,
+  name,
+  definition
+}: Pick<ResourceRow, 'id' | 'name' | 'definition'>): Network | string {
+  const { data, error } = fields.safeParse(definition)
+  if (data === undefined) {
+    const [issue] = error.issues
+    return `${issue?.path.join('.') ?? 'definition'}: ${issue?.message ?? 'invalid'}`
+  }
+  const { subnet, gateway } = data
+  if (gateway !== '' && !isUsable(subnet, numberOf(gateway))) return `gateway: ${gateway} ${outside(subnet)}`
+  const [first = '', last = ''] = data.range.split('-')
+  const range =
+    data.range === '' ? ([subnet.first + 1, subnet.last - 1] as const) : ([numberOf(first), numberOf(last)] as const)
+  if (!isUsable(subnet, range[0]) || !isUsable(subnet, range[1]) || range[0] > range[1])
+    return `range: expected two addresses in the subnet, such as ${addressOf(subnet.first + 1)}-${addressOf(subnet.last - 1)}`
+  return { ...data, id, name, range: [range[0], range[1]] }
+}
+
+/** Whether a guest or node can have it. */
+const isUsable = ({ first, last }: Subnet, number: number | null): number is number =>
+  number !== null && number > first && number < last
+
+const outside = ({ first, last }: Subnet): string =>
+  `cannot be used in the network; expected ${addressOf(first + 1)} to ${addressOf(last - 1)}`
+
+/** Why no guest can have an address in a network; null if one can. */
+export function addressProblem ({ name, subnet, gateway }: Network, address: string): string | null {
+  const number = numberOf(address)
+  if (number === null) return `"${address.slice(0, 40)}" is no IPv4 address`
+  if (!isUsable(subnet, number)) return `${address} ${outside(subnet)} (network ${name})`
+  return address === gateway ? `${address} is the gateway of the network ${name}` : null
+}
+
+export const NODE_ADDRESS_KIND = 'network-address'
+
+const nodeAddress = z.object({
+  /** Ids of the network and the node. */
+  network: z.string(),
+  node: z.string(),
+  address
+})
+export interface NodeAddress extends z.output<typeof nodeAddress> { readonly id: string }
+
+export const nodeAddressSchema = {
+  type: 'object', required: ['network', 'node', 'address'],
+  properties: { network: { type: 'string' }, node: { type: 'string' }, address: { type: 'string', key: 'ip' } }
+}
+
+export function readNodeAddress ({ id, definition }: Pick<ResourceRow, 'id' | 'definition'>): NodeAddress | string {
+  const { data } = nodeAddress.safeParse(definition)
+  return data === undefined ? 'expected the ids of a network and a node, and an address' : { ...data, id }
+}
