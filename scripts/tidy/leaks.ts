@@ -16,7 +16,8 @@ const LEAKS: readonly Leak[] = [
   { pattern: /\/work\/(main|shared)\b/, reason: MACHINE, where: 'anywhere' },
   { pattern: /(^|[\s'"`(=:])\/(home|Users)\/[a-z]/, reason: MACHINE, where: 'anywhere' },
   { pattern: /(^|[\s'"`(=:])\/(root|tmp)\/[\w.-]/, reason: MACHINE, where: 'code' },
-  { pattern: /\.\.\/shared\b/, reason: 'a path outside the repository', where: 'anywhere' },
+  // Two roles of one package import from their folder `shared`.
+  { pattern: /\.\.\/shared\b(?!\/[\w/-]+\.ts')/, reason: 'a path outside the repository', where: 'anywhere' },
   { pattern: /\bregistry\.[a-z0-9-]+\.[a-z]{2,}\b|\bnpm\.pkg\.github\.com\b/, reason: REGISTRY, where: 'anywhere' },
   { pattern: /\b(verdacci[o]|artifactor[y]|npmmirro[r])\b/, reason: REGISTRY, where: 'anywhere' }
 ]

@@ -27,6 +27,12 @@ const SHARED: readonly SharedCode[] = [
       'cli/src/commands/role/role-tool.ts',
       'db/src/crash-on-open.ts',
       'role-fleet/src/local/machine-processes.ts',
+      'role-hypervisor/src/hypervisor/drivers/container/console.ts',
+      'role-hypervisor/src/hypervisor/drivers/container/runtime.ts',
+      'role-hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
+      'role-hypervisor/src/hypervisor/images/source.ts',
+      'role-hypervisor/src/hypervisor/images/tools.ts',
+      'role-hypervisor/src/hypervisor/transfer/tree.ts',
       'role-nginx/src/cache/empty-cache.ts',
       'role-ssh-proxy/src/listener.ts'
     ]
@@ -42,12 +48,10 @@ const SHARED: readonly SharedCode[] = [
 
 /** The SDK and the client are published with `base` alone. */
 const WITHOUT_SYSTEM: readonly string[] = ['role', 'api']
-const NOT_CONVERTED: readonly string[] = ['role-hypervisor']
 
 export function sharedCodeProblems (source: Source): Problem[] {
   const { path, packageName, folder, text } = source
   if (packageName === undefined || packageName === 'system' || folder !== 'src' || isTest(source)) return []
-  if (NOT_CONVERTED.includes(packageName)) return []
   return SHARED.flatMap(({ copy, use, except }) => {
     if (except.includes(path.slice('packages/'.length))) return []
     if (WITHOUT_SYSTEM.includes(packageName) && use.includes('@hivemind/system')) return []

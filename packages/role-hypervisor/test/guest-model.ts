@@ -3,7 +3,6 @@
  * steps, and any process can die between two of them. Each node sees the log late, and the facts of others later or
  * earlier than that. `placement` has the newest log, since others refuse its writes, but old facts.
  */
-
 import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
 import { reviseVm } from '../src/placement/revise.ts'
 import { ClusterCapacity } from '../src/placement/scoring/rank.ts'

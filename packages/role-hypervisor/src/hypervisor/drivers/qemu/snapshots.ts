@@ -4,10 +4,10 @@
  */
 
 import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
-import { copyFile, writeFile } from 'node:fs/promises'
+import { copyFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { syncDirectory } from '@hivemind/system'
+import { replaceFile, syncDirectory } from '@hivemind/system'
 import { syncFile } from '../../images/copy-file.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
 import { diskNode, diskPath } from './command-line.ts'
@@ -58,7 +58,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
     const running = await findProcess(place)
     if (running === null) await useDisks(place, async () => await copyDisks(place.disks, next))
     else await backUp(place, next, running.qmp)
-    await writeFile(join(next, ABOUT), JSON.stringify({ createdAt }))
+    await replaceFile(join(next, ABOUT), JSON.stringify({ createdAt }))
     for (const file of readdirSync(next)) await syncFile(join(next, file))
   } catch (error) {
     rmSync(next, { recursive: true, force: true })
