@@ -71,12 +71,9 @@ export async function openAccount (
 }
 
 type Http = typeof import('acme-client')['axios']
-let isAdapted = false
 
 /** The client retries by itself, and reduces errors to their text. The role retries, and needs their type. */
 function reportProblems (http: Http): void {
-  if (isAdapted) return
-  isAdapted = true
   http.interceptors.response.clear()
   http.interceptors.response.use(null, ({ response, message, code }: Failure) => {
     // The client has all answers rejected.

@@ -28,6 +28,23 @@ export function readCertificate (
   return wrong === undefined ? { ...read, id, name, version, index: changedIndex } : nameProblem(wrong) ?? ''
 }
 
+/** What a certificate is now, in a word. */
+export function stateOf (
+  { source, fingerprint, expiresAt, ordering, failures }: Certificate, agreed: boolean, now: number
+): string {
+  const isValid = fingerprint !== '' && Date.parse(expiresAt) > now
+  if (isValid) return failures > 0 ? 'valid, renewal fails' : 'valid'
+  if (fingerprint !== '') return 'expired'
+  if (source === 'acme' && !agreed) return 'not ordered'
+  return failures > 0 ? 'failed' : ordering ? 'ordering' : 'waiting'
+}
+
+/** Which certificates have expired; null for none. */
+export function expiryProblem (certificates: readonly Certificate[], agreed: boolean, now: number): string | null {
+  const expired = certificates.filter(one => stateOf(one, agreed, now) === 'expired').map(({ name }) => name)
+  return expired.length === 0 ? null : `expired: ${expired.join(', ').slice(0, 200)}; see hivemind certificate list`
+}
+
 const HOST = /^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
 
 /** Why a CA gives no certificate for a name; null when it may. */

@@ -2,7 +2,16 @@
 import { CERTIFICATE, CERTIFICATE_NAMES_MAX } from '@hivemind/contracts'
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { type Certificate, certificateNameFor, covers, keySecret, NEW, nameProblem, parseHost } from './certificate.ts'
+import {
+  type Certificate,
+  certificateNameFor,
+  covers,
+  keySecret,
+  NEW,
+  nameProblem,
+  parseHost,
+  stateOf
+} from './certificate.ts'
 import { type CertificatesContext, change, create, remove } from './orders.ts'
 import { readCertificateFile } from './pem.ts'
 
@@ -10,17 +19,6 @@ const certificate = z.string().min(1).max(253).describe('Name of the certificate
 const file = z.string().min(1).max(262_144)
 
 const typed = (context: Context<unknown>): CertificatesContext => context as CertificatesContext
-
-/** What a certificate is now, in a word. */
-export function stateOf (
-  { source, fingerprint, expiresAt, ordering, failures }: Certificate, agreed: boolean, now: number
-): string {
-  const isValid = fingerprint !== '' && Date.parse(expiresAt) > now
-  if (isValid) return failures > 0 ? 'valid, renewal fails' : 'valid'
-  if (fingerprint !== '') return 'expired'
-  if (source === 'acme' && !agreed) return 'not ordered'
-  return failures > 0 ? 'failed' : ordering ? 'ordering' : 'waiting'
-}
 
 function describe (one: Certificate, { config }: CertificatesContext) {
   const { name, names, source, issuer, issuedAt, expiresAt, nextAt, problem, failures, fingerprint, automatic } = one

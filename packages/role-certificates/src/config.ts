@@ -6,19 +6,18 @@ import * as z from 'zod'
 export const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory'
 
 export const config = z.strictObject({
-  /** Whether you agree to the terms of service of the CA. Without it, no certificate is ordered. */
-  agreed: z.boolean().default(false),
-  /** E-mail address for the CA. */
-  contact: z.email().max(254).optional(),
-  /** Directory of an ACME server (RFC 8555). */
-  directory: z.url({ protocol: /^https$/, error: 'expected https://' }).max(512).default(LETS_ENCRYPT),
-  /** File on each node with the root certificate of a private CA. */
-  caFile: z.string().max(512).refine(isAbsolute, 'expected an absolute path').optional(),
-  /** Key id of an external account, as some CAs give it; its HMAC key is the secret `certificates.external-account`. */
-  externalAccount: z.string().min(1).max(256).optional(),
-  /** Roles that may read the keys. */
-  readers: z.array(z.string().regex(NAMES.role.pattern, `expected ${NAMES.role.expected}`)).max(16).default(['nginx']),
-  /** Whether hosts of routes get certificates by themselves. */
-  automatic: z.boolean().default(true)
+  agreed: z.boolean().default(false)
+    .describe('Whether you agree to the terms of service of the CA. Without it, no certificate is ordered.'),
+  contact: z.email().max(254).optional().describe('E-mail address for the CA.'),
+  directory: z.url({ protocol: /^https$/, error: 'expected https://' }).max(512).default(LETS_ENCRYPT)
+    .describe('Directory of an ACME server (RFC 8555).'),
+  caFile: z.string().max(512).refine(isAbsolute, 'expected an absolute path').optional()
+    .describe('File on each node with the root certificate of a private CA.'),
+  externalAccount: z.string().min(1).max(256).optional()
+    .describe('Key id of an external account, as some CAs give it; its HMAC key is the secret ' +
+      '`certificates.external-account`.'),
+  readers: z.array(z.string().regex(NAMES.role.pattern, `expected ${NAMES.role.expected}`)).max(16).default(['nginx'])
+    .describe('Roles that may read the keys.'),
+  automatic: z.boolean().default(true).describe('Whether hosts of routes get certificates by themselves.')
 })
 export type Config = z.output<typeof config>

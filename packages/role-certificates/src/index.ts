@@ -6,14 +6,13 @@
 import { existsSync } from 'node:fs'
 import { CERTIFICATE, logSchemas, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
-import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
-import { asks, commands, stateOf } from './commands.ts'
+import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, expiryProblem, readCertificate } from './certificate.ts'
+import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
-import { Orders } from './orders.ts'
+import { Holder } from './orders.ts'
 import { selectView } from './view.ts'
 
-let orders = new Orders()
-let fence = 0
+const holder = new Holder()
 
 export const role = defineRole({
   name: 'certificates',
@@ -33,16 +32,8 @@ export const role = defineRole({
     const read = row.kind === CERTIFICATE.name ? readCertificate(row) : ''
     return typeof read === 'string' && read !== '' ? read : null
   },
-  async reconcile (view, context) {
-    if (fence !== context.fence) orders = new Orders()
-    fence = context.fence
-    await orders.reconcile(view, context)
-  },
-  health ({ view, config }) {
-    const expired = view.certificates.filter(one => stateOf(one, config.agreed, Date.now()) === 'expired')
-    if (expired.length === 0) return null
-    return `expired: ${expired.map(({ name }) => name).join(', ').slice(0, 200)}; see hivemind certificate list`
-  },
+  reconcile: async (view, context) => await holder.reconcile(view, context),
+  health: ({ view, config }) => expiryProblem(view.certificates, config.agreed, Date.now()),
   asks,
   commands,
   samples: [{ state: {} }]

@@ -35,7 +35,19 @@ const POLL_MS = 50
 
 interface Account { readonly client: Client, readonly thumbprint: string }
 
-export class Orders {
+/** A node that gets the role again begins anew: another one may have ordered meanwhile. */
+export class Holder {
+  #fence = 0
+  #orders = new Orders()
+
+  async reconcile (view: View, context: CertificatesContext): Promise<void> {
+    if (this.#fence !== context.fence) this.#orders = new Orders()
+    this.#fence = context.fence
+    await this.#orders.reconcile(view, context)
+  }
+}
+
+class Orders {
   readonly #running = new Set<string>()
   /** Certificates that this process has worked on. It goes on with orders of an earlier holder at once. */
   readonly #known = new Set<string>()

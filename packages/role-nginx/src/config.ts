@@ -6,20 +6,21 @@ const address = z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv
 const directory = z.string().regex(/^(\/[A-Za-z0-9._~@+ -]+)+$/, 'expected a path such as /srv')
 
 export const config = z.strictObject({
-  /** Port for HTTP; by default 80 if the role runs as root, and 8080 otherwise. */
-  port: z.int().min(1).max(65_535).optional(),
-  /** Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 otherwise. */
-  httpsPort: z.int().min(1).max(65_535).optional(),
-  /** Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node. */
-  address: z.union([address, z.record(z.string(), address)]).optional(),
-  /** Directories from which routes may serve files. */
-  directories: z.array(directory).max(32).default(['/srv', '/var/www']),
-  /** A larger access log is renamed, and replaces the one that was renamed before. */
-  accessLogMiB: z.int().min(1).max(102_400).default(100),
-  /** Largest cache of a node. */
-  cacheMiB: z.int().min(1).max(10_485_760).default(1_024),
-  /** Name of the service in DNS. */
+  port: z.int().min(1).max(65_535).optional()
+    .describe('Port for HTTP; by default 80 if the role runs as root, and 8080 otherwise.'),
+  httpsPort: z.int().min(1).max(65_535).optional()
+    .describe('Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 ' +
+      'otherwise.'),
+  address: z.union([address, z.record(z.string(), address)]).optional()
+    .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
+      'of a node.'),
+  directories: z.array(directory).max(32).default(['/srv', '/var/www'])
+    .describe('Directories from which routes may serve files.'),
+  accessLogMiB: z.int().min(1).max(102_400).default(100)
+    .describe('A larger access log is renamed, and replaces the one that was renamed before.'),
+  cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Largest cache of a node.'),
   service: z.string().regex(NAMES.label.pattern, 'expected a name such as web').default('web')
+    .describe('Name of the service in DNS.')
 })
 export type Config = z.output<typeof config>
 

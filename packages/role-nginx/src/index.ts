@@ -16,23 +16,23 @@ import {
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { BUCKET_KEYS } from './buckets/bucket-keys.ts'
-import { CachePurge, purgeCommands, purgeTopics } from './cache/purge.ts'
+import { purgeTopics } from './cache/purge.ts'
+import { commands, routeAsks } from './commands/routes.ts'
 import { config } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { ADMITTED, admittedElsewhere, reportAdmitted } from './limits/shared-limits.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
-import { commands, routeAsks } from './routes/commands.ts'
 import { readRoute } from './routes/route.ts'
 import { directoryProblem, selectView } from './view.ts'
 
+/** It must keep its path: the agent restarts a program whose command has changed. */
 const LAUNCHER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './nginx/launcher.ts' : './nginx/launcher.js', import.meta.url)
 )
 
 const proxy = new WebProxy()
-const purge = new CachePurge(proxy)
 
 export const role = defineRole({
   name: 'nginx',
@@ -70,7 +70,7 @@ export const role = defineRole({
   reconcile: async (view, context) => await proxy.reconcile(view, context),
   release: reason => { if (reason === 'removed') cleanUp() },
   broadcasts: [ADMITTED, ...purgeTopics],
-  receives: { [ADMITTED]: admittedElsewhere, ...purge.receives },
+  receives: { [ADMITTED]: admittedElsewhere, ...proxy.purges.receives },
   every: {
     limits: { ms: 250, run: reportAdmitted },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
@@ -81,6 +81,6 @@ export const role = defineRole({
       }
     }
   },
-  asks: { ...routeAsks(proxy), ...purge.asks },
-  commands: { ...commands, ...purgeCommands }
+  asks: routeAsks(proxy),
+  commands
 })

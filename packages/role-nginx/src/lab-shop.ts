@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { addressesOf, defineRole } from '@hivemind/role'
 import * as z from 'zod'
 
-let server: Server | null = null
+const shop: { server: Server | null } = { server: null }
 
 /** Answers in the order of the requests, each after a fixed time. */
 function startServer (slots: number, handlingMs: number): Server {
@@ -34,12 +34,12 @@ export const role = defineRole({
   select: ({ members, self }) => members.filter(({ id }) => id === self.id).flatMap(addressesOf)[0] ?? null,
   async reconcile (address, { config: { port, slots, handlingMs }, serve }) {
     if (address === null) return
-    server ??= startServer(slots, handlingMs)
-    if (!server.listening) await once(server.listen(port, address), 'listening')
+    shop.server ??= startServer(slots, handlingMs)
+    if (!shop.server.listening) await once(shop.server.listen(port, address), 'listening')
     await serve('shop', { port, address })
   },
   release () {
-    server?.close()
-    server = null
+    shop.server?.close()
+    shop.server = null
   }
 })

@@ -4,12 +4,12 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { publishFacts, ROUTE, ROUTES } from '@hivemind/contracts'
-import type { Context } from '@hivemind/role'
 import { InstanceTests } from './baselines/instance-tests.ts'
 import { WaitReporter } from './baselines/wait-reporter.ts'
 import { BucketKeySender } from './buckets/bucket-keys.ts'
+import { CachePurge } from './cache/purge.ts'
 import { purgePatterns } from './cache/purge-list.ts'
-import { addressOf, type Config, portOf } from './config.ts'
+import { addressOf, portOf } from './config.ts'
 import { ConfigLoader } from './nginx/config-loader.ts'
 import { testConfig } from './nginx/config-test.ts'
 import { renderConfig } from './nginx/config-text.ts'
@@ -21,7 +21,7 @@ import { ServerAddresses } from './nginx/server-addresses.ts'
 import { KEY_PREFIX, keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { Https } from './tls/https.ts'
-import type { InvalidRoute, Pools, View } from './view.ts'
+import type { InvalidRoute, Pools, ProxyContext, View } from './view.ts'
 
 /** The program in `processes`. */
 export const PROGRAM = 'nginx'
@@ -34,8 +34,6 @@ const OBSERVED_MAX = 50
 /** Keys that are claimed at a time, so that instances do not wait for thousands. */
 const CLAIMS_MAX = 20
 
-export type ProxyContext = Context<Config, View>
-
 export class WebProxy {
   readonly #instances = new InstanceSender()
   readonly #bucketKeys = new BucketKeySender()
@@ -45,6 +43,7 @@ export class WebProxy {
   readonly #https = new Https()
   /** Whether instances may get traffic, and how long they take. */
   readonly tests = new InstanceTests()
+  readonly purges = new CachePurge(async context => await this.send(context))
   #hasStarted = false
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {

@@ -1,6 +1,14 @@
 /** Selects routes and the instances that they send requests to from the state of the cluster. Pure. */
 import { isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readRows } from '@hivemind/contracts'
-import { instancesByService, ipFamily, missing, type RoleState, SERVICES, type ServiceInstance } from '@hivemind/role'
+import {
+  type Context,
+  instancesByService,
+  ipFamily,
+  missing,
+  type RoleState,
+  SERVICES,
+  type ServiceInstance
+} from '@hivemind/role'
 import type { Config } from './config.ts'
 import { KEY_PREFIX, keyOf, matchText } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
@@ -54,6 +62,8 @@ export interface View extends Certificates {
   /** Routes without the unique key of their host and path, if this node is the one that claims it. */
   readonly unclaimed: readonly string[]
 }
+
+export type ProxyContext = Context<Config, View>
 
 export function selectView (state: RoleState, { directories }: Pick<Config, 'directories'>): View {
   const { routes, invalid, unclaimed } = selectRoutes(state, directories)

@@ -1,6 +1,6 @@
 /** Rate limits in the real nginx, of one balancer and of several that report to each other. */
 import t from 'tap'
-import { parseUntil } from '../src/limits/lift.ts'
+import { parseUntil } from '../src/commands/lift-limits.ts'
 import { clientVariable, parseRate } from '../src/limits/rate.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'

@@ -3,6 +3,8 @@
  *
  * So it knows the user, the client and the process of every session, although all users share one account, and can end
  * those of one user. It goes on when the role's process or the agent restarts. SIGHUP makes it read its files again.
+ *
+ * This file must keep its path: the agent restarts a program whose command has changed, which ends all sessions.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
@@ -10,9 +12,17 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { replaceFileSync } from '@hivemind/system'
-import { makeSessionDirectory, recordUser, sessionFile } from './accounting-files.ts'
-import { endpointOf, SHELL, sessionArguments } from './accounting-session.ts'
-import { type Connection, digestOf, endSession, FILES, type ListenerSettings, readState, startOf } from './sessions.ts'
+import { makeSessionDirectory, recordUser, sessionFile } from './ssh-proxy/accounting-files.ts'
+import { endpointOf, SHELL, sessionArguments } from './ssh-proxy/accounting-session.ts'
+import {
+  type Connection,
+  digestOf,
+  endSession,
+  FILES,
+  type ListenerSettings,
+  readState,
+  startOf
+} from './ssh-proxy/sessions.ts'
 
 /** Clients that have not logged in yet; sshd limits them to the same number by default. */
 const PENDING_MAX = 100

@@ -4,9 +4,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, publishedUsage, usageFact, usageFacts
-} from '../src/accounting.ts'
-import { Accounting } from '../src/accounting-files.ts'
-import { parseSockets } from '../src/accounting-session.ts'
+} from '../src/shared/accounting.ts'
+import { Accounting } from '../src/ssh-proxy/accounting-files.ts'
+import { parseSockets } from '../src/ssh-proxy/accounting-session.ts'
 
 const NOW = Date.parse('2030-01-15T12:00:00Z') // A Tuesday.
 const DAY_MS = 86_400_000

@@ -2,11 +2,11 @@
 import { USER } from '@hivemind/contracts'
 import type { Context, ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { type Config, config } from '../src/config.ts'
-import { SshProxy } from '../src/proxy.ts'
-import { NEW_USER, type User } from '../src/user.ts'
-import type { View } from '../src/view.ts'
-import { Withdrawals } from '../src/withdrawals.ts'
+import { NEW_USER, type User } from '../src/shared/user.ts'
+import { Withdrawals } from '../src/shared/withdrawals.ts'
+import { type Config, config } from '../src/ssh-proxy/config.ts'
+import { SshProxy } from '../src/ssh-proxy/proxy.ts'
+import type { View } from '../src/ssh-proxy/view.ts'
 
 const NOW = Date.parse('2030-01-01')
 

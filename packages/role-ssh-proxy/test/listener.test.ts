@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { readIfAny } from '@hivemind/system'
 import t from 'tap'
-import { digestOf, type ListenerState } from '../src/sessions.ts'
+import { digestOf, type ListenerState } from '../src/ssh-proxy/sessions.ts'
 
 const LISTENER = fileURLToPath(new URL('../src/listener.ts', import.meta.url))
 

@@ -1,7 +1,7 @@
 /** Public keys, as people paste them, and what they paste instead. The keys come from ssh-keygen. */
 import fc from 'fast-check'
 import t from 'tap'
-import { parsePublicKeys } from '../src/public-key.ts'
+import { parsePublicKeys } from '../src/shared/public-key.ts'
 import { ADA, ECDSA, FIDO, RSA } from './keys.ts'
 
 const [type = '', blob = ''] = ADA.split(' ')

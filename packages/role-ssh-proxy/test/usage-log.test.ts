@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   addUp, type CountingNode, planCompaction, planSave, readUsage, type SavedUsage, type UserBytes
-} from '../src/usage-log.ts'
+} from '../src/accounts/usage-log.ts'
 
 const NOW = Date.parse('2030-01-16T12:00:00Z') // A Wednesday.
 const HOUR = 3_600_000

@@ -1,11 +1,11 @@
 /** Users in the files that people have, and what an import of them writes. */
 import fc from 'fast-check'
 import t from 'tap'
-import { parseExpiry } from '../src/expiry.ts'
-import { planImport } from '../src/import-plan.ts'
-import { bytesIn, parseQuota, periodAt, quotaText } from '../src/quota.ts'
-import { NEW_USER, type User } from '../src/user.ts'
-import { readUserFile } from '../src/user-file.ts'
+import { planImport } from '../src/accounts/import-plan.ts'
+import { readUserFile } from '../src/accounts/user-file.ts'
+import { parseExpiry } from '../src/shared/expiry.ts'
+import { bytesIn, parseQuota, periodAt, quotaText } from '../src/shared/quota.ts'
+import { NEW_USER, type User } from '../src/shared/user.ts'
 import { ADA, BOB, RSA } from './keys.ts'
 
 const plain = (key: string): string => key.split(' ').slice(0, 2).join(' ')

@@ -1,8 +1,8 @@
 /** What the role sees of its node and of the other proxies. */
 import type { ResourceRow, StateChanges } from '@hivemind/role'
 import t from 'tap'
-import { chooseCandidates } from '../src/candidates.ts'
-import { trackView } from '../src/view.ts'
+import { chooseCandidates } from '../src/ssh-proxy/candidates.ts'
+import { trackView } from '../src/ssh-proxy/view.ts'
 
 const none = { put: [], drop: [] }
 const NOTHING: StateChanges = { members: none, resources: none, feeds: none }

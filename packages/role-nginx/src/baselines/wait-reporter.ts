@@ -1,9 +1,8 @@
 /** Reads response times from nginx, and publishes those of the services that the role `fleet` scales. */
 import { publishFacts, WAITS } from '@hivemind/contracts'
 import { askNginx } from '../nginx/control-client.ts'
-import type { ProxyContext } from '../proxy.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
-import type { Pools } from '../view.ts'
+import type { Pools, ProxyContext } from '../view.ts'
 import type { InstanceTests } from './instance-tests.ts'
 import { AnswerWindow, serviceReports } from './wait-reports.ts'
 

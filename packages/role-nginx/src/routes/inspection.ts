@@ -1,7 +1,7 @@
 /** What happens to requests on this node: the route and instance of one, and counts of all. */
 
 import { askNginx } from '../nginx/control-client.ts'
-import type { ProxyContext } from '../proxy.ts'
+import type { ProxyContext } from '../view.ts'
 import { findRoute, matchText } from './match.ts'
 import { isProxied, poolOf } from './target.ts'
 

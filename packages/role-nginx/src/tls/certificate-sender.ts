@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import { replaceFileSync } from '@hivemind/system'
 import { askNginx } from '../nginx/control-client.ts'
 import { FILES } from '../nginx/files.ts'
-import type { ProxyContext } from '../proxy.ts'
+import type { ProxyContext } from '../view.ts'
 import { byName, type Certificate, type KeyPair } from './certificates.ts'
 
 /** Secrets that are read at a time. */

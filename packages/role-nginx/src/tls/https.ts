@@ -1,5 +1,6 @@
 /** HTTPS of this node: its listener, and the certificates of nginx. */
-import type { ProxyContext } from '../proxy.ts'
+
+import type { ProxyContext } from '../view.ts'
 import { CertificateSender } from './certificate-sender.ts'
 import type { TlsSettings } from './config-lines.ts'
 import { httpsPortOf, prepareTls } from './listener.ts'

@@ -1,0 +1,33 @@
+/** Finds a route as people name it. */
+import { ROUTE } from '@hivemind/contracts'
+import type { Context, ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import { matchText, nameFor, parseMatch } from '../routes/match.ts'
+import type { View } from '../view.ts'
+
+export const routeOption = z.string().min(1).max(1_024).describe('Name of the route, or its host and path.')
+
+/** Read what a person has typed. A SyntaxError would count as a mistake in the code of the role. */
+export function readInput<Value> (read: () => Value): Value {
+  try {
+    return read()
+  } catch (error) { throw new Error((error as Error).message) }
+}
+
+/** @throws when there is none */
+export async function findRow (
+  text: string, { resources, view }: Pick<Context<unknown, View>, 'resources' | 'view'>
+): Promise<ResourceRow> {
+  const found = await resources.find(ROUTE.name, nameIn(text, view))
+  if (found === null) throw new Error(`there is no route "${text.slice(0, 80)}"; hivemind route list shows all`)
+  return found
+}
+
+/** The name of a route that was given by its name, or by host and path. */
+function nameIn (text: string, { routes, invalid }: View): string {
+  if ([...routes, ...invalid].some(({ name }) => name === text)) return text
+  try {
+    const match = matchText(parseMatch(text))
+    return routes.find(route => matchText(route) === match)?.name ?? nameFor(parseMatch(text))
+  } catch { return text }
+}

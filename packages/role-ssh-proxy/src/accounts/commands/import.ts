@@ -1,0 +1,63 @@
+/** `hivemind user import`: writes the users of a file. */
+
+import { randomBytes } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { USER } from '@hivemind/contracts'
+import { type Ask, type CommandInput, defineAsk, type RoleFact } from '@hivemind/role'
+import * as z from 'zod'
+import { type ImportStep, planImport } from '../import-plan.ts'
+import { type FileProblem, readUserFile } from '../user-file.ts'
+import type { AccountsView } from '../view.ts'
+
+/** Refused lines that the answer lists. */
+const REFUSED_MAX = 1_000
+
+export const importAsk: Ask = defineAsk(z.strictObject({
+  file: z.string().max(4_000_000).describe('A table (CSV) or authorized_keys; - for stdin.'),
+  'name': z.string().max(63).optional().describe('User of all keys in authorized_keys; by default their comments tell it.'),
+  'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
+}), async ({ file, name, 'dry-run': dryRun }, context) => {
+  const { users, rows } = context.view as AccountsView
+  const read = readUserFile(file, name)
+  await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
+  const plan = planImport(read, users)
+  const refused: FileProblem[] = [...plan.refused]
+  const count = { created: 0, changed: 0 }
+  const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
+  for (const [at, { line, name, user }] of plan.steps.entries()) {
+    const error = results[at]?.error
+    if (error !== undefined) refused.push({ line, name, problem: error.message })
+    else count[user === null ? 'created' : 'changed']++
+  }
+  return {
+    ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
+    problems: refused.sort((one, other) => one.line - other.line).slice(0, REFUSED_MAX)
+  }
+})
+
+/** A user that somebody else changes at the same time is refused, and taken by the next import. */
+function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {
+  const row = rows.get(user?.id ?? '')
+  if (row === undefined) {
+    const id = `R${randomBytes(8).toString('hex')}`
+    const body = { id, kind: USER.name, name, definition: fields, tags: {}, parent: '', keys: [] }
+    return { type: 'resource-created', body }
+  }
+  const { id, version: from, definition, tags, parent, keys } = row
+  return {
+    type: 'resource-changed', body: { id, from, name, definition: { ...definition, ...fields }, tags, parent, keys }
+  }
+}
+
+export const importCommand: CommandInput = {
+  about: 'Import users from a table (CSV) or from authorized_keys.',
+  details: 'A table has the columns name, key, groups, expires, quota and enabled, in any order; only the name is ' +
+    'required. What the file does not have, and empty cells, change nothing: write "none" to clear a field. Users that ' +
+    'are not in the file stay, and a repeated import changes nothing. A table replaces the keys of its users, and ' +
+    'authorized_keys add to them. Lines that cannot be used are listed, and the others imported.',
+  arguments: ['file'], files: ['file'], columns: ['created', 'changed', 'unchanged', 'refused'], problems: 'problems',
+  examples: [
+    'hivemind user import users.csv --dry-run', 'hivemind user import ~/.ssh/authorized_keys',
+    'hivemind user import deploy.keys --name deploy'
+  ]
+}

@@ -1,0 +1,81 @@
+/** Suspends users beyond their quota or expiry, and keeps what they have moved in the log. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Context, RoleFact } from '@hivemind/role'
+import type { DailyBytes } from '../shared/quota.ts'
+import { type User, userOf } from '../shared/user.ts'
+import { announceWithdrawn } from '../shared/withdrawals.ts'
+import { suspensionChange } from './suspension.ts'
+import type { AccountsView } from './view.ts'
+
+export type AccountsContext = Context<unknown, AccountsView>
+
+/** Writes at the same time. */
+const WRITES_MAX = 16
+
+/** Users that are compared with their quotas before messages of the agent are read: it must not wait for thousands. */
+const CHECKED_AT_ONCE = 200
+
+export const checkAll = async (context: AccountsContext): Promise<void> => await checkUsers(context.view.users, context)
+
+/** A change of one user must not cost adding up what thousands have moved. */
+export async function checkChanged ({ users }: AccountsView, context: AccountsContext): Promise<void> {
+  const known = new Set(context.before?.users)
+  await checkUsers(users.filter(user => !known.has(user)), context)
+}
+
+async function checkUsers (users: readonly User[], context: AccountsContext): Promise<void> {
+  const { view } = context
+  const isComplete = view.present.missing().length === 0
+  const found: User[] = []
+  for (const [at, user] of users.entries()) {
+    if (at % CHECKED_AT_ONCE === CHECKED_AT_ONCE - 1) await nextTurn()
+    if (suspensionChange(user, usageFor(user, view), isComplete, Date.now()) !== null) found.push(user)
+  }
+  const left = found.values()
+  await Promise.all(Array.from({ length: WRITES_MAX }, async () => {
+    for (const { id } of left) await change(id, isComplete, context)
+  }))
+  const suspended = view.users.filter(user => user.suspended !== '').length
+  context.report(`${suspended} of ${view.users.length} users suspended`)
+}
+
+/** Thousands of users may have no quota. */
+const usageFor = (user: User, { present }: AccountsView): DailyBytes =>
+  user.quota === '' ? {} : present.usageOf(user)
+
+/** Write it, and tell the nodes. The cause is the last change of the user, which set the quota or the expiry. */
+async function change (id: string, isComplete: boolean, context: AccountsContext): Promise<void> {
+  const { resources, view } = context
+  const cause = view.rows.get(id)?.changedIndex
+  const row = await resources.change({ id }, present => {
+    const user = userOf(present)
+    const fields = suspensionChange(user, usageFor(user, view), isComplete, Date.now())
+    return fields === null ? null : { definition: { ...present.definition, ...fields } }
+  }, { cause })
+  const { name, suspended } = userOf(row)
+  context.log('info', suspended === '' ? `${name} has access again` : `suspended ${name}: ${suspended}`)
+  if (suspended !== '') await announceWithdrawn([row], context)
+}
+
+/** Keep in the log what nodes have counted, before they are gone. */
+export async function saveUsage (context: AccountsContext): Promise<void> {
+  let failure: unknown = null
+  for (const facts of context.view.present.unsaved(Date.now())) {
+    await writeAll(facts, context).catch((error: unknown) => { failure ??= error })
+    await nextTurn()
+  }
+  if (failure !== null) throw failure
+}
+
+export async function compactUsage (context: AccountsContext): Promise<void> {
+  const { sums, removals } = context.view.present.compaction(Date.now())
+  await writeAll(sums, context)
+  await writeAll(removals, context)
+}
+
+/** @throws the first error; all others are written */
+async function writeAll (facts: readonly RoleFact[], { proposeAll }: AccountsContext): Promise<void> {
+  if (facts.length === 0) return
+  const failed = (await proposeAll(facts)).find(({ error }) => error !== undefined)
+  if (failed !== undefined) throw new Error(`cannot save what users have moved: ${failed.error?.message}`)
+}

@@ -1,0 +1,37 @@
+/**
+ * The role `accounts`: one node of the cluster manages the users of the proxies, which only read them. It runs their
+ * commands, and compares what they have moved with their quotas. See docs/ssh-proxy.md.
+ */
+
+import { logSchemas, USER } from '@hivemind/contracts'
+import { defineRole } from '@hivemind/role'
+import { USAGE } from '../shared/accounting.ts'
+import { USERS } from '../shared/user.ts'
+import { WITHDRAWN } from '../shared/withdrawals.ts'
+import { userAsks, userCommands } from './commands/users.ts'
+import { config } from './config.ts'
+import { checkAll, checkChanged, compactUsage, saveUsage } from './enforcement.ts'
+import { USAGE_KIND } from './usage-log.ts'
+import { trackAccounts } from './view.ts'
+
+export const role = defineRole({
+  name: 'accounts',
+  version: '1.0.0',
+  about: 'Users of ssh-proxy: their commands, quotas and expiry.',
+  holders: 'one',
+  watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
+  proposes: { resources: [USER.name, USAGE_KIND] },
+  broadcasts: [WITHDRAWN],
+  kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
+  config,
+  track: trackAccounts,
+  reconcile: checkChanged,
+  every: {
+    usage: { ms: 5_000, run: checkAll },
+    saved: { ms: 5_000, run: saveUsage },
+    compaction: { ms: 600_000, run: compactUsage }
+  },
+  schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
+  asks: userAsks,
+  commands: userCommands
+})

@@ -1,0 +1,186 @@
+/**
+ * Usage in the log, so that it outlives the nodes that counted it.
+ *
+ * Nodes publish their usage, and those facts end with the node. So the role `accounts` also writes them to the log:
+ * seldom while a node works, and at once when it is gone. When many nodes are gone, their usage is added up.
+ *
+ * Pure.
+ */
+import { createHash } from 'node:crypto'
+import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
+import * as z from 'zod'
+import { sumsByPeriod } from '../shared/accounting.ts'
+import type { DailyBytes } from '../shared/quota.ts'
+
+/** Resources that each have the usage of up to 80 users, so that a definition stays below 16 KiB. */
+export const USAGE_KIND = 'ssh-usage'
+const USERS_MAX = 80
+/** How often a resource of a node is written: one that may be gone soon, and others. */
+const SAVE_MS = { leaving: 5 * 60_000, staying: 60 * 60_000 } as const
+/** With more resources of nodes that are gone, they are added up. */
+const GONE_MAX = 64
+
+const amount = z.number().min(0)
+const definition = z.object({
+  /** The node that counted it; empty for a sum of nodes that are gone. */
+  node: z.string(),
+  /** Nodes of which the sum contains everything, also while they have resources of their own. */
+  added: z.array(z.string()).default([]),
+  /** When it was written, in milliseconds. */
+  at: z.number(),
+  /** Name, bytes since the node counts, and the sums of days. A list, because any name may be in it. */
+  users: z.array(z.tuple([z.string(), amount, z.record(z.string(), amount)]))
+})
+type UsageDefinition = z.output<typeof definition>
+
+/** What a user has moved: all bytes, and those of days. */
+export interface UserBytes { readonly bytes: number, readonly days: DailyBytes }
+export type NodeUsage = ReadonlyMap<string, UserBytes>
+
+/** A resource of the kind. */
+export interface SavedUsage extends Pick<UsageDefinition, 'node' | 'added' | 'at'> {
+  readonly row: ResourceRow
+  readonly users: NodeUsage
+}
+
+/** @returns null for one that somebody else wrote */
+export function readUsage (row: ResourceRow): SavedUsage | null {
+  const { data } = definition.safeParse(row.definition)
+  if (data === undefined) return null
+  return { ...data, row, users: new Map(data.users.map(([name, bytes, days]) => [name, { bytes, days }])) }
+}
+
+/** A node whose usage is known. */
+export interface CountingNode {
+  readonly id: string
+  readonly state: 'staying' | 'leaving' | 'gone'
+  /** What it has published last, of users that exist. */
+  readonly usage: () => NodeUsage
+}
+
+/**
+ * @param saved - the resources of this node
+ * @returns what to write about it now
+ */
+export function planSave (
+  { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number
+): readonly RoleFact[] {
+  const last = Math.max(...saved.map(({ at }) => at), -Infinity)
+  if (state !== 'gone' && now - last < SAVE_MS[state] * saved.length) return []
+  const recent = new Map([...usage()].filter(([, { days }]) => isRecent(days, now)))
+  // A user stays in the resource that he is in, so that none is missing when only some of them are written.
+  const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))
+  const placed = new Set(parts.flatMap(({ names }) => names))
+  for (const name of recent.keys()) {
+    if (placed.has(name)) continue
+    const free = parts.find(({ names }) => names.length < USERS_MAX)
+    if (free === undefined) parts.push({ before: null, names: [name] })
+    else free.names.push(name)
+  }
+  const taken = new Set(saved.map(({ row }) => row.name))
+  return parts.flatMap(({ before, names }) => {
+    const isChanged = names.some(name => (recent.get(name)?.bytes ?? 0) > (before?.users.get(name)?.bytes ?? 0))
+    if (!isChanged) return []
+    const users = names.map(name => [name, larger(recent.get(name), before?.users.get(name))] as const)
+    return [writeOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now)]
+  })
+}
+
+function freeName (node: string, taken: Set<string>): string {
+  let part = 0
+  while (taken.has(`${node}.${part}`)) part++
+  taken.add(`${node}.${part}`)
+  return `${node}.${part}`
+}
+
+/** Whether a quota may still ask for some of it. */
+const isRecent = (days: DailyBytes, now: number): boolean => Object.keys(sumsByPeriod(days, now)).length > 0
+
+/**
+ * What a user has moved on all nodes, by day.
+ *
+ * @param saved - resources that contain the user
+ * @param published - what nodes have published about the user
+ */
+export function addUp (
+  user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>
+): DailyBytes {
+  const added = new Set(saved.find(({ node }) => node === '')?.added)
+  const byNode = new Map<string, UserBytes>()
+  for (const [node, usage] of [...saved.map(({ node, users }) => [node, users.get(user)] as const), ...published])
+    if (!added.has(node)) byNode.set(node, larger(usage, byNode.get(node)))
+  return sumOfDays([...byNode.values()].map(({ days }) => days))
+}
+
+/** The counts of a node only grow, so the larger ones are newer. */
+const larger = (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes =>
+  one.bytes >= other.bytes ? one : other
+const NOTHING: UserBytes = { bytes: 0, days: {} }
+
+/** The sum that a user belongs to. */
+const sumNameOf = (user: string): string => `gone.${createHash('sha256').update(user).digest('hex').slice(0, 2)}`
+
+/** What to do about the usage of nodes that are gone: first write sums, then remove what they contain. */
+export interface Compaction { readonly sums: readonly RoleFact[], readonly removals: readonly RoleFact[] }
+
+/**
+ * Add up the usage of nodes that are gone. It can be interrupted at any time: each sum says which nodes it contains.
+ *
+ * @param all - all resources of the kind
+ * @param isGone - whether a node is gone and everything it has published is saved
+ */
+export function planCompaction (
+  all: readonly SavedUsage[], isGone: (node: string) => boolean, now: number
+): Compaction {
+  const isOld = ({ users }: SavedUsage): boolean =>
+    ![...users.values()].some(({ days }) => isRecent(days, now))
+  const gone = all.filter(({ node }) => node !== '' && isGone(node))
+  if (gone.length <= GONE_MAX)
+    return { sums: [], removals: [...gone, ...all.filter(({ node }) => node === '')].filter(isOld).map(removalOf) }
+  const ids = new Set(gone.map(({ node }) => node))
+  const sums = new Map(all.filter(({ node }) => node === '').map(sum => [sum.row.name, sum]))
+  const added = new Map<string, Map<string, DailyBytes[]>>()
+  for (const { node, users } of gone) {
+    for (const [user, { days }] of users) {
+      const name = sumNameOf(user)
+      if (sums.get(name)?.added.includes(node) === true) continue
+      const byUser = added.get(name) ?? new Map<string, DailyBytes[]>()
+      added.set(name, byUser.set(user, [...byUser.get(user) ?? [], days]))
+    }
+  }
+  const writes = [...added].map(([name, users]) => {
+    const before = sums.get(name) ?? null
+    const names = new Set([...before?.users.keys() ?? [], ...users.keys()])
+    const rows = [...names].map(user => {
+      const days = sumOfDays([before?.users.get(user)?.days ?? {}, ...users.get(user) ?? []])
+      return [user, { bytes: 0, days }] as const
+    })
+    return writeOf(before, name, { node: '', added: [...ids] }, rows, now)
+  })
+  return { sums: writes, removals: gone.map(removalOf) }
+}
+
+function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
+  const sums = new Map<string, number>()
+  for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
+  return Object.fromEntries(sums)
+}
+
+const removalOf = ({ row: { id, version: from } }: SavedUsage): RoleFact =>
+  ({ type: 'resource-removed', body: { id, from } })
+
+/** Create or change a resource, without users whose traffic no quota asks for any more. */
+function writeOf (
+  before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'added'>,
+  users: ReadonlyArray<readonly [string, UserBytes]>, now: number
+): RoleFact {
+  const rows = users.map(([user, { bytes, days }]) => [user, bytes, sumsByPeriod(days, now)] as const)
+    .filter(([, , days]) => Object.keys(days).length > 0)
+  const fields: ResourceFields = {
+    name, definition: { ...of, at: now, users: rows }, tags: {}, parent: '', keys: []
+  }
+  const id = `R${createHash('sha256').update(name).digest('hex').slice(0, 16)}`
+  return before === null
+    ? { type: 'resource-created', body: { id, kind: USAGE_KIND, ...fields } }
+    : { type: 'resource-changed', body: { id: before.row.id, from: before.row.version, ...fields } }
+}

@@ -1,0 +1,179 @@
+/** What the role `accounts` needs from the state of the cluster: users, and what they have moved on all nodes. Pure. */
+import { USER } from '@hivemind/contracts'
+import {
+  type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact, type StateChanges,
+  type StateTracker
+} from '@hivemind/role'
+import * as z from 'zod'
+import type { TargetSettings } from '../shared/access.ts'
+import { USAGE, usageFact } from '../shared/accounting.ts'
+import type { DailyBytes } from '../shared/quota.ts'
+import { USERS, type User, userOf } from '../shared/user.ts'
+import {
+  addUp,
+  type Compaction,
+  type NodeUsage,
+  planCompaction,
+  planSave,
+  readUsage,
+  type SavedUsage,
+  USAGE_KIND,
+  type UserBytes
+} from './usage-log.ts'
+
+
+export interface AccountsView {
+  readonly users: readonly User[]
+  /** The present resources of the users by id, to change them. */
+  readonly rows: ReadonlyMap<string, ResourceRow>
+  /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
+  readonly present: PresentUsage
+}
+
+export interface PresentUsage {
+  /** Settings in which the same users have targets as in those of the proxies. */
+  readonly targets: () => TargetSettings
+  /** What a user has moved on all nodes, by day. */
+  readonly usageOf: (user: Pick<User, 'name'>) => DailyBytes
+  /** Nodes whose usage is unknown or may be out of date. */
+  readonly missing: () => readonly MissingFacts[]
+  /** What to write to the log now, so that usage outlives its node: one node after the other, since each takes time. */
+  readonly unsaved: (now: number) => Iterable<readonly RoleFact[]>
+  readonly compaction: (now: number) => Compaction
+}
+
+export const trackAccounts = (): StateTracker<AccountsView> => new AccountsTracker()
+
+class AccountsTracker implements StateTracker<AccountsView> {
+  readonly #users = new Map<string, User>()
+  readonly #rows = new Map<string, ResourceRow>()
+  readonly #usage = new UsageTable(this.#users)
+  #view: AccountsView | null = null
+
+  apply (changes: StateChanges): void {
+    this.#usage.apply(changes)
+    const { put, drop } = changes.resources
+    for (const id of drop) if (this.#rows.delete(id) && this.#users.delete(id)) this.#view = null
+    for (const row of put) {
+      if (row.kind !== USER.name) continue
+      this.#users.set(row.id, userOf(row))
+      this.#rows.set(row.id, row)
+      this.#view = null
+    }
+  }
+
+  view (): AccountsView {
+    this.#view ??= { users: [...this.#users.values()], rows: this.#rows, present: this.#usage }
+    return this.#view
+  }
+}
+
+/** Nodes publish it, also those that are easier to break into, so it is checked. */
+const userBytes = z.object({ bytes: z.number().min(0), days: z.record(z.string(), z.number().min(0)) })
+const groupsWithTargets = z.array(z.string()).nullable()
+const ANY_TARGET = ['*:*']
+
+class UsageTable implements PresentUsage {
+  readonly #users: ReadonlyMap<string, User>
+  readonly #members = new Map<string, MemberRow>()
+  readonly #published = new Map<string, FeedRow>()
+  /** The last usage that each node has published. It stays when a node withdraws it, until the log has it. */
+  readonly #last = new Map<string, FeedRow>()
+  /** Those of which the log has everything. Thousands of users are not compared with it again. */
+  readonly #compared = new WeakSet<FeedRow>()
+  /** What the log has, by the id of the resource. */
+  readonly #saved = new Map<string, SavedUsage>()
+  /** The same by the name of the user; null when it has changed. */
+  #savedByUser: ReadonlyMap<string, readonly SavedUsage[]> | null = null
+  readonly #proxies = new Map<string, FeedRow>()
+  #targets: { readonly text: string, readonly settings: TargetSettings } | null = null
+
+  constructor (users: ReadonlyMap<string, User>) { this.#users = users }
+
+  apply ({ members, resources, feeds }: StateChanges): void {
+    for (const { topic, origin } of feeds.drop) (topic === USERS ? this.#proxies : this.#published).delete(origin)
+    for (const row of feeds.put) {
+      if (row.topic === USERS) this.#proxies.set(row.origin, row)
+      else for (const rows of [this.#published, this.#last]) rows.set(row.origin, row)
+    }
+    for (const id of members.drop) this.#members.delete(id)
+    for (const row of members.put) this.#members.set(row.id, row)
+    for (const id of resources.drop) if (this.#saved.delete(id)) this.#savedByUser = null
+    for (const row of resources.put) {
+      const saved = row.kind === USAGE_KIND ? readUsage(row) : null
+      if (saved === null) continue
+      this.#saved.set(row.id, saved)
+      this.#savedByUser = null
+    }
+  }
+
+  readonly targets = (): TargetSettings => {
+    const groups = [...this.#proxies.values()].map(({ facts }) => groupsWithTargets.safeParse(facts['targets']).data)
+      .find(found => found !== undefined) ?? null
+    const text = JSON.stringify(groups)
+    if (this.#targets?.text !== text) {
+      const settings = groups === null
+        ? { targets: ANY_TARGET, groups: {} }
+        : { targets: [], groups: Object.fromEntries(groups.map(group => [group, ANY_TARGET])) }
+      this.#targets = { text, settings }
+    }
+    return this.#targets.settings
+  }
+
+  readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes => {
+    const published = [...this.#last].flatMap(([node, row]): Array<[string, UserBytes]> => {
+      const usage = publishedBy(row, name)
+      return usage === undefined ? [] : [[node, usage]]
+    })
+    return addUp(name, this.#savedUsage().get(name) ?? [], published)
+  }
+
+  #savedUsage (): ReadonlyMap<string, readonly SavedUsage[]> {
+    if (this.#savedByUser !== null) return this.#savedByUser
+    const byUser = new Map<string, SavedUsage[]>()
+    for (const saved of this.#saved.values()) {
+      for (const name of saved.users.keys()) {
+        const all = byUser.get(name)
+        if (all === undefined) byUser.set(name, [saved])
+        else all.push(saved)
+      }
+    }
+    this.#savedByUser = byUser
+    return byUser
+  }
+
+  readonly missing = (): readonly MissingFacts[] =>
+    missing({ members: [...this.#members.values()], feeds: [...this.#published.values()] }, USAGE)
+
+  #usageIn (row: FeedRow): NodeUsage {
+    const users = [...this.#users.values()].map(({ name }) => [name, publishedBy(row, name)] as const)
+    return new Map(users.filter((one): one is [string, UserBytes] => one[1] !== undefined))
+  }
+
+  * unsaved (now: number): Generator<readonly RoleFact[]> {
+    for (const [id, row] of this.#last) {
+      const member = this.#members.get(id)
+      const isStaying = member?.reachable === true && member.isDraining !== true
+      const state = member === undefined ? 'gone' : isStaying ? 'staying' : 'leaving'
+      if (state !== 'gone' && this.#compared.has(row)) continue
+      const saved = [...this.#saved.values()].filter(({ node }) => node === id)
+      let isDue = false
+      const usage = (): NodeUsage => {
+        isDue = true
+        return this.#usageIn(row)
+      }
+      const writes = planSave({ id, state, usage }, saved, now)
+      if (isDue && writes.length === 0) this.#compared.add(row)
+      if (state === 'gone' && writes.length === 0) this.#last.delete(id)
+      yield writes
+    }
+  }
+
+  readonly compaction = (now: number): Compaction =>
+    planCompaction([...this.#saved.values()], node => !this.#members.has(node) && !this.#last.has(node), now)
+}
+
+function publishedBy ({ facts }: FeedRow, name: string): UserBytes | undefined {
+  const fact = usageFact(name)
+  return Object.hasOwn(facts, fact) ? userBytes.safeParse(facts[fact]).data : undefined
+}

@@ -1,0 +1,201 @@
+/**
+ * Decides who may use the proxies, with which keys, and where to.
+ *
+ * Pure: the same users, settings and time give the same result on each node.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { isAdmitted } from './admission.ts'
+import { expiryTime } from './expiry.ts'
+import { type PublicKey, parsePublicKeys } from './public-key.ts'
+import type { User } from './user.ts'
+
+/** What the proxies allow a user. */
+export interface Access {
+  readonly id: string
+  readonly name: string
+  /** Why the user may not log in; null for one who may. */
+  readonly refusal: string | null
+  readonly keys: readonly PublicKey[]
+  readonly targets: readonly string[]
+  /** What is wrong with single keys. */
+  readonly problems: readonly string[]
+}
+
+export const GROUP = /^[a-z0-9][a-z0-9._-]{0,62}$/
+
+/** Where every user may connect to, and where the users of each group may as well. */
+export interface TargetSettings {
+  readonly targets: readonly string[]
+  readonly groups: Readonly<Record<string, readonly string[]>>
+}
+
+const NAME = /^[a-z0-9_][a-z0-9._-]{0,62}$/
+
+/** @returns for each user, by name, what the proxies allow at that time */
+export function decideAccess (
+  users: readonly User[], settings: TargetSettings, now: number
+): readonly Access[] {
+  const changed = redecide(users, settings, now)
+  if (changed !== null) return changed
+  const owners = new Map<string, string>()
+  const access = users.toSorted((one, other) => one.name < other.name ? -1 : 1)
+    .map(user => decideOne(user, ownKeys(user, owners), settings, now))
+  lastResults.set(settings, { users, access, from: now, until: nextChange(users, now) })
+  return access
+}
+
+function decideOne (user: User, own: ReadKeys, settings: TargetSettings, now: number): Access {
+  const before = decisions.get(user)
+  if (before?.own === own && before.settings === settings && before.from <= now && now < before.until)
+    return before.access
+  const { keys, problems } = own
+  const targets = targetsOf(user, settings)
+  const refusal = refusalOf(user, keys, targets, problems, now)
+  const access = { id: user.id, name: user.name, keys, targets, problems, refusal }
+  decisions.set(user, { own, settings, from: now, until: nextChange([user], now), access })
+  return access
+}
+
+/** The last result for some settings, since mostly one user of thousands has changed. */
+const lastResults = new WeakMap<TargetSettings, {
+  readonly users: readonly User[], readonly access: readonly Access[], readonly from: number, readonly until: number
+}>()
+
+/** @returns null when more changed than single users, whose keys are the same */
+function redecide (users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
+  const last = lastResults.get(settings)
+  if (last === undefined || last.users.length !== users.length || now < last.from || now >= last.until) return null
+  const access = [...last.access]
+  for (const [at, user] of users.entries()) {
+    const before = last.users[at]
+    if (user === before) continue
+    const decision = before === undefined ? undefined : decisions.get(before)
+    if (decision === undefined || user.id !== before?.id || user.name !== before.name) return null
+    if (!isDeepStrictEqual(user.keys, before.keys)) return null
+    const place = access.indexOf(decision.access)
+    if (place === -1) return null // Other settings have been tried meanwhile.
+    access[place] = decideOne(user, decision.own, settings, now)
+  }
+  lastResults.set(settings, { users, access, from: now, until: nextChange(users, now) })
+  return access
+}
+
+interface ReadKeys { readonly keys: readonly PublicKey[], readonly problems: readonly string[] }
+interface Decision {
+  readonly own: ReadKeys
+  readonly settings: TargetSettings
+  readonly from: number
+  readonly until: number
+  readonly access: Access
+}
+
+/** A change of one user must not cost reading and deciding about thousands. */
+const known = new WeakMap<User, ReadKeys>()
+const decisions = new WeakMap<User, Decision>()
+
+/** All keys of a user, also those that belong to another one. */
+export function keysOf (user: User): ReadKeys {
+  const before = known.get(user)
+  if (before !== undefined) return before
+  const problems: string[] = []
+  const keys = new Map<string, PublicKey>()
+  for (const text of user.keys) {
+    try {
+      for (const key of parsePublicKeys(text)) keys.set(key.blob, key)
+    } catch (error) { problems.push((error as Error).message) }
+  }
+  const read = { keys: [...keys.values()], problems }
+  known.set(user, read)
+  return read
+}
+
+/**
+ * The keys of a user that are not those of another one. A key belongs to one user, since it tells who logs in.
+ *
+ * @param owners - names by key; those of the user are added
+ */
+export function ownKeys (user: User, owners: Map<string, string>): ReadKeys {
+  const { keys, problems } = keysOf(user)
+  const taken = keys.filter(({ blob }) => (owners.get(blob) ?? user.name) !== user.name)
+  for (const { blob } of keys) if (!owners.has(blob)) owners.set(blob, user.name)
+  if (taken.length === 0) return keysOf(user)
+  return {
+    keys: keys.filter(key => !taken.includes(key)),
+    problems: [
+      ...problems,
+      ...taken.map(({ blob, fingerprint }) => `key ${fingerprint} belongs to ${owners.get(blob)}`)
+    ]
+  }
+}
+
+const targetsOf = ({ groups }: User, { targets, groups: byGroup }: TargetSettings): string[] =>
+  [...new Set([...targets, ...groups.flatMap(group => Object.hasOwn(byGroup, group) ? byGroup[group] ?? [] : [])])]
+
+function refusalOf (
+  user: User, keys: readonly PublicKey[], targets: readonly string[], problems: readonly string[], now: number
+): string | null {
+  const nameProblem = problemOfName(user)
+  if (nameProblem !== null) return nameProblem
+  const admission = isAdmitted(user, null, now)
+  if (!admission.admitted) return admission.reason
+  if (isSuspended(user, now)) return user.suspended
+  if (keys.length === 0) return problems[0] ?? 'has no key'
+  return targets.length > 0 ? null : 'has no target: set "targets" of the role, or "groups" for a group of the user'
+}
+
+/** @returns what is wrong with the name of a user; null for nothing */
+export const problemOfName = ({ name }: User): string | null =>
+  NAME.test(name) ? null : `the name "${name}" is invalid; expected lower-case letters, digits, ".", "_" and "-"`
+
+/** Infinity for one that does not end by itself. */
+const suspensionEnd = ({ suspendedUntil }: User): number => expiryTime(suspendedUntil)
+
+/** Whether the role `accounts` refuses the user now. */
+export const isSuspended = (user: User, now: number): boolean =>
+  user.suspended !== '' && !(suspensionEnd(user) <= now)
+
+/** The next time at which somebody's access ends or returns by itself; Infinity for never. */
+export const nextChange = (users: readonly User[], now: number): number => {
+  let next = Infinity
+  for (const user of users) {
+    if (!user.enabled) continue
+    for (const time of [expiryTime(user.expires), suspensionEnd(user)]) if (time > now && time < next) next = time
+  }
+  return next
+}
+
+/** What commands answer about one user. */
+export function describeUser (
+  user: User, users: readonly User[], settings: TargetSettings, now: number
+) {
+  const isNew = !users.some(({ id }) => id === user.id)
+  const all = isNew ? [...users, user] : users.map(one => one.id === user.id ? user : one)
+  const access = decideAccess(all, settings, now).find(({ id }) => id === user.id)
+  const keys = access?.keys.map(({ fingerprint, comment }) => `${fingerprint} ${comment}`.trim()) ?? []
+  const { refusal = null, targets = [], problems = [] } = access ?? {}
+  return {
+    name: user.name, access: refusal ?? 'allowed', groups: user.groups, expires: user.expires,
+    quota: user.quota, keys, targets, problems
+  }
+}
+
+/** @returns why a user cannot be written like this; null when that is possible */
+export function userProblem (user: User, others: readonly User[]): string | null {
+  if (onlyDisables(user, others.find(({ id }) => id === user.id))) return null
+  const owners = new Map<string, string>()
+  for (const other of others) if (other.id !== user.id) ownKeys(other, owners)
+  return problemOfName(user) ?? fieldProblem(user) ?? ownKeys(user, owners).problems[0] ?? null
+}
+
+/** Whether a change takes access away and does nothing else. That must be possible whatever is wrong with the user. */
+export const onlyDisables = (user: User, present: User | undefined): boolean =>
+  !user.enabled && present !== undefined &&
+  isDeepStrictEqual(user, { ...present, enabled: user.enabled, reason: user.reason })
+
+/** @returns what is wrong with the groups, the expiry or the quota of a user; null for nothing */
+export function fieldProblem (user: User): string | null {
+  const group = user.groups.find(group => !GROUP.test(group))
+  if (group !== undefined) return `"${group}" is no group; expected a name such as dba`
+  const admission = isAdmitted({ ...user, enabled: true }, {}, 0)
+  return admission.admitted ? null : admission.reason
+}

@@ -1,0 +1,20 @@
+/** Users as the log has them: resources of the kind `user`. Pure. */
+import { USER, type UserDefinition } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+
+/** Topic on which proxies publish what they have applied. */
+export const USERS = 'ssh-users'
+
+/** Input of the commands. */
+export const userName = z.string().min(1).max(63).describe('Name of the user.')
+/** What commands show of users in a table. */
+export const USER_COLUMNS = ['name', 'access', 'groups', 'keys', 'expires', 'quota']
+
+export interface User extends UserDefinition { readonly id: string, readonly name: string }
+
+export const userOf = ({ id, name, definition: given }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): User =>
+  ({ ...USER.schema.parse(given), id, name })
+
+/** A new user without anything. */
+export const NEW_USER: UserDefinition = USER.schema.parse({})

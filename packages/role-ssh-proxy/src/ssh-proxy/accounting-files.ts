@@ -1,0 +1,110 @@
+/**
+ * The journal of the accounting, in the role's directory: a file for each session, and the ledger.
+ *
+ * The listener writes the user of a session when he logs in, and the session's shell its bytes when it has ended. The
+ * role counts both, and deletes a file only after the ledger with its last bytes is on disk.
+ */
+import { appendFileSync, mkdirSync } from 'node:fs'
+import { readdir, readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Context } from '@hivemind/role'
+import { readIfAny, replaceFile } from '@hivemind/system'
+import * as z from 'zod'
+import { countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from '../shared/accounting.ts'
+import { connectionName, measureSockets } from './accounting-session.ts'
+import { type Connection, readState } from './sessions.ts'
+
+const DIRECTORY = 'accounting'
+const LEDGER = 'usage.json'
+const amount = z.number().min(0)
+const ledgerSchema = z.object({
+  users: z.record(z.string(), z.object({ days: z.record(z.string(), amount), sessions: amount, bytes: amount })),
+  counted: z.record(z.string(), amount)
+})
+
+/** File of a session. Its lines are JSON objects with `user` or `bytes`, in any order. */
+export const sessionFile = (id: string): string => join(DIRECTORY, id)
+
+export const makeSessionDirectory = (): void => { mkdirSync(DIRECTORY, { recursive: true, mode: 0o700 }) }
+
+export const recordUser = (id: string, user: string): void =>
+  appendFileSync(sessionFile(id), `${JSON.stringify({ user })}\n`, { mode: 0o600 })
+
+const recordSchema = z.object({ user: z.string().optional(), bytes: amount.optional() })
+type SessionRecord = z.output<typeof recordSchema>
+
+/** @returns what the lines say, and whether some cannot be read, as a crash of the machine may leave them */
+function readRecord (text: string): SessionRecord & { readonly isDamaged: boolean } {
+  const lines = text.split('\n').slice(0, -1).map(line => {
+    try {
+      return recordSchema.parse(JSON.parse(line))
+    } catch { return null }
+  })
+  return Object.assign({ isDamaged: lines.includes(null) }, ...lines)
+}
+
+/** @throws when the file is damaged, because counting from zero would give everybody a new quota */
+function readLedger (): Ledger {
+  const text = readIfAny(LEDGER)
+  if (text === null) return EMPTY_LEDGER
+  try {
+    return ledgerSchema.parse(JSON.parse(text))
+  } catch {
+    throw new Error(`${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to begin at zero`)
+  }
+}
+
+/** How often the ledger is saved. Only a crash of the whole machine loses what was counted since then. */
+const SAVE_MS = 30_000
+
+export class Accounting {
+  #ledger: Ledger | null = null
+  #saved = ''
+  #savedMs = -Infinity
+  /** Sessions whose damaged files are reported. */
+  readonly #damaged = new Set<string>()
+
+  /** Count what all sessions have moved until now. */
+  async count (users: ReadonlySet<string>, now: number, log: Context<unknown>['log']): Promise<Ledger> {
+    this.#ledger ??= readLedger()
+    // In this order: a session that has a file and is not open any more has written everything.
+    const ids = await readdir(DIRECTORY).catch(() => [])
+    const connections = new Map((readState()?.connections ?? []).map(one => [one.id, one]))
+    const ended = ids.filter(id => !connections.has(id))
+    const measured = await this.#measure(ids, connections, log)
+    this.#ledger = forgetUsers(countUsage(this.#ledger, measured, now), users)
+    if (performance.now() - this.#savedMs >= SAVE_MS) await this.#save(this.#ledger, ended)
+    return this.#ledger
+  }
+
+  async #save (ledger: Ledger, ended: readonly string[]): Promise<void> {
+    const text = JSON.stringify(ledger)
+    if (text !== this.#saved) await replaceFile(LEDGER, text)
+    this.#saved = text
+    this.#savedMs = performance.now()
+    for (const id of ended) {
+      await rm(sessionFile(id), { force: true })
+      this.#damaged.delete(id)
+    }
+  }
+
+  /** The total of a session is in its file when it has ended; until then the kernel knows it. */
+  async #measure (
+    ids: readonly string[], connections: ReadonlyMap<string, Connection>, log: Context<unknown>['log']
+  ): Promise<readonly Measurement[]> {
+    const ports = new Set([...connections.values()].map(({ local }) => Number(local.split(' ')[1])))
+    const sockets = await measureSockets(ports)
+    const measured: Measurement[] = []
+    for (const id of ids) {
+      const { user, bytes, isDamaged } = readRecord(await readFile(sessionFile(id), 'utf8'))
+      if (isDamaged && !this.#damaged.has(id)) {
+        this.#damaged.add(id)
+        log('warn', `${sessionFile(id)} is damaged, so bytes of ${user ?? 'a user'} may be missing`)
+      }
+      const connection = connections.get(id)
+      const open = connection === undefined ? 0 : sockets.get(connectionName(connection.local, connection.remote)) ?? 0
+      if (user !== undefined) measured.push({ id, user, bytes: bytes ?? open })
+    }
+    return measured
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Commands of `hivemind user` that read: each proxy knows the users, its sessions, and what the others have applied.
+ */
+import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { type Access, decideAccess, describeUser } from '../shared/access.ts'
+import { USER_COLUMNS, userName } from '../shared/user.ts'
+import type { Config } from './config.ts'
+import { digestOfAccess } from './proxy.ts'
+import { readState } from './sessions.ts'
+import type { View } from './view.ts'
+
+/** Requests are typed by their input only. */
+const settingsOf = ({ config, view }: Context<unknown>): { readonly config: Config, readonly view: View } =>
+  ({ config: config as Config, view: view as View })
+
+const accessIn = (context: Context<unknown>): readonly Access[] => {
+  const { config, view } = settingsOf(context)
+  return decideAccess(view.users, config, Date.now())
+}
+
+/** State of one node compared with what this one knows. */
+function syncRows (context: Context<unknown>) {
+  const digest = digestOfAccess(accessIn(context))
+  return settingsOf(context).view.nodes().map(({ name, reachable, facts }) => ({
+    node: name,
+    state: !reachable ? 'unreachable' : facts === null ? 'unknown' : facts.problem !== '' ? 'failed'
+      : facts.digest === digest ? 'synced' : 'behind',
+    index: facts?.index ?? null, users: facts?.users ?? null, allowed: facts?.allowed ?? null,
+    problem: facts?.problem ?? ''
+  }))
+}
+
+export const reportAsks: Readonly<Record<string, Ask>> = {
+  'user-list': defineAsk(z.strictObject({}), (_, context) => {
+    const { view } = settingsOf(context)
+    const users = new Map(view.users.map(user => [user.id, user]))
+    return accessIn(context).map(({ id, name, refusal, keys }) => ({
+      name, access: refusal ?? 'allowed', groups: users.get(id)?.groups ?? [], keys: keys.length,
+      expires: users.get(id)?.expires ?? '', quota: users.get(id)?.quota ?? ''
+    }))
+  }, { reads: true }),
+  'user-show': defineAsk(z.strictObject({ name: userName }), ({ name }, context) => {
+    const { config, view: { users } } = settingsOf(context)
+    const user = users.find(user => user.name === name)
+    if (user === undefined) throw new Error(`there is no user "${name}"; hivemind user list shows all`)
+    return describeUser(user, users, config, Date.now())
+  }, { reads: true }),
+  'user-sessions': defineAsk(z.strictObject({}), () => (readState()?.connections ?? [])
+    .filter(({ user }) => user !== '')
+    .map(({ user, from, since }) => ({ user, from, since: new Date(since).toISOString() })), {
+    reads: true, local: true
+  }),
+  'user-sync': defineAsk(z.strictObject({}), (_, context) => syncRows(context), { reads: true })
+}
+
+export const reportCommands: Readonly<Record<string, CommandInput>> = {
+  'user list': { about: 'List users, and whether they may log in.', columns: USER_COLUMNS },
+  'user show': {
+    about: 'Show the keys and targets of a user.', arguments: ['name'], examples: ['hivemind user show ada']
+  },
+  'user sessions': {
+    about: 'List the sessions on a node.', columns: ['user', 'from', 'since'],
+    examples: ['hivemind user sessions --on all']
+  },
+  'user sync': {
+    about: 'Show which nodes have applied all users.',
+    columns: ['node', 'state', 'index', 'users', 'allowed', 'problem']
+  }
+}

@@ -1,0 +1,54 @@
+/** Checks settings beyond their schema on a node that runs the role: its programs, the account, and the port. */
+import { accessSync, constants } from 'node:fs'
+import { userInfo } from 'node:os'
+import { type ConfigCheck, portProblem } from '@hivemind/role'
+import { run } from '@hivemind/system'
+import { PERL, SS } from './accounting-session.ts'
+import { addressOf, type Config } from './config.ts'
+import { VIPW } from './system-accounts/passwd-sync.ts'
+
+export const SSHD = '/usr/sbin/sshd'
+export const SSH_KEYGEN = '/usr/bin/ssh-keygen'
+export const GREP = '/usr/bin/grep'
+
+const PROGRAMS: ReadonlyArray<readonly [path: string, name: string]> = [
+  [SSHD, 'openssh-server'], [SSH_KEYGEN, 'openssh-client'], [GREP, 'grep'],
+  [SS, 'iproute2'], [PERL, 'perl-base']
+]
+
+/** The account that everybody logs in as. Only root can let users log in as another one. */
+export const loginOf = ({ login }: Pick<Config, 'login'>): string => {
+  const { uid, username } = userInfo()
+  return login ?? (uid === 0 ? 'nobody' : username)
+}
+
+export async function checkConfig (
+  config: Config, { self, runsHere, present }: ConfigCheck<Config>
+): Promise<string | null> {
+  if (!runsHere) return null
+  const missing = PROGRAMS.find(([path]) => !isExecutable(path))
+  if (missing !== undefined) return `${missing[0]} is missing on this node; install the package ${missing[1]}`
+  const isOurs = present?.port === config.port
+  const address = addressOf(config, self.name, null) // The address of the node may still change.
+  return await loginProblem(config) ?? (address === null ? null : await portProblem(config.port, address, isOurs))
+}
+
+function isExecutable (path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return true
+  } catch { return false }
+}
+
+async function loginProblem (config: Config): Promise<string | null> {
+  const { uid, username } = userInfo()
+  if (config.accounts === 'system') return uid !== 0
+    ? `accounts is "system", but the role runs as ${username}, and only root can create accounts`
+    : isExecutable(VIPW) ? null : `${VIPW} is missing on this node; install the package passwd`
+  const login = loginOf(config)
+  if (uid !== 0 && login !== username)
+    return `login is ${login}, but the role runs as ${username}, and only root can let users log in as another account`
+  const found = await run('id', ['-u', login]).then(({ stdout }) => Number(stdout), () => null)
+  if (found === null) return `login: there is no account "${login}" on this node`
+  return found === 0 ? 'login: users must not log in as root; choose another account' : null
+}

@@ -1,0 +1,96 @@
+/** Settings of the role. */
+import { ipFamily, NAMES } from '@hivemind/role'
+import * as z from 'zod'
+import { GROUP } from '../shared/access.ts'
+
+/** As `PermitOpen` of sshd_config(5) takes it. Names are compared as the client writes them. */
+const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):(\*|\d{1,5})$/
+const target = z.string().refine(text => {
+  const [, , port] = TARGET.exec(text) ?? []
+  return port === '*' || (Number(port) >= 1 && Number(port) <= 65_535)
+}, {
+  error: ({ input }) => `"${String(input)}" is no target; expected HOST:PORT, such as db.internal:5432 or [fd00::5]:*`
+})
+const targets = z.array(target).max(256).default([])
+
+/** In settings, the first IP address that the node advertises. */
+const OWN_ADDRESS = 'node'
+const address = z.string().refine(
+  text => text === OWN_ADDRESS || ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address, or "node"'
+)
+/** Sessions of a node without a number of its own. */
+const CAPACITY = 50
+const connections = z.int().min(1).max(100_000)
+const megabits = z.number().min(0.001).max(1_000_000)
+
+export const config = z.strictObject({
+  port: z.int().min(1).max(65_535).default(2_222).describe('Port to listen on.'),
+  address: z.union([address, z.record(z.string(), address)]).optional()
+    .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
+      'of a node. With `node`, it is the first one that the node advertises.'),
+  targets: targets.describe('Where every user may connect to.'),
+  groups: z.record(z.string().regex(GROUP, 'expected a name such as dba'), targets).default({})
+    .describe('Where the users of a group may connect to as well.'),
+  admitUnconfirmed: z.boolean().default(false)
+    .describe('Whether a node that starts without a quorum admits the users that it knew, until the quorum is ' +
+      'back.'),
+  login: z.string().regex(NAMES.account.pattern, 'expected the name of an account').optional()
+    .describe('System account with which all users log in; by default that of the role, or `nobody` instead of ' +
+      'root.'),
+  accounts: z.enum(['shared', 'system']).default('shared')
+    .describe('Whether all users log in as `login`, or each as a system account that the role creates.'),
+  capacity: z.union([connections, z.record(z.string(), connections)]).optional()
+    .describe('Sessions with which a node is full; or a number for each node by name, `*` for the others. By ' +
+      'default, a machine of the role `fleet` has what its pool says.'),
+  hysteresis: z.int().min(0).max(100_000).default(5)
+    .describe('A full node takes new clients again when it is this many sessions below its capacity.'),
+  bandwidth: z.union([megabits, z.record(z.string(), megabits)]).optional()
+    .describe('Megabits a second with which a node is full, in both directions together, or an object like that ' +
+      'of `capacity`; by default any number.'),
+  order: z.enum(['any', 'newest-first', 'least-used', 'fill-first']).default('any')
+    .describe('Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new ' +
+      'clients need.'),
+  room: connections.default(10).describe('New clients that the nodes in DNS must have room for.'),
+  connectionsMax: connections.default(1_000)
+    .describe('Most connections of a node; further ones are closed at once.'),
+  service: z.string().regex(NAMES.label.pattern, 'expected a name such as ssh-proxy').default('ssh-proxy')
+    .describe('Name of the service in DNS.')
+})
+export type Config = z.output<typeof config>
+
+/** Groups that a node publishes; with more of them, all users count as having targets. */
+const GROUPS_PUBLISHED_MAX = 100
+
+/**
+ * Who has targets, for nodes that do not run the role.
+ *
+ * @returns groups whose users have some; null for all users
+ */
+export function groupsWithTargets ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] | null {
+  const found = Object.keys(groups).filter(group => groups[group]?.length !== 0)
+  return targets.length > 0 || found.length > GROUPS_PUBLISHED_MAX ? null : found
+}
+
+/** The value of a setting for a node. */
+const valueFor = <Value>(values: Readonly<Record<string, Value>>, node: string): Value | undefined =>
+  Object.hasOwn(values, node) ? values[node] : values['*']
+
+/** @param pool - what a machine of the node's pool carries */
+export const capacityOf = ({ capacity }: Pick<Config, 'capacity'>, node: string, pool?: number): number =>
+  (typeof capacity === 'object' ? valueFor(capacity, node) : capacity) ?? pool ?? CAPACITY
+export const bandwidthOf = ({ bandwidth }: Pick<Config, 'bandwidth'>, node: string): number =>
+  (typeof bandwidth === 'object' ? valueFor(bandwidth, node) : bandwidth) ?? Infinity
+/** @param own - what to return for the address of the node */
+export const addressOf = <Own>(
+  { address }: Pick<Config, 'address'>, node: string, own: Own
+): string | undefined | Own => {
+  const wanted = typeof address === 'object' ? valueFor(address, node) : address
+  return wanted === OWN_ADDRESS ? own : wanted
+}
+
+/**
+ * Whether a node takes new clients. It stops when it is full, and begins again when it is well below that, so that one
+ * client who comes and goes does not change DNS each time.
+ */
+export const isAccepting = (sessions: number, capacity: number, hysteresis: number, before: boolean): boolean =>
+  sessions < (before ? capacity : Math.max(1, capacity - hysteresis))

@@ -1,0 +1,55 @@
+/**
+ * The role `ssh-proxy`: each node runs an sshd of its own, through which the users of the cluster forward connections
+ * to permitted targets. See docs/ssh-proxy.md.
+ */
+
+import { CONNECTIONS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
+import { defineRole, SERVICES } from '@hivemind/role'
+import { userProblem } from '../shared/access.ts'
+import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
+import { USERS, userOf } from '../shared/user.ts'
+import { WITHDRAWN } from '../shared/withdrawals.ts'
+import { SESSIONS } from './candidates.ts'
+import { reportAsks, reportCommands } from './commands.ts'
+import { config } from './config.ts'
+import { checkConfig } from './config-check.ts'
+import { SshProxy } from './proxy.ts'
+import { NODE_OPTIONS, scriptPath } from './scripts.ts'
+import { readState } from './sessions.ts'
+import { PROGRAM } from './statistics.ts'
+import { trackView } from './view.ts'
+
+const proxy = new SshProxy()
+
+export const role = defineRole({
+  name: 'ssh-proxy',
+  version: '1.0.0',
+  about: 'SSH proxy: users of the cluster forward connections to permitted targets.',
+  holders: 'every',
+  degraded: 'continue',
+  watches: { members: true, resources: [USER.name, MACHINE.name, POOL.name], feeds: [USERS, SESSIONS] },
+  publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
+  receives: { [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) } },
+  secrets: [HOST_KEY_SECRET],
+  config,
+  checkConfig,
+  track: trackView,
+  checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
+  processes: {
+    [PROGRAM]: {
+      lifetime: 'role',
+      command: [process.execPath, ...NODE_OPTIONS, scriptPath(new URL('../listener.ts', import.meta.url))],
+      ready: async ({ process }) => readState()?.pid === (await process(PROGRAM).status()).pid,
+      outlives: ['updating', 'stopping', 'degraded']
+    }
+  },
+  reconcile: async (view, context) => await proxy.reconcile(view, context),
+  release: async reason => { if (reason === 'removed') await proxy.cleanUp() },
+  every: {
+    sessions: { ms: 1_000, run: async context => await proxy.publishSessions(context) },
+    connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
+    usage: { ms: 5_000, run: async context => await proxy.publishUsage(context) }
+  },
+  asks: reportAsks,
+  commands: reportCommands
+})

@@ -1,0 +1,224 @@
+/** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
+
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { userInfo } from 'node:os'
+import { resolve } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { HOST_KEY_SECRET } from '@hivemind/contracts'
+import type { Context, Self } from '@hivemind/role'
+import { readIfAny, replaceFileSync, run } from '@hivemind/system'
+import { type Access, decideAccess, nextChange } from '../shared/access.ts'
+import { USERS } from '../shared/user.ts'
+import { Withdrawals } from '../shared/withdrawals.ts'
+import { addressOf, type Config, groupsWithTargets } from './config.ts'
+import { GREP, SSH_KEYGEN, SSHD } from './config-check.ts'
+import { digestOf, endSession, FILES, readState } from './sessions.ts'
+import { authorizedKeys, linesOf, linesOfPresentKeys, sshdConfigText } from './sshd-files.ts'
+import { PROGRAM, Statistics } from './statistics.ts'
+import { loginFor, prepareAccounts, removeAccounts } from './system-accounts/login.ts'
+import type { View } from './view.ts'
+
+
+/** A directory that sshd needs when it runs as root, and that Debian's unit creates. */
+const RUNTIME_DIRECTORY = '/run/sshd'
+const APPLY_MS = 5_000
+const POLL_MS = 10
+/** When accounts that could not be created are tried again. */
+const ACCOUNTS_RETRY_MS = 60_000
+
+type ProxyContext = Context<Config, View>
+
+/** What a node has applied. */
+export interface SyncFacts {
+  /** Log index up to which it has applied users. */
+  readonly index: number
+  /** Equal on nodes that allow the same. */
+  readonly digest: string
+  readonly users: number
+  readonly allowed: number
+  /** Why it could not apply later ones; empty when it could. */
+  readonly problem: string
+}
+
+const digests = new WeakMap<Access, string>()
+
+export function digestOfAccess (access: readonly Access[]): string {
+  const all = createHash('sha256')
+  for (const one of access) {
+    const digest = digests.get(one) ?? createHash('sha256').update(JSON.stringify(one)).digest('base64')
+    digests.set(one, digest)
+    all.update(digest)
+  }
+  return all.digest('hex').slice(0, 16)
+}
+
+/** authorized_keys, as a whole and by user. */
+interface KeysFile { readonly text: string, readonly lines: readonly string[] }
+
+export class SshProxy {
+  /** Whether a quorum has confirmed the users since this process started. */
+  #isConfirmed = false
+  #facts: SyncFacts = { index: 0, digest: '', users: 0, allowed: 0, problem: '' }
+  #testedFiles = ''
+  /** As it was written last. */
+  #written: KeysFile = { text: '', lines: [] }
+  #joined: KeysFile = { text: '', lines: [] }
+  #isServing = false
+  readonly #statistics = new Statistics()
+  readonly #withdrawals = new Withdrawals()
+
+  /**
+   * Users that were read from this node's disk may be out of date: somebody may have been disabled since then. Until a
+   * quorum confirms them, a running sshd keeps those that it has, and none is started.
+   */
+  async reconcile ({ degraded }: View, context: ProxyContext): Promise<void> {
+    if (!this.#isConfirmed && !degraded) {
+      await context.refresh()
+      this.#isConfirmed = true
+    }
+    if (!this.#isConfirmed && !context.config.admitUnconfirmed)
+      return context.report('waits for a quorum to confirm the users')
+    const now = Date.now()
+    const { view } = context
+    const users = this.#withdrawals.apply(view.users, view.rows, view, now)
+    const access = decideAccess(users, context.config, now)
+    const next = nextChange(users, now)
+    if (next < Infinity) context.again(next)
+    const digest = digestOfAccess(access)
+    try {
+      const lines = authorizedKeys(access)
+      await this.#withdraw(lines, context)
+      const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
+      if (accounts.problem !== '') context.again(now + ACCOUNTS_RETRY_MS)
+      const { names } = accounts
+      await this.#apply(names === null ? lines : authorizedKeys(access.filter(({ name }) => names.has(name))), context)
+      const allowed = access.filter(({ refusal }) => refusal === null).length
+      if (digest !== this.#facts.digest || this.#facts.problem !== accounts.problem)
+        this.#facts = { index: context.index, digest, users: users.length, allowed, problem: accounts.problem }
+    } catch (error) {
+      if (context.signal.aborted) throw error
+      this.#facts = { ...this.#facts, problem: (error as Error).message.slice(0, 300) }
+      throw error
+    } finally { context.publish(USERS, { users: this.#facts, targets: groupsWithTargets(context.config) }) }
+    this.#isServing = true
+    if (context.before === null) this.#statistics.renew()
+    await this.publishSessions(context)
+  }
+
+  /**
+   * Somebody was disabled: end the sessions before the log says so. Other proxies could send this too, and keep users
+   * out; so only a voter is believed.
+   */
+  withdraw (value: unknown, from: Self, { view, again }: ProxyContext): void {
+    if (!view.isVoter(from.id)) return
+    const names = this.#withdrawals.receive(value, view.rows, Date.now())
+    if (names.size === 0) return
+    for (const connection of readState()?.connections ?? []) if (names.has(connection.user)) endSession(connection)
+    again(Date.now()) // So that they cannot come back.
+  }
+
+  /** Publish how full the node is, once it serves its users. */
+  async publishSessions (context: ProxyContext): Promise<void> {
+    const { allowed, users } = this.#facts
+    if (this.#isServing) await this.#statistics.publishSessions(context, `${allowed} of ${users} users may log in`)
+  }
+
+  reportConnections (context: ProxyContext): void { if (this.#isServing) this.#statistics.reportConnections(context) }
+
+  async publishUsage (context: ProxyContext): Promise<void> { await this.#statistics.publishUsage(context) }
+
+  /** The host key stays, so that clients see no warning when the role is enabled again. */
+  async cleanUp (): Promise<void> {
+    for (const file of [FILES.authorizedKeys, FILES.settings, FILES.sshdConfig]) await rm(file, { force: true })
+    await removeAccounts()
+  }
+
+  /**
+   * End what is not permitted any more, before accounts and sshd are prepared, which may take long or fail. Nobody gets
+   * access here.
+   */
+  async #withdraw (lines: readonly string[], context: ProxyContext): Promise<void> {
+    const [present, settings] = [readIfAny(FILES.authorizedKeys), readIfAny(FILES.settings)]
+    if (present === null || settings === null) return
+    const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : linesOf(present))
+    if (this.#textOf(left) === present || (await context.process(PROGRAM).status()).pid === null) return
+    await this.#applyFiles(left, settings, context)
+  }
+
+  async #apply (lines: readonly string[], context: ProxyContext): Promise<void> {
+    const { config, self, view } = context
+    const address = addressOf(config, self.name, view.address ?? null)
+    if (address === null)
+      throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
+    await this.#writeSshdFiles(context)
+    const { port, connectionsMax } = config
+    await this.#applyFiles(lines, JSON.stringify({ port, address, connectionsMax }), context)
+    const problem = readState()?.problem ?? ''
+    if (problem !== '') throw new Error(problem)
+  }
+
+  #textOf (lines: readonly string[]): string {
+    if (this.#joined.lines !== lines) this.#joined = { text: lines.join(''), lines }
+    return this.#joined.text
+  }
+
+  /** Resolves when the listener has the new files, and has ended the sessions that they do not permit any more. */
+  async #applyFiles (lines: readonly string[], settings: string, context: ProxyContext): Promise<void> {
+    const text = this.#textOf(lines)
+    this.#written = { text, lines }
+    for (const [path, content] of [[FILES.authorizedKeys, text], [FILES.settings, settings]] as const)
+      if (readIfAny(path) !== content) replaceFileSync(path, content, { durable: false })
+    const program = context.process(PROGRAM)
+    const { pid } = await program.status()
+    const started = await program.start()
+    const digest = digestOf(text, settings)
+    const state = readState()
+    if (started.pid === pid && (state?.applied !== digest || state.problem !== '')) await program.signal('SIGHUP')
+    const endMs = performance.now() + APPLY_MS
+    while (readState()?.applied !== digest) {
+      if (performance.now() > endMs)
+        throw new Error(`the listener (pid ${started.pid}) did not read the users in ${APPLY_MS} ms`)
+      await delay(POLL_MS, undefined, { signal: context.signal })
+    }
+  }
+
+  async #writeSshdFiles (context: ProxyContext): Promise<void> {
+    const { config, self, view } = context
+    if (userInfo().uid === 0) mkdirSync(RUNTIME_DIRECTORY, { recursive: true, mode: 0o755 })
+    await writeHostKey(context)
+    if (!existsSync(FILES.sshd)) symlinkSync(SSHD, FILES.sshd)
+    if (view.isDraining) replaceFileSync(FILES.notice, noticeText(self.name), { durable: false })
+    const paths = {
+      hostKey: resolve(FILES.hostKey), authorizedKeys: resolve(FILES.authorizedKeys), grep: GREP,
+      notice: view.isDraining ? resolve(FILES.notice) : null
+    }
+    const text = sshdConfigText(config, paths, await loginFor(config), userInfo().username)
+    const files = `${text}${readIfAny(FILES.hostKey)}`
+    if (files === this.#testedFiles) return
+    const next = `${FILES.sshdConfig}.next`
+    replaceFileSync(next, text, { durable: false })
+    await run(SSHD, ['-t', '-f', resolve(next)])
+    replaceFileSync(FILES.sshdConfig, text)
+    await rm(next)
+    this.#testedFiles = files
+  }
+}
+
+/** sshd shows it to clients before they log in. It cannot send a text to those that have. */
+const noticeText = (node: string): string =>
+  `${node} will be switched off. Sessions go on until then; connect again to get another proxy.\n`
+
+/** All nodes have the same host key if there is a secret with one; otherwise each node makes its own. */
+async function writeHostKey ({ secret }: ProxyContext): Promise<void> {
+  const present = readIfAny(FILES.hostKey)
+  try {
+    const shared = `${(await secret(HOST_KEY_SECRET)).trim()}\n`
+    if (shared !== present) replaceFileSync(FILES.hostKey, shared)
+  } catch (error) {
+    if (present !== null) return
+    if ((error as { readonly code?: string }).code !== 'HIVE_SECRET_UNKNOWN') throw error
+    await run(SSH_KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', 'ssh-proxy', '-f', FILES.hostKey])
+  }
+}

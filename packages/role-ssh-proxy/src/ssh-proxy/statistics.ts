@@ -1,0 +1,93 @@
+/** Publishes how full this node is, and what its users have moved. */
+import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
+import type { Context } from '@hivemind/role'
+import { totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
+import { Accounting } from './accounting-files.ts'
+import { chooseCandidates, type Load, SESSIONS } from './candidates.ts'
+import { addressOf, bandwidthOf, type Config, capacityOf, isAccepting } from './config.ts'
+import { readState } from './sessions.ts'
+import type { View } from './view.ts'
+
+/** The program in `processes`. */
+export const PROGRAM = 'sshd'
+
+/** The bandwidth is measured over about this time, so that a short transfer does not make a node full. */
+const BANDWIDTH_MS = 30_000
+/** A node whose bandwidth was used up takes new clients again when it is so many percent below the limit. */
+const BANDWIDTH_HYSTERESIS = 20
+
+type ProxyContext = Context<Config, View>
+
+export class Statistics {
+  readonly #accounting = new Accounting()
+  #hasRoom = true
+  #hasBandwidth = true
+  #published = ''
+  #publishedUsage = ''
+  /** Bytes that were counted at several times, the oldest first. */
+  #totals: ReadonlyArray<{ readonly ms: number, readonly bytes: number }> = []
+
+  /** Publish everything again: facts are withdrawn when the role stops. */
+  renew (): void { this.#published = this.#publishedUsage = '' }
+
+  /** Publish how full the node is. A full one gets new clients from DNS only while all are full. */
+  async publishSessions (context: ProxyContext, users: string): Promise<void> {
+    const { config, self, publish, report, serve, view } = context
+    const used = readState()?.connections.filter(({ user }) => user !== '').length
+    if (used === undefined) return
+    const capacity = capacityOf(config, self.name, view.poolCapacity)
+    const megabits = this.#megabits()
+    this.#hasRoom = isAccepting(used, capacity, config.hysteresis, this.#hasRoom)
+    const percent = megabits / bandwidthOf(config, self.name) * 100
+    this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
+    const load: Load = { used, capacity, accepting: this.#hasRoom && this.#hasBandwidth && !view.isDraining }
+    const facts = { ...load, megabits: Math.round(megabits) }
+    const standby = !chooseCandidates(view.candidates(load), config).has(self.id)
+    const text = JSON.stringify({ facts, standby })
+    if (text === this.#published) return
+    publish(SESSIONS, { sessions: facts })
+    this.reportConnections(context)
+    report(`${used} of ${capacity} sessions, ${users}`)
+    const { port, service } = config
+    const address = addressOf(config, self.name, view.address)
+    await serve(service, {
+      port, accepting: !view.isDraining, standby, process: PROGRAM, ...address === undefined ? {} : { address }
+    })
+    this.#published = text
+  }
+
+  /** Report how many sessions there are, also when that has not changed. */
+  reportConnections ({ config, self, publish, view }: ProxyContext): void {
+    const active = readState()?.connections.length
+    if (active === undefined) return
+    publishFacts({ publish }, CONNECTIONS, {
+      active,
+      capacity: capacityOf(config, self.name, view.poolCapacity),
+      at: Date.now()
+    })
+  }
+
+  /** Count what the users have moved, and publish it for quotas. */
+  async publishUsage ({ view, publish, log }: ProxyContext): Promise<void> {
+    const now = Date.now()
+    const ledger = await this.#accounting.count(new Set(view.users.map(({ name }) => name)), now, log)
+    this.#addTotal(totalOf(ledger.users))
+    const facts = usageFacts(ledger, now)
+    const text = JSON.stringify(facts)
+    if (text === this.#publishedUsage) return
+    publish(USAGE, facts)
+    this.#publishedUsage = text
+  }
+
+  #addTotal (bytes: number): void {
+    const ms = performance.now()
+    this.#totals = [...this.#totals.filter(total => total.ms > ms - BANDWIDTH_MS), { ms, bytes }]
+  }
+
+  /** In both directions together. Users who were removed may have taken their bytes with them. */
+  #megabits (): number {
+    const [first, last] = [this.#totals[0], this.#totals.at(-1)]
+    if (first === undefined || last === undefined || first === last) return 0
+    return Math.max(0, last.bytes - first.bytes) * 8 / 1_000 / (last.ms - first.ms)
+  }
+}

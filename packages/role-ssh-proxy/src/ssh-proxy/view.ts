@@ -1,0 +1,101 @@
+/** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
+import { type DefinitionOf, isLeaving, type Kind, MACHINE, POOL, pickFields, readRows, USER } from '@hivemind/contracts'
+import {
+  addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
+  type StateTracker
+} from '@hivemind/role'
+import { USERS, type User, userOf } from '../shared/user.ts'
+import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
+import type { SyncFacts } from './proxy.ts'
+
+const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state')
+const POOL_CAPACITY = pickFields(POOL, 'connections')
+
+/** What a node has applied; null when that is unknown. */
+export interface NodeRow { readonly name: string, readonly reachable: boolean, readonly facts: SyncFacts | null }
+
+export interface View {
+  readonly users: readonly User[]
+  /** The present resources of the users by id, to change them. */
+  readonly rows: ReadonlyMap<string, ResourceRow>
+  /** The present rows. They are no part of the view: what other nodes publish must not make this one reconcile. */
+  readonly nodes: () => readonly NodeRow[]
+  /** Part of the view, so that the users are applied as soon as a quorum has confirmed them. */
+  readonly degraded: boolean
+  /** Nodes with room for new clients; no part of the view either. */
+  readonly candidates: (own: Load) => readonly Candidate[]
+  readonly isVoter: (node: string) => boolean
+  /** The node is drained, or the role `fleet` wants to delete this machine. So it gets no new clients. */
+  readonly isDraining: boolean
+  /** Connections that a machine of this node's pool carries, if it has a pool. */
+  readonly poolCapacity?: number
+  /** The first IP address that this node advertises, if it has one. */
+  readonly address?: string
+}
+
+/** Each change costs what it touches: users that did not change stay the same objects. */
+export const trackView = (): StateTracker<View> => new ViewTracker()
+
+class ViewTracker implements StateTracker<View> {
+  readonly #members = new Map<string, MemberRow>()
+  readonly #feeds = new Map<string, FeedRow>()
+  readonly #users = new Map<string, User>()
+  readonly #rows = new Map<string, ResourceRow>()
+  readonly #loads = new Map<string, FeedRow>()
+  /** Machines and pools. */
+  readonly #fleet = new Map<string, ResourceRow>()
+  #view: View | null = null
+
+  apply ({ members, resources, feeds }: StateChanges): void {
+    for (const { topic, origin } of feeds.drop) (topic === SESSIONS ? this.#loads : this.#feeds).delete(origin)
+    for (const row of feeds.put) (row.topic === SESSIONS ? this.#loads : this.#feeds).set(row.origin, row)
+    for (const id of members.drop) this.#members.delete(id)
+    for (const row of members.put) this.#members.set(row.id, row)
+    for (const id of resources.drop) {
+      if (this.#users.delete(id)) this.#view = null
+      this.#rows.delete(id)
+      this.#fleet.delete(id)
+    }
+    for (const row of resources.put) {
+      if (row.kind === USER.name) {
+        this.#users.set(row.id, userOf(row))
+        this.#rows.set(row.id, row)
+        this.#view = null
+      } else this.#fleet.set(row.id, row)
+    }
+  }
+
+  view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
+    const own = this.#members.get(self.id)
+    const machine = this.#definition(MACHINE_STATE, self.name)
+    const poolCapacity = this.#definition(POOL_CAPACITY, machine?.pool)?.connections
+    const isDraining = own?.isDraining === true || (machine !== undefined && isLeaving(machine))
+    const [address] = own?.addresses.flatMap(one => addressesOf({ addresses: [one] })) ?? [] // In the node's own order.
+    const before = this.#view
+    const fields = {
+      degraded, isDraining, ...address === undefined ? {} : { address },
+      ...typeof poolCapacity === 'number' ? { poolCapacity } : {}
+    }
+    const isSame = before?.degraded === degraded && before.isDraining === isDraining && before.address === address &&
+      before.poolCapacity === fields.poolCapacity
+    if (isSame) return before
+    const users = before?.users ?? [...this.#users.values()]
+    this.#view = {
+      ...fields, users, rows: this.#rows, nodes: () => this.#nodes(),
+      isVoter: node => this.#members.get(node)?.isVoter === true,
+      candidates: load => candidatesOf([...this.#members.values()], this.#loads, self.id, load)
+    }
+    return this.#view
+  }
+
+  #definition<Of extends Kind> (kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
+    return readRows(kind, [...this.#fleet.values()].filter(row => row.name === name))[0]?.definition
+  }
+
+  #nodes (): readonly NodeRow[] {
+    const members = [...this.#members.values()]
+    const unknown = new Set(missing({ members, feeds: [...this.#feeds.values()] }, USERS).map(({ id }) => id))
+    return members.filter(({ id }) => this.#feeds.has(id) || unknown.has(id)).map(({ id, name, reachable }) =>
+      ({ name, reachable, facts: (this.#feeds.get(id)?.facts['users'] ?? null) as SyncFacts | null }))
+  }
+}
