@@ -10,6 +10,9 @@ import { delimiter, dirname, join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '..')
 
+/** The commit of release 0.1.1. */
+export const PREVIOUS_RELEASE = 'c15f5f9d'
+
 export interface OldRelease {
   /** Its checkout, with all that it needs installed. */
   readonly root: string
@@ -22,7 +25,9 @@ export function oldRelease (commit: string): OldRelease | null {
   const root = join(ROOT, 'tmp', 'releases', commit)
   if (!existsSync(root)) {
     if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0) return null
-    build(commit, root)
+    mkdirSync(dirname(root), { recursive: true })
+    // Test files run side by side: one builds, and the others wait for it.
+    execFileSync('flock', [`${root}.lock`, process.execPath, import.meta.filename, commit, root], { stdio: 'inherit' })
   }
   return { root, hivemind: join(root, 'packages', 'cli', 'bin', 'hivemind.js') }
 }
@@ -30,7 +35,7 @@ export function oldRelease (commit: string): OldRelease | null {
 function build (commit: string, root: string): void {
   const unfinished = `${root}.unfinished`
   rmSync(unfinished, { recursive: true, force: true })
-  mkdirSync(unfinished, { recursive: true })
+  mkdirSync(unfinished)
   const archive = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 256 * 1024 * 1024 })
   execFileSync('tar', ['x'], { cwd: unfinished, input: archive })
   // What npm tells the scripts that it runs would make the inner npm install into this checkout.
@@ -45,4 +50,9 @@ function build (commit: string, root: string): void {
     stdio: ['ignore', 'ignore', 'inherit']
   })
   renameSync(unfinished, root)
+}
+
+if (import.meta.main) {
+  const [commit = '', root = ''] = process.argv.slice(2)
+  if (!existsSync(root)) build(commit, root)
 }

@@ -15,9 +15,9 @@ export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
 
 /** Files that take a minute or more start first: at the end, the others would wait for them. */
 export const LONGEST: readonly string[] = [
-  'test/system.test.ts', 'test/first-release.test.ts', 'test/install-from-git.test.ts', 'test/install.test.ts',
-  'test/roles.test.ts', 'packages/sim/test/simulations.test.ts', REPOSITORY_TEST,
-  'packages/wal/test/truncated-file.test.ts'
+  'test/system.test.ts', 'test/upgrade/previous-release.test.ts', 'test/first-release.test.ts',
+  'test/install-from-git.test.ts', 'test/install.test.ts', 'test/roles.test.ts',
+  'packages/sim/test/simulations.test.ts', REPOSITORY_TEST, 'packages/wal/test/truncated-file.test.ts'
 ]
 
 /**

@@ -10,6 +10,7 @@ import { type Cleanup, runSystem, unavailable } from './cleanup.ts'
 /** Addresses for benchmarks of networks (RFC 2544). */
 const NETWORK = '198.18.0'
 const PORT = 7400
+const OWN_NETWORK = 'TEST_OWN_NETWORK'
 
 /** @returns why there can be no such network here; false if there can */
 export const networkUnavailable = (): string | false => unavailable('ip', 'nft', 'nsenter')
@@ -17,11 +18,25 @@ export const networkUnavailable = (): string | false => unavailable('ip', 'nft',
 /** Packets from the first to the second host are dropped. */
 export type Cut = readonly [from: string, to: string]
 
+/**
+ * Start this program again in an empty network namespace, unless it is in one, so that it can be a host of a `Network`.
+ * Call it before the program prints or starts anything.
+ */
+export function enterOwnNetwork (): void {
+  if (process.env[OWN_NETWORK] === String(process.pid)) return
+  const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
+  const env = { ...process.env, [OWN_NETWORK]: String(process.pid) }
+  process.execve?.('/usr/bin/env', ['env', 'unshare', '--net', ...program], env)
+}
+
 export class Network {
   readonly #hosts: readonly string[]
   readonly #prefix: string
 
-  constructor (cleanup: Cleanup, hosts: readonly string[]) {
+  /** @param own - the host on which this process runs, after `enterOwnNetwork` */
+  constructor (cleanup: Cleanup, hosts: readonly string[], own?: string) {
+    if (own !== undefined && process.env[OWN_NETWORK] !== String(process.pid))
+      throw new Error('this process is in the network of the machine: call enterOwnNetwork first')
     this.#hosts = hosts
     this.#prefix = `hm-${process.pid}`
     const bridge = this.#space('bridge')
@@ -29,11 +44,11 @@ export class Network {
     runSystem('ip', 'netns', 'add', bridge)
     runSystem('ip', '-n', bridge, 'link', 'add', 'br0', 'type', 'bridge')
     runSystem('ip', '-n', bridge, 'link', 'set', 'br0', 'up')
-    for (const host of hosts) this.#connect(bridge, host)
+    for (const host of hosts) this.#connect(bridge, host, host === own)
   }
 
   /** Listen address of an agent on a host. */
-  address (host: string): string { return `${this.#ip(host)}:${PORT}` }
+  address (host: string): string { return `${this.ip(host)}:${PORT}` }
 
   /**
    * Prefix that runs a command on a host. `ip netns exec` would also copy every mount of the machine and keep it busy.
@@ -46,7 +61,7 @@ export class Network {
   /** Cut exactly these links, and restore all others. */
   cut (cuts: readonly Cut[]): void {
     for (const host of this.#hosts) {
-      const drops = cuts.filter(([, to]) => to === host).map(([from]) => `ip saddr ${this.#ip(from)} drop`)
+      const drops = cuts.filter(([, to]) => to === host).map(([from]) => `ip saddr ${this.ip(from)} drop`)
       const rules = drops.map(drop => `add rule inet cuts arriving ${drop}`)
       const table = ['add table inet cuts', 'delete table inet cuts', 'add table inet cuts']
       const chain = 'add chain inet cuts arriving { type filter hook input priority 0; policy accept; }'
@@ -59,19 +74,26 @@ export class Network {
    * for routes, so new connections still come about.
    */
   stallAfterLoss (host: string): void {
-    this.configure(host, `route change ${NETWORK}.0/24 dev eth0 src ${this.#ip(host)} rto_min 30s`)
+    this.configure(host, `route change ${NETWORK}.0/24 dev eth0 src ${this.ip(host)} rto_min 30s`)
+  }
+
+  /** Kill every process on the hosts but this one. Only what was started there is in their namespaces. */
+  killProcesses (): void {
+    const pids = this.#hosts.flatMap(host => runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? [])
+    for (const pid of pids.map(Number).filter(pid => pid !== process.pid))
+      try { process.kill(pid, 'SIGKILL') } catch { /* It has ended. */ }
   }
 
   #space (host: string): string { return `${this.#prefix}-${host}` }
 
-  #ip (host: string): string { return `${NETWORK}.${this.#hosts.indexOf(host) + 1}` }
+  ip (host: string): string { return `${NETWORK}.${this.#hosts.indexOf(host) + 1}` }
 
-  #connect (bridge: string, host: string): void {
+  #connect (bridge: string, host: string, isOwn: boolean): void {
     const space = this.#space(host)
-    runSystem('ip', 'netns', 'add', space)
+    runSystem('ip', 'netns', ...isOwn ? ['attach', space, String(process.pid)] : ['add', space])
     runSystem('ip', '-n', bridge, 'link', 'add', `to-${host}`, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space)
     runSystem('ip', '-n', bridge, 'link', 'set', `to-${host}`, 'master', 'br0', 'up')
-    runSystem('ip', '-n', space, 'address', 'add', `${this.#ip(host)}/24`, 'dev', 'eth0')
+    runSystem('ip', '-n', space, 'address', 'add', `${this.ip(host)}/24`, 'dev', 'eth0')
     runSystem('ip', '-n', space, 'link', 'set', 'lo', 'up')
     runSystem('ip', '-n', space, 'link', 'set', 'eth0', 'up')
   }

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { lacksForGuests } from '../../packages/role-hypervisor/test/guest-image.ts'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { expectOk, Fleet, until } from '../fleet.ts'
+import { type AgentPlace, expectOk, Fleet, until } from '../fleet.ts'
 import { type Cleanup, unavailable } from './cleanup.ts'
 import { Network } from './host-network.ts'
 
@@ -31,20 +31,27 @@ export interface Guest {
   readonly problem: string
 }
 
+interface Options {
+  /** The host on which this process runs. */
+  readonly own?: string
+  readonly placeOf?: (name: string) => AgentPlace
+}
+
 export class VmHosts {
   readonly network: Network
   readonly fleet: Fleet
 
-  constructor (cleanup: Cleanup) {
-    this.network = new Network(cleanup, [...HOSTS])
-    this.fleet = new Fleet({}, name => ({ address: this.network.address(name), prefix: this.network.prefix(name) }))
+  constructor (cleanup: Cleanup, { own, placeOf = () => ({}) }: Options = {}) {
+    this.network = new Network(cleanup, [...HOSTS], own)
+    this.fleet = new Fleet({}, name =>
+      ({ address: this.network.address(name), prefix: this.network.prefix(name), ...placeOf(name) }))
     cleanup.add(() => this.#endGuests())
   }
 
   /** With the network `lan`, and the images `demo` for virtual machines and `box` for containers. */
   async start (): Promise<void> {
     await this.fleet.voters(HOSTS.length)
-    await this.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0}')
+    await this.hivemind('role', 'enable', 'hypervisor', '--on', HOSTS.join(), '--config', '{"reservedMiB":0}')
     await until('the role placement', async () => await this.hivemind('network', 'add', 'lan', '10.20.0.0/24'))
     await this.hivemind('image', 'import', 'demo', '--demo')
     const image = join(this.fleet.directory, 'box.tar')

@@ -1,0 +1,209 @@
+/**
+ * A cluster of the previous release that uses its roles: three voters with a network of their own each, and a machine
+ * of a pool. This process shares the network of `a`, and runs the applications and the cloud provider there.
+ *
+ * Creates network namespaces as root; starts agents, nginx, sshd, QEMU and runc.
+ */
+import { execFileSync, spawn } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createServer as createHttpServer } from 'node:http'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import { join } from 'node:path'
+import { FakeProvider, type Machine, TOKEN } from '../../packages/clouds/test/fake-provider.ts'
+import type { Cleanup } from '../faults/cleanup.ts'
+import { HOSTS, VmHosts } from '../faults/vm-hosts.ts'
+import { expectOk, type Fleet, until } from '../fleet.ts'
+import { freePort } from '../ports.ts'
+import { Installations, type Release } from './installations.ts'
+
+export const APP_TOKEN = 'a secret of the team'
+export const POOL = {
+  provider: 'hetzner', region: 'ams3', size: 'small', image: 'debian-12', minimum: 1, maximum: 1, connections: 100
+}
+const USER_DATA = 'exec "$NODE" "$HIVEMIND" join {{peers}} --name {{name}} --token {{token}} --listen "$LISTEN" --data-dir "$DATA"'
+
+/** As a team wrote it for 0.1.1, with words that later releases use themselves. It makes machines ready. */
+const APP_ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
+import { z } from 'zod'
+
+let apps: Array<{ name: string, replicas: number }> = []
+
+export const role = defineRole({
+  name: 'app',
+  version: '1.0.0',
+  holders: 'every',
+  kinds: { app: { type: 'object', required: ['replicas'], properties: { replicas: { type: 'integer' } } } },
+  watches: { resources: ['app'] },
+  secrets: ['app-token'],
+  config: z.object({}),
+  select: ({ resources }) => resources.map(({ name, definition }) => ({ name, replicas: definition.replicas })),
+  reconcile (view) { apps = view },
+  publishes: ['connections'],
+  every: {
+    report: { ms: 1000, run: ({ publish }) => publish('connections', { active: 0, capacity: 100, at: Date.now() }) }
+  },
+  asks: {
+    list: defineAsk(z.object({ minReplicas: z.int().default(0) }), ({ minReplicas }) =>
+      apps.filter(({ replicas }) => replicas >= minReplicas), { reads: true }),
+    token: defineAsk(z.object({}), async (_, { secret }) => await secret('app-token')),
+    'pool-list': defineAsk(z.object({}), () => [{ name: 'pool-of-the-team' }], { reads: true })
+  },
+  commands: {
+    list: { about: 'List apps.', columns: ['name', 'replicas'] },
+    token: { about: 'Show the token.' },
+    'pool list': { about: 'List the pools of the team.', columns: ['name'] }
+  }
+})
+`
+
+export class BusyCluster {
+  readonly hosts: VmHosts
+  readonly fleet: Fleet
+  readonly programs: Installations
+  readonly provider = new FakeProvider('hetzner')
+  /** What new machines of the pool install. */
+  machineRelease: Release = 'old'
+  /** Where the users of the ssh proxies may connect; it returns what it gets. */
+  echoTarget = ''
+  /** Access token of the person `ann`. */
+  accessToken = ''
+  readonly #servers: Server[] = []
+  readonly #machinePorts = new Map<string, number>()
+
+  constructor (cleanup: Cleanup) {
+    this.hosts = new VmHosts(cleanup, {
+      own: 'a',
+      placeOf: name => {
+        const port = this.#machinePorts.get(name)
+        const besideA = port === undefined ? {} : { address: `${this.ip('a')}:${port}`, prefix: [] }
+        return { hivemind: this.programs.hivemind(name), ...besideA }
+      }
+    })
+    cleanup.add(() => this.hosts.network.killProcesses()) // After a failure, nginx and sshd outlive their agents.
+    this.fleet = this.hosts.fleet
+    this.programs = new Installations(this.fleet.directory)
+    this.provider.changed = (machine, exists) => { if (exists) void this.#boot(machine) }
+  }
+
+  ip (node: string): string { return this.hosts.network.ip(node) }
+
+  path (name: string): string { return join(this.fleet.directory, name) }
+
+  async start (): Promise<void> {
+    for (const node of HOSTS) this.programs.install(node, 'old')
+    await this.hosts.start()
+    await this.#addGuests()
+    await this.#addWebSites()
+    await this.#addUsers()
+    await this.#addPool()
+    await this.#addTeam()
+  }
+
+  /** Wait until the pool has so many machines, all ready. */
+  async machinesReady (count: number): Promise<void> {
+    await until(`${count} ready machines`, async () => {
+      const { items } = await this.fleet.agent('a').client.call('resource-list', { query: { kind: 'machine' } })
+      return items.length === count && items.every(({ definition }) => definition['state'] === 'ready')
+    }, 300_000)
+    for (const name of this.#machinePorts.keys()) this.fleet.started(name)
+  }
+
+  async stop (): Promise<void> {
+    for (const name of ['web', 'box']) await this.fleet.run('a', ['vm', 'stop', name])
+    for (const name of [...this.fleet.agents.keys()].reverse())
+      await this.fleet.run(name, ['agent', 'stop', '--processes'])
+    for (const server of this.#servers) server.close()
+    await this.provider[Symbol.asyncDispose]()
+    await this.fleet.stop()
+  }
+
+  async #addGuests (): Promise<void> {
+    const { hosts } = this
+    const small = ['--memory', '96M', '--network', 'lan']
+    await hosts.hivemind('vm', 'define', 'web', '--image', 'demo', '--disk', '64M', '--hint', 'b', ...small)
+    await hosts.hivemind('vm', 'define', 'box', '--image', 'box', '--driver', 'container', ...small)
+    await hosts.hivemind('vm', 'start', '*', '--detach')
+  }
+
+  async #addWebSites (): Promise<void> {
+    const { hosts } = this
+    await this.#enable('host', HOSTS, {})
+    await this.#enable('dns', ['a', 'b'], { zone: 'hive.test', listen: '0.0.0.0:7453', clients: ['198.18.0.0/24'] })
+    await this.#enable('certificates', ['c'], {})
+    await this.#enable('nginx', ['a', 'b'], { port: 8080, httpsPort: 8443 })
+    for (const node of ['b', 'c']) {
+      const port = await this.#listen(createHttpServer((_, answer) => answer.end('shop')))
+      const where = ['--port', String(port), '--address', this.ip('a'), '--check', `http://${this.ip('a')}:${port}/`]
+      await this.#whenReady(node, ['service', 'register', 'shop', ...where])
+    }
+    await this.#whenReady('a', ['dns', 'set', 'www.hive.test', 'A', '192.0.2.7'])
+    const [key, certificate] = [this.path('shop.key'), this.path('shop.crt')]
+    execFileSync('openssl', [
+      'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '90', '-subj', '/CN=shop.test',
+      '-addext', 'subjectAltName=DNS:shop.test', '-keyout', key, '-out', certificate
+    ], { stdio: 'ignore' })
+    await this.#whenReady('a', ['certificate', 'import', certificate, '--key', key])
+    await this.#whenReady('a', ['route', 'add', 'shop.test', '--to', 'service:shop'])
+    await hosts.hivemind('route', 'add', 'plain.test/api', '--to', 'service:shop', '--timeoutSeconds', '120')
+  }
+
+  async #addUsers (): Promise<void> {
+    const port = await this.#listen(createServer(socket => { socket.on('error', () => {}).pipe(socket) }))
+    this.echoTarget = `${this.ip('a')}:${port}`
+    await this.#enable('ssh-proxy', ['b', 'c'], { port: 2222, targets: [this.echoTarget] })
+    for (const user of ['ada', 'bob']) {
+      execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', this.path(user)])
+      await this.#whenReady('a', ['user', 'add', user, readFileSync(this.path(`${user}.pub`), 'utf8')])
+    }
+    await this.hosts.hivemind('user', 'quota', 'ada', '50GB/month')
+    await this.hosts.hivemind('user', 'disable', 'bob', '--reason', 'left')
+  }
+
+  async #addPool (): Promise<void> {
+    const { url } = await this.provider.listen()
+    await this.#setSecret('hetzner-token', 'fleet', TOKEN)
+    await this.#setSecret('fleet-user-data', 'fleet', USER_DATA)
+    await this.#enable('fleet', ['a'], { providers: { hetzner: { url } } })
+    await this.hosts.hivemind('resource', 'create', 'pool', 'px', '-d', JSON.stringify(POOL))
+  }
+
+  async #addTeam (): Promise<void> {
+    const { hosts } = this
+    await hosts.hivemind('person', 'add', 'ann', '--permission', 'operator')
+    const token = ['access-token', 'create', 'laptop', '--person', 'ann', '--permission', 'operator']
+    this.accessToken = (await hosts.hivemind(...token)).trim()
+    await this.#setSecret('app-token', 'app', APP_TOKEN)
+    mkdirSync(this.path('app'))
+    writeFileSync(this.path('app/index.ts'), APP_ROLE)
+    await hosts.hivemind('role', 'enable', this.path('app'))
+    await hosts.hivemind('resource', 'create', 'app', 'shop', '-d', '{"replicas":3}')
+  }
+
+  async #enable (role: string, nodes: readonly string[], config: object): Promise<void> {
+    await this.hosts.hivemind('role', 'enable', role, '--on', nodes.join(), '--config', JSON.stringify(config))
+  }
+
+  /** `role enable` of 0.1.1 returns before the role is ready. */
+  async #whenReady (node: string, words: readonly string[]): Promise<void> {
+    await until(words.join(' '), async () => expectOk(await this.fleet.run(node, words)), 300_000)
+  }
+
+  async #setSecret (name: string, role: string, input: string): Promise<void> {
+    expectOk(await this.fleet.run('a', ['secret', 'set', name, '--roles', role, '--timeout', '60s'], { input }))
+  }
+
+  async #listen (server: Server): Promise<number> {
+    this.#servers.push(server)
+    await new Promise<void>(resolve => server.listen(0, this.ip('a'), resolve))
+    return (server.address() as AddressInfo).port
+  }
+
+  async #boot ({ body }: Machine): Promise<void> {
+    const name = String(body['name'])
+    this.#machinePorts.set(name, await freePort())
+    this.programs.install(name, this.machineRelease)
+    const { address, dataDir, hivemind } = await this.fleet.addAgent(name)
+    const env = { ...process.env, NODE: process.execPath, HIVEMIND: hivemind, LISTEN: address, DATA: dataDir }
+    spawn('sh', ['-c', String(body['user_data'])], { stdio: 'ignore', env })
+  }
+}
