@@ -9,7 +9,7 @@
  * a git URL; and only if npm is about to pack the checkout.
  */
 import { mkdirSync, rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { assemble, ROOT } from '../packaging/assemble.ts'
 import { packHivemind, packLibrary } from '../packaging/tarballs.ts'
@@ -18,8 +18,9 @@ const { values } = parseArgs({
   options: { prepare: { type: 'boolean', default: false }, to: { type: 'string' }, only: { type: 'string' } }
 })
 if (values.prepare) {
-  // npm runs `prepare`, but not `prepack`, for a git URL. It sets this variable then, and not for `npm ci`.
-  if (process.env['npm_package_resolved'] !== undefined) assemble(join(ROOT, 'package'))
+  // For a git URL npm runs `prepare`, but not `prepack`. This variable has the path of a folder that it packs; it is
+  // unset for `npm ci`, and no path for the link that `npx` makes to a checkout.
+  if (isAbsolute(process.env['npm_package_resolved'] ?? '')) assemble(join(ROOT, 'package'))
 } else {
   const release = resolve(ROOT, values.to ?? 'release')
   if (values.to === undefined) rmSync(release, { recursive: true, force: true })

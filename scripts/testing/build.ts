@@ -1,5 +1,5 @@
 /**
- * Builds the packages for `npm start` and for tests with real agents, which run the bundled programs as users do.
+ * Builds the packages for `npm ci`, `npm start` and tests with real agents, which run the bundled programs as users do.
  *
  * Compares modification times; starts the compiler and the bundler if a source is newer than the bundle.
  */
@@ -16,7 +16,8 @@ import { join } from 'node:path'
 export function buildPackages (root: string): void {
   const packages = join(root, 'packages')
   const bundler = join(root, 'scripts', 'bundle.ts')
-  const sources = [bundler, ...readdirSync(packages).flatMap(name => filesUnder(join(packages, name, 'src')))]
+  const ours = readdirSync(packages).flatMap(name => filesUnder(join(packages, name, 'src')))
+  const sources = [bundler, join(root, 'package-lock.json'), ...ours]
   const bundledMs = modifiedMs(join(packages, 'agent', 'bundle', 'main.js'))
   if (sources.every(path => modifiedMs(path) < bundledMs)) return
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
