@@ -17,7 +17,7 @@ export function scaffold (name: string, sdk: string): Readonly<Record<string, st
 
 /** All packages are only for development: the agent provides the SDK and zod. */
 const packageJson = (name: string, sdk: string): string => `${JSON.stringify({
-  name: `hivemind-role-${name}`, version: '1.0.0', type: 'module', private: true, exports: '../index.ts',
+  name: `hivemind-role-${name}`, version: '1.0.0', type: 'module', private: true, exports: './index.ts',
   scripts: { test: 'node --test', types: 'tsc' }, engines: { node: '>=24' },
   devDependencies: {
     '@hivemind/role': `file:${sdk}`, '@types/node': '^24.0.0', typescript: '^5.9.0', zod: '^4.0.0'
@@ -78,7 +78,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { harness } from '@hivemind/role/harness'
-import { role } from '../index.ts'
+import { role } from './index.ts'
 
 const one = (name: string) =>
   ({ id: \`R-\${name}\`, kind: '${name}', name, definition: {}, tags: {}, parent: '', keys: [], version: 1 })
