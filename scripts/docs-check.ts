@@ -1,24 +1,34 @@
 /**
- * `npm run docs`: checks that documents and code agree; --fix writes the generated pages.
+ * `npm run docs`: checks that documents and code agree; --fix writes the catalogue and the generated pages.
  *
  * Reads the repository; writes only with --fix.
  */
-import { writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { catalogueFiles, readShippedRoles } from './docs/catalogue.ts'
 import { checkDocuments } from './docs/checks.ts'
 import { generatedPages, readDocuments } from './docs/documents.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values } = parseArgs({ options: { fix: { type: 'boolean', default: false } } })
 
+const roles = await readShippedRoles(root)
+const catalogue = catalogueFiles(roles)
+const textOf = (path: string): string => existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : ''
+const outdated = (): Array<[string, string]> => [...catalogue].filter(([path, text]) => textOf(path) !== text)
+
 if (values.fix) {
-  for (const [path, made] of generatedPages(await readDocuments(root))) {
+  for (const [path, text] of outdated()) writeFileSync(join(root, path), text)
+  for (const [path, made] of generatedPages(await readDocuments(root), roles)) {
     if (made.type === 'page') writeFileSync(join(root, path), made.text)
   }
 }
 const documents = await readDocuments(root)
-const problems = checkDocuments(documents, generatedPages(documents))
+const problems = [
+  ...outdated().map(([path]) => `${path} is outdated: run npm run docs -- --fix`),
+  ...checkDocuments(documents, generatedPages(documents, roles))
+]
 for (const problem of problems) console.error(problem)
 console.error(problems.length === 0 ? 'documents and code agree' : `${problems.length} problems`)
 process.exitCode = problems.length > 0 ? 1 : 0

@@ -99,7 +99,7 @@ t.test('commands, output and facts of a role are available on every node', async
   t.equal(await out('b', ['gate', 'where']), 'NODE\nc\n')
   t.match(await out('b', ['gate', 'where', '--help']), /Show where the gate is[\s\S]*--loud/)
   t.match(await out('b', ['gate']), /Commands:\n {2}where {2}Show where the gate is/)
-  t.match(await out('b', ['--help']), /Commands of roles:\n {2}gate where/)
+  t.match(await out('b', ['--help']), /Commands of your own roles:\n {2}gate where/)
   t.match((await fleet.run('b', ['gat', 'where'])).stderr, /there is no command "gat"/)
   t.match(await out('b', ['role', 'logs', 'gate']), /^c: a gate of c/)
   t.match(await out('b', ['role', 'facts', 'gates']), /gates +c +[\d.]+ m?s +by +"c"/)

@@ -7,12 +7,14 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { ShippedRole } from '@hivemind/catalogue'
 import { MUTANTS } from '../mutants/all-mutants.ts'
 import { PAGE, updatePage } from '../mutants/page.ts'
 import { readRepository } from '../tidy/repository.ts'
 import { isTest, type Source } from '../tidy/source.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import type { Pages } from './page-checks.ts'
+import { kindsPage, rolesPage } from './role-pages.ts'
 
 export interface Documents {
   readonly root: string
@@ -61,9 +63,13 @@ export type GeneratedPage =
   | { readonly type: 'failure', readonly reason: string }
 
 /** Generated pages by path. */
-export function generatedPages ({ root, tables, pages }: Documents): Map<string, GeneratedPage> {
+export function generatedPages (
+  { root, tables, pages }: Documents, roles: readonly ShippedRole[]
+): Map<string, GeneratedPage> {
   const made = new Map<string, GeneratedPage>([
     ['docs/errors.md', { type: 'page', text: errorsPage(tables) }],
+    ['docs/role-settings.md', { type: 'page', text: rolesPage(roles) }],
+    ['docs/kinds.md', { type: 'page', text: kindsPage(roles) }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   const cli = join('packages', 'cli', 'src', 'framework', 'docs.ts')

@@ -3,6 +3,7 @@
  *
  * Pure.
  */
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 
 /** The packages that each package may import. Add a new package here first. */
 export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -21,9 +22,25 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   clouds: [],
   role: ['base'],
   api: ['base'],
-  agent: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wire', 'wal', 'db', 'net', 'system', 'role', 'api'],
+  catalogue: ['api'],
+  agent: [
+    'base',
+    'raft',
+    'swim',
+    'control',
+    'feed',
+    'kernel',
+    'wire',
+    'wal',
+    'db',
+    'net',
+    'system',
+    'role',
+    'api',
+    'catalogue'
+  ],
   // The command line starts the agent as a program and never imports it.
-  cli: ['base', 'contracts', 'system', 'api'],
+  cli: ['base', 'contracts', 'system', 'api', 'catalogue'],
   // Simulations run the real log on a simulated disk, and measure encoded messages.
   sim: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wal', 'wire'],
   ui: ['api']
@@ -32,11 +49,8 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 /** Packages that a package.json may list without importing them. */
 export const MAY_DEPEND_ON: Readonly<Record<string, readonly string[]>> = {
   cli: ['agent', 'role'],
-  // Roles that ship with the agent and run in their own processes.
-  agent: [
-    'role-certificates', 'role-dns', 'role-fleet', 'role-floating-ip', 'role-host', 'role-hypervisor', 'role-nginx',
-    'role-package-server', 'role-ssh-proxy'
-  ]
+  // The roles that ship with the agent, and run in their own processes.
+  agent: SHIPPED_ROLES.flatMap(({ module }) => module.split('/')[1] ?? [])
 }
 
 /** Roles use the SDK, and what the shipped ones share. */

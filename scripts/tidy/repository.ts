@@ -18,7 +18,7 @@ export interface Repository {
 }
 
 const TEXT = /\.(ts|js|cjs|mjs|json|md|txt|proto|yml|yaml)$|^\.ci\/run$/
-const WRITTEN_BY_PROGRAMS = /^package-lock\.json$|^packages\/wire\/src\/generated\//
+const WRITTEN_BY_PROGRAMS = /^package-lock\.json$|^packages\/[a-z]+\/src\/generated\//
 
 export function readRepository (root: string): Repository {
   const words = ['ls-files', '--cached', '--others', '--exclude-standard', '-z']

@@ -1,10 +1,10 @@
 /**
- * Names that commands of roles cannot have. A test of `cli` checks that none is missing.
+ * Names that commands of roles cannot have.
  *
  * Pure.
  */
 
-/** First words of the commands of `hivemind`, and their other names. */
+/** First words that `hivemind` has always had. A team may have used any other, so this list never grows. */
 export const BUILT_IN_COMMANDS: readonly string[] = [
   'access-token', 'agent', 'agents', 'auth', 'backup', 'backups', 'broadcast', 'completion', 'config', 'context',
   'cp', 'cron', 'debug', 'dns', 'doctor', 'epoch', 'epochs', 'help', 'init', 'join', 'join-request', 'join-requests',

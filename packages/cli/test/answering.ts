@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { API_VERSION, PATHS, type Problem, type RouteName, type Status } from '@hivemind/api'
+import { API_VERSION, PATHS, type Problem, type Role, type RouteName, type Status } from '@hivemind/api'
 import { contract } from '@hivemind/api/contract'
 
 export interface Asked {
@@ -89,6 +89,19 @@ export const status = (over: Partial<Status> = {}): Status => ({
     clockStep: null
   },
   ...over
+})
+
+export const role = (name: string, over: object = {}): Role => roleSchema.parse({
+  name, version: '1.0.0', source: { type: 'package', at: name }, holders: 0, members: [], performs: [], requires: [],
+  bootstrapRequires: [], unmet: [], degraded: 'stop', config: {}, actions: [], templates: [], revision: 1,
+  changedIndex: 9, changedAt: TIME, holding: [], holdingCount: 0, here: null, ...over
+})
+const roleSchema = contract['role-show'].response.shape.item
+
+/** The answers of a cluster in which a team's role with these commands is enabled. */
+export const teamRole = (name: string, commands: readonly object[]): Answers => ({
+  'role-list': () => ({ items: [role(name, { source: { type: 'path', at: `/opt/${name}` } })] }),
+  'command-list': () => ({ items: [{ role: name, commands }] })
 })
 
 const STANDARD: Answers = {

@@ -1,7 +1,6 @@
 import t from 'tap'
 import { commands, groups } from '../src/commands/index.ts'
-import { topWords } from '../src/framework/command-lookup.ts'
-import { loadAll } from '../src/framework/help.ts'
+import { aboutWord, commandNames, commandsUnder, firstWords, loadAll } from '../src/framework/catalogue.ts'
 import { ran, ranLite } from './running.ts'
 
 t.test('the help of every command shows usage, options and examples', async t => {
@@ -45,7 +44,7 @@ t.test('no option shadows a global one, except --output with more formats', asyn
 })
 
 t.test('a noun without a verb shows its commands', async t => {
-  for (const group of Object.keys(groups)) {
+  for (const group of [...Object.keys(groups), 'route', 'vm']) {
     const { exit, out } = await ran([group])
     t.equal(exit, 0)
     t.match(out, `hivemind ${group} <command>`)
@@ -53,14 +52,15 @@ t.test('a noun without a verb shows its commands', async t => {
 })
 
 t.test('every noun has a description', async t => {
-  for (const word of topWords()) t.ok(Object.hasOwn(commands, word) || Object.hasOwn(groups, word), word)
+  for (const word of firstWords().filter(word => !Object.hasOwn(commands, word)))
+    t.notMatch(aboutWord(word, await commandsUnder(word)), /role \.$/, word)
 })
 
 t.test('help shows every command', async t => {
   for (const words of [[], ['help'], ['--help'], ['-h']]) {
     const { exit, out } = await ran(words)
     t.equal(exit, 0)
-    for (const name of Object.keys(commands)) t.match(out, name)
+    for (const name of commandNames()) t.match(out, name)
     t.match(out, /Exit codes:/)
   }
 })
@@ -69,7 +69,7 @@ t.test('help --json prints all commands as data', async t => {
   const { items } = JSON.parse((await ran(['help', '--json'])).out)
   t.strictSame(
     items.map((item: { name: string }) => item.name),
-    Object.keys(commands)
+    commandNames()
   )
   t.match(
     items.find((item: { name: string }) => item.name === 'join'),

@@ -49,7 +49,7 @@ t.test('nodes, log, who-leads and version show their age or their versions', asy
     ).out,
     /812 .*user.created[\s\S]*as of/
   )
-  t.match((await lite(t, ['who-leads'])).out, /a \(term 2\)\nas of/)
+  t.match(await lite(t, ['who-leads']), { out: /^a\n$/, err: /^term 2, as of/ })
   t.equal((await lite(t, ['who-leads'], DEGRADED)).exit, 7)
   t.match((await lite(t, ['version'])).out, /hivemind-lite 0.*; agent 0\.1\.0 on node/)
 })

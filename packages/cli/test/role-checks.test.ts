@@ -5,8 +5,19 @@ import { type Answers, status, TIME } from './answering.ts'
 import { withAgent } from './with-agent.ts'
 
 const HERE: NonNullable<Role['here']> = {
-  state: 'ready', pid: 7, fence: 5, crashes: 0, lastEnd: '', againMs: null, reconciledIndex: 9, problem: '', report: '',
-  reconcilingMs: 0, rssBytes: 80_000_000, words: []
+  state: 'ready',
+  pid: 7,
+  fence: 5,
+  crashes: 0,
+  lastEnd: '',
+  againMs: null,
+  reconciledIndex: 9,
+  problem: '',
+  missingPackages: [],
+  report: '',
+  reconcilingMs: 0,
+  rssBytes: 80_000_000,
+  words: []
 }
 const WELL: Role = {
   name: 'pages', version: '1.0.0', source: { type: 'path', at: '/r' }, holders: 0, members: [],

@@ -4,16 +4,15 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { BUILT_IN_COMMANDS, GLOBAL_OPTIONS } from '@hivemind/base'
 import t from 'tap'
-import { ALIASES, topWords } from '../src/framework/command-lookup.ts'
+import { ALIASES } from '../src/framework/command-lookup.ts'
 import { globalOptions } from '../src/framework/options.ts'
-import { commandOf } from '../src/framework/role-commands.ts'
-import { type Answers, problem } from './answering.ts'
+import { commandOf } from '../src/framework/roles/commands.ts'
+import { type Answers, problem, teamRole } from './answering.ts'
 import { withAgent } from './with-agent.ts'
 
-t.test('roles know all built-in commands and options', async t => {
-  const words = [...topWords(), ...Object.keys(ALIASES)]
-  const missing = words.filter(word => !BUILT_IN_COMMANDS.includes(word))
-  t.same(missing, [], 'add them to packages/base/src/command-names.ts')
+t.test('aliases are reserved words, and no release reserves another one', async t => {
+  t.same(Object.keys(ALIASES).filter(word => !BUILT_IN_COMMANDS.includes(word)), [])
+  t.equal(BUILT_IN_COMMANDS.length, 56, 'a team may have used any other word; framework/roles/lookup.ts finds new ones')
   // --context is younger than the commands of roles, and gives way to theirs.
   t.same(Object.keys(globalOptions).filter(name => !GLOBAL_OPTIONS.includes(name)), ['context'])
 })
@@ -24,7 +23,7 @@ t.test('a role may have an option --context of its own', async t => {
     name: 'search', about: 'Search.', examples: [], ask: 'search', reads: false, arguments: [], columns: [], fields
   }
   const ran = await withAgent(t, {
-    'command-list': () => ({ items: [{ role: 'pages', commands: [search] }] }),
+    ...teamRole('pages', [search]),
     'role-ask': () => ({ item: { role: 'pages', ask: 'search', answer: {} } })
   }, ['pages', 'search', '--context', '3'])
   t.equal(ran.exit, 0, ran.err)
@@ -65,7 +64,7 @@ t.test('a field that is a file is given by its path, and what was refused is lis
   t.teardown(() => rmSync(dirname(path), { recursive: true }))
   writeFileSync(path, 'name\nada')
   const answer = (problems: readonly object[]) => ({
-    'command-list': () => ({ items: [{ role: 'ssh-proxy', commands: [IMPORT] }] }),
+    ...teamRole('people', [IMPORT]),
     'role-ask': () => ({ item: { role: 'ssh-proxy', ask: 'user-import', answer: { created: 1, problems } } })
   })
   const done = await withAgent(t, answer([]), ['user', 'import', path])
@@ -84,18 +83,18 @@ t.test('a field that is a file is given by its path, and what was refused is lis
 
 t.test('a command waits for its role, which was enabled a moment ago', async t => {
   const list = {
-    name: 'package list', about: 'List packages.', examples: [], ask: 'package-list', reads: true, arguments: [],
+    name: 'list', about: 'List packages.', examples: [], ask: 'package-list', reads: true, arguments: [],
     columns: ['node'], fields: []
   }
   let asked = 0
   const answer = {
-    'command-list': () => {
-      const known = asked++ < 3 ? { commands: [], problem: 'it is starting' } : { commands: [list] }
-      return { items: [{ role: 'package-server', ...known }] }
-    },
+    ...teamRole('parcel', []),
+    'command-list': () => asked++ < 3
+      ? { problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it is starting' }) }
+      : { items: [{ role: 'parcel', commands: [list] }] },
     'role-look': () => ({ item: { role: 'package-server', ask: 'package-list', answer: [{ node: 'a' }] } })
   }
-  t.match(await withAgent(t, answer, ['package', 'list']), { exit: 0, out: 'NODE\na\n' })
+  t.match(await withAgent(t, answer, ['parcel', 'list']), { exit: 0, out: 'NODE\na\n' })
 })
 
 t.test('a command continues at another role, on the node that the first one names', async t => {
@@ -113,7 +112,7 @@ t.test('a command continues at another role, on the node that the first one name
   let starting = 1
   const absent = problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it does not work here now', status: 404 })
   const answer = (lines: readonly object[]): Answers => ({
-    'command-list': () => ({ items: [{ role: 'hypervisor', commands: [define] }] }),
+    ...teamRole('hypervisor', [define]),
     'role-ask': ({ params: { name = '', ask = '' } }) =>
       name === 'hypervisor'
         ? { lines }
@@ -130,7 +129,7 @@ t.test('a command continues at another role, on the node that the first one name
   t.strictSame(done.asked.at(-1)?.body, { input: { sha256: 'ab' }, on: 'b' })
   const url = 'https://example.org/disk.img'
   const remote = await withAgent(t, answer(stored), ['image', 'import', url])
-  t.strictSame(remote.asked.at(-2)?.body, { input: { file: url, initrd: '' } }, 'only paths are made absolute')
+  t.strictSame(remote.asked.at(-2)?.body, { input: { file: url } }, 'only paths are made absolute')
   const json = await withAgent(t, answer(stored), [...words, '-o', 'json'], { typed: '' })
   t.match(json, { exit: 0, err: '' })
   t.match(JSON.parse(json.out), { item: { name: 'debian' } })

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
 import { run } from '../src/index.ts'
 import { TerminalModes } from '../src/output/terminal-modes.ts'
-import { answering } from './answering.ts'
+import { answering, teamRole } from './answering.ts'
 
 const CONSOLE = {
   name: 'vm console', about: 'Use a console.', examples: [], ask: 'vm-locate', reads: true, columns: [], fields: [],
@@ -15,7 +15,7 @@ async function attach (t: Test, isTerminal: boolean) {
   const echo = new PassThrough({ objectMode: true })
   const typed: Array<{ readonly id: string, readonly text: string }> = []
   const agent = await answering({
-    'command-list': () => ({ items: [{ role: 'placement', commands: [CONSOLE] }] }),
+    ...teamRole('placement', [CONSOLE]),
     'role-look': () => ({ item: { role: 'placement', ask: 'vm-locate', answer: { on: 'b', vm: 'V1' } } }),
     'role-ask': ({ params: { ask = '' }, body }) => {
       if (ask === 'console') return { lines: echo }

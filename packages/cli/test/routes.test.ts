@@ -48,7 +48,7 @@ t.test('commands call their routes and show the response', async t => {
       'role-show',
       /held by +b \(fence 7, unreachable\)[\s\S]*crashes +4; the last: code 1[\s\S]*last output +oh/
     ],
-    ['role enable ./pages --on b', 'role-enable', /enabled pages 1\.0\.0, revision 2\nindex 813/],
+    ['role enable ./pages --on b --detach', 'role-enable', /enabled pages 1\.0\.0, revision 2\nindex 813/],
     ['role update pages ./new --detach', 'role-update', /updating pages to 1\.1\.0, revision 3\nindex 813/],
     ['role update pages --resume', 'role-update-decide', /resumed the update of pages\nindex 813/],
     ['role update pages --abort', 'role-update-decide', /returned pages to 1\.1\.0\nindex 813/],

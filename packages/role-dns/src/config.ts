@@ -1,7 +1,7 @@
 /** Settings of the role. They are stored in the log, so they have no secrets: keys are files on each node. */
 import { type HostPort, ipFamily, parseHostPort } from '@hivemind/role'
 import * as z from 'zod'
-import { LOCAL } from './clients.ts'
+import { LOCAL } from './queries/clients.ts'
 import { isAnyAddress } from './serving/libc.ts'
 import { parseName } from './wire/name.ts'
 
@@ -29,40 +29,41 @@ function isRange (text: string): boolean {
   return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)
 }
 
-const seconds = (defaultValue: number): z.ZodDefault<z.ZodInt> => z.int().min(0).max(86_400).default(defaultValue)
+const ttl = (byDefault: number, of: string): z.ZodDefault<z.ZodInt> =>
+  z.int().min(0).max(86_400).default(byDefault).describe(`Of ${of}.`)
+const keyFile = z.string().max(1_024).describe('Path of a key in the format of tsig-keygen, on each node.')
 
 export const config = z.strictObject({
-  /** Names of nodes and services are below this one. */
-  zone: zoneName.default('hive.internal'),
-  /** Additional zones, which have static records only. */
-  zones: z.array(zoneName).max(64).default([]),
-  /** Zones under in-addr.arpa and ip6.arpa, with PTR records for the addresses of all nodes. */
-  reverse: z.array(zoneName).max(64).default([]),
-  /** Address for UDP and TCP; or one for each node by name, `*` for the others. */
-  listen: z.union([address, z.record(z.string(), address)]).default('0.0.0.0:7453'),
-  /** Who may query: addresses, ranges, and `local`. Absent for everybody, and in settings of earlier releases. */
-  clients: z.array(z.union([z.literal(LOCAL), range])).min(1).max(64).optional(),
+  zone: zoneName.default('hive.internal').describe('Names of nodes and services are below this one.'),
+  zones: z.array(zoneName).max(64).default([]).describe('More zones, which have static records only.'),
+  reverse: z.array(zoneName).max(64).default([])
+    .describe('Zones under in-addr.arpa and ip6.arpa, with PTR records for the addresses of all nodes.'),
+  listen: z.union([address, z.record(z.string(), address)]).default('0.0.0.0:7453')
+    .describe('Address for UDP and TCP; or one for each node by name, with * for the others.'),
+  clients: z.array(z.union([z.literal(LOCAL), range])).min(1).max(64).optional().describe(
+    'Who may query: addresses, ranges, and local. Without it everybody may; a new role on all addresses gets local.'),
   ttlSeconds: z.strictObject({
-    service: seconds(5), node: seconds(30), negative: seconds(5), record: seconds(300)
-  }).prefault({}),
-  /** Who may transfer zones (AXFR, IXFR): by address, by key, or with both if both are set. */
+    service: ttl(5, 'services'), node: ttl(30, 'nodes'), negative: ttl(5, 'answers that a name does not exist'),
+    record: ttl(300, 'static records without their own')
+  }).prefault({}).describe('How long clients may keep answers.'),
   transfer: z.strictObject({
-    allow: z.array(range).max(64).default([]),
-    notify: z.array(address).max(16).default([]),
-    /** Path of a key in the format of tsig-keygen, on each node; empty for none. */
-    keyFile: z.string().max(1_024).default('')
-  }).prefault({}),
-  /** Equal answers per second to one network (/24 or /56); 0 for no limit. */
-  responsesPerSecond: z.int().min(0).max(1_000_000).default(1_000),
-  /** `update`: also copy a zone to another name server, by signed dynamic updates (RFC 2136). */
+    allow: z.array(range).max(64).default([]).describe('Addresses and ranges of secondary servers.'),
+    notify: z.array(address).max(16).default([]).describe('Servers that are told of each change, as ADDRESS:PORT.'),
+    keyFile: keyFile.default('')
+  }).prefault({}).describe('Who may transfer zones (AXFR, IXFR): by address, by key, or with both if both are set.'),
+  responsesPerSecond: z.int().min(0).max(1_000_000).default(1_000)
+    .describe('Equal answers per second to one network (/24 or /56); 0 for no limit.'),
   driver: z.discriminatedUnion('kind', [
-    z.strictObject({ kind: z.literal('built-in') }),
+    z.strictObject({ kind: z.literal('built-in').describe('With update, the settings below apply.') }),
     z.strictObject({
-      kind: z.literal('update'), server: address, keyFile: z.string().min(1).max(1_024), zone: zoneName.optional()
+      kind: z.literal('update'), server: address.describe('The other server, as ADDRESS:PORT.'),
+      keyFile: keyFile.min(1).describe('Path of the key that signs the updates, on each node.'),
+      zone: zoneName.optional().describe('The zone to copy. The default is that of nodes and services.')
     })
-  ]).default({ kind: 'built-in' }),
-  /** Threads that receive datagrams in batches; 0 to receive them one at a time with `node:dgram`. */
+  ]).default({ kind: 'built-in' })
+    .describe('Whether to copy a zone to another name server, by signed dynamic updates (RFC 2136).'),
   workers: z.int().min(0).max(4).default(1)
+    .describe('Threads that receive datagrams in batches; 0 to receive them one at a time.')
 })
 export type Config = z.output<typeof config>
 

@@ -9,8 +9,8 @@ import {
   type StateChanges, type StateTracker
 } from '@hivemind/role'
 import type { Config } from './config.ts'
+import type { HostVersion } from './queries/status-records.ts'
 import { ServiceAvailability } from './service-availability.ts'
-import type { HostVersion } from './status-records.ts'
 import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'

@@ -1,6 +1,6 @@
 /** A table of queries and their answers, from the zones of `fixture.ts`. */
 import t from 'tap'
-import type { Responder, Transport } from '../src/responder.ts'
+import type { Responder, Transport } from '../src/queries/responder.ts'
 import { type Decoded, decode, encodeQuery, type QueryOptions } from './dns-messages.ts'
 import { host, record, responder, service, Zones } from './fixture.ts'
 

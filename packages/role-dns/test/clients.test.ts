@@ -1,8 +1,8 @@
 import t from 'tap'
-import { ClientFilter, nodesOf, rangesOf } from '../src/clients.ts'
 import { initialConfig, config as schema } from '../src/config.ts'
+import { ClientFilter, nodesOf, rangesOf } from '../src/queries/clients.ts'
+import { StatusTable } from '../src/queries/status-records.ts'
 import { socketAddress } from '../src/serving/libc.ts'
-import { StatusTable } from '../src/status-records.ts'
 import { decode, encodeQuery } from './dns-messages.ts'
 import { responder } from './fixture.ts'
 

@@ -1,7 +1,7 @@
 /** A small cluster for tests: nodes, services and static records, and a responder for their zones. */
 import type { PublishedService } from '@hivemind/role'
 import { config as schema } from '../src/config.ts'
-import { Responder, type ResponderOptions } from '../src/responder.ts'
+import { Responder, type ResponderOptions } from '../src/queries/responder.ts'
 import { ServiceAvailability } from '../src/service-availability.ts'
 import type { Host, StaticRecord } from '../src/view.ts'
 import { type Name, type NameKey, parseName } from '../src/wire/name.ts'

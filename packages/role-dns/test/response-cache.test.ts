@@ -1,6 +1,6 @@
 /** Cached answers have the id of each query and rotate their records, and are never older than the zone. */
 import t from 'tap'
-import { sumCounters } from '../src/counters.ts'
+import { sumCounters } from '../src/queries/counters.ts'
 import { decode, encodeQuery } from './dns-messages.ts'
 import { responder, VIEW, Zones } from './fixture.ts'
 

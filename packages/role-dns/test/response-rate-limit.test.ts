@@ -2,10 +2,10 @@
  * Response rate limiting: above the limit of a network, every second answer is truncated, and the others are dropped.
  */
 import t from 'tap'
-import { sumCounters } from '../src/counters.ts'
+import { sumCounters } from '../src/queries/counters.ts'
 import {
   createRateCounts, hashOf, networkOf, networkOfSockaddr, ResponseRateLimiter
-} from '../src/response-rate-limit.ts'
+} from '../src/queries/response-rate-limit.ts'
 import { decode, encodeQuery } from './dns-messages.ts'
 import { responder } from './fixture.ts'
 

@@ -2,7 +2,7 @@
  * The service registry of a node: keeps registered services on disk, runs their health checks, and publishes changes.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Context, SERVICES } from '@hivemind/role'
+import { type Context, notFound, SERVICES } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
 import { factOf, type Health, initialHealth, nextHealth, SERVICES_MAX, type Service } from './service.ts'
 import { readServices, writeServices } from './services-file.ts'
@@ -47,10 +47,10 @@ export class ServiceRegistry {
     return before
   }
 
-  /** @throws {Error} when there is no such service */
+  /** @throws when there is no such service */
   async deregister (name: string): Promise<void> {
     const registered = this.#services.get(name)
-    if (registered === undefined) throw new Error(`there is no service "${name}" on this node`)
+    if (registered === undefined) throw notFound(`there is no service "${name}" on this node`)
     await this.#write(all => all.filter(one => one.name !== name))
     registered.cancel.abort()
     this.#services.delete(name)
@@ -99,4 +99,20 @@ export class ServiceRegistry {
   }
 
   #stop (): void { for (const { cancel } of this.#services.values()) cancel.abort() }
+}
+
+/** Has the registry while this node holds the role. */
+export class RegistryHolder {
+  #registry: ServiceRegistry | null = null
+
+  async start (context: RegistryNeeds): Promise<void> {
+    this.#registry = await ServiceRegistry.start(context)
+    context.signal.addEventListener('abort', () => { this.#registry = null }, { once: true })
+  }
+
+  /** @throws while it is not loaded */
+  get registry (): ServiceRegistry {
+    if (this.#registry === null) throw new Error('the services of this node are being loaded; try again in a moment')
+    return this.#registry
+  }
 }

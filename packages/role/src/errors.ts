@@ -54,6 +54,11 @@ export const errors = defineErrors({
     hint: 'The README of the role lists its requests.',
     exit: 2, status: 400, ...FINAL
   },
+  HIVE_ROLE_FORBIDDEN: {
+    about: 'The caller lacks the right that a request to a role needs.',
+    hint: 'Run the command as root on the node that it is about, or sign in with the permission that it needs.',
+    exit: 4, status: 403, ...FINAL
+  },
   HIVE_ROLE_DECLINED: {
     about: 'The role refused a request, for the reason in the message.',
     hint: 'Do as the message says, and try again.',

@@ -5,7 +5,7 @@
  * There is no process and no agent, but the runner is the one that runs in production.
  */
 import { HivemindError } from '@hivemind/base'
-import { BATCH_REQUEST, type BatchAnswer, type BatchInput } from './context/batch-writes.ts'
+import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/batch-writes.ts'
 import { receiveAsk } from './context/broadcasts.ts'
 import { EVENTS_REQUEST, eventsIn } from './context/event-history.ts'
 import { answerMembership, MEMBERSHIP_REQUEST } from './context/membership.ts'
@@ -20,9 +20,10 @@ import { errorFrom, errorOf } from './errors.ts'
 import { AgentDouble, withoutReadiness } from './harness/agent-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
+import type { AskTerms } from './protocol.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
 import { Runner } from './runner/runner.ts'
-import type { RunnerEvent } from './runner/runner-event.ts'
+import type { RunnerEvent } from './runner/runner-needs.ts'
 import type { Cluster, LogPosition, RoleFact, RoleState, Self } from './state/state.ts'
 
 export interface HarnessOptions {
@@ -174,9 +175,17 @@ export class Harness {
     return this
   }
 
-  /** Send it a request, as `hivemind role ask` does. @throws {HivemindError} as `Runner.ask` */
-  async ask (name: string, input: unknown = {}, readsOnly = false): Promise<unknown> {
-    return await this.#runner.ask(name, input, { readsOnly, passedOn: false, signal: new AbortController().signal })
+  /**
+   * Send it a request, as `hivemind role ask` does for root on its node.
+   *
+   * @param terms - true for a caller with read access; or such as `{ dryRun: true }`, `{ right: 'operator' }`, and
+   *   `{ standby: true }` to ask a process that does not hold the role
+   * @throws {HivemindError} as `Runner.ask`
+   */
+  async ask (name: string, input: unknown = {}, terms: boolean | Partial<AskTerms> = false): Promise<unknown> {
+    const given = typeof terms === 'boolean' ? { readsOnly: terms } : terms
+    if (given.standby === true) this.#runner.apply(this.#sent.changesTo(structuredClone(this.#state)))
+    return await this.#runner.ask(name, input, { readsOnly: false, ...given, signal: new AbortController().signal })
   }
 
   /** Let it receive a broadcast. @throws what its function throws, as `ask` does */
@@ -205,7 +214,7 @@ export class Harness {
       observe: seen => { this.observed = structuredClone(seen) },
       request: async (name, input) => {
         if (name === 'resource') return this.#registry.read(input as ResourceQuery, this.#state.resources)
-        if (name === BATCH_REQUEST) return this.#proposeAll(input as BatchInput)
+        if (name === BATCH_REQUEST || name === CHECK_REQUEST) return this.#proposeAll(input as BatchInput, name)
         if (name === REFRESH_REQUEST) return this.#refresh()
         if (name === SILENCE_REQUEST) return this.silentMs.get(silenceRequest.parse(input).member) ?? null
         if (name === SECRET_REQUEST) return this.#secrets.read(input)
@@ -236,11 +245,13 @@ export class Harness {
     if (this.#degraded) throw new HivemindError(errorFrom('HIVE_TIMEOUT', 'there is no quorum to ask'))
   }
 
-  #proposeAll ({ facts, cause }: BatchInput): BatchAnswer {
+  #proposeAll ({ facts, cause }: BatchInput, request: string): BatchAnswer {
     const fence = this.#fence ?? 0
     return facts.map(fact => {
       try {
-        return this.#propose({ fence, fact, ...cause === '' ? {} : { cause } })
+        if (request === BATCH_REQUEST) return this.#propose({ fence, fact, ...cause === '' ? {} : { cause } })
+        this.#registry.copy().write(structuredClone(fact), this.#state.resources)
+        return { index: this.#index, term: 0, epoch: 0 }
       } catch (error) {
         if (error instanceof HivemindError) return { code: error.code, message: error.message }
         throw error

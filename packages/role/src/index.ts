@@ -13,12 +13,13 @@ export type { ProcessControl } from './context/program-control.ts'
 export type { NewResource, ResourceChange, Resources } from './context/resources.ts'
 export type { InstanceInput } from './context/serve.ts'
 export type { WriteOptions } from './context/writes.ts'
+export {
+  type Ask, type AskContext, type AskOptions, type AskRight, type CallableAsk, defineAsk, incomplete, notFound
+} from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export {
   type Action,
-  type Ask,
   type ConfigCheck,
-  defineAsk,
   defineRole,
   type Role,
   type RoleDefinition,
@@ -30,7 +31,7 @@ export { portProblem } from './definition/port-problem.ts'
 export type { ProcessInput } from './definition/process-template.ts'
 export type { ProcessStatus, ProgramInput } from './definition/program.ts'
 export type { ReleaseReason } from './definition/release.ts'
-export { incomplete } from './incomplete.ts'
+export type { SystemPackages } from './definition/system-packages.ts'
 export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {
   addressesOf,

@@ -7,6 +7,7 @@ import { Socket } from 'node:net'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { receivedTopics } from './context/broadcasts.ts'
 import type { Role } from './definition/definition.ts'
+import { missingPackages, type SystemPackages } from './definition/system-packages.ts'
 import { errorFrom } from './errors.ts'
 import { AGENT_LINE_MAX, type FromAgent, type FromRole, PROTOCOL, readFromAgent } from './protocol.ts'
 import { interrupted } from './runner/actions.ts'
@@ -39,6 +40,8 @@ class RoleMain {
   #runner: Runner | null = null
   #asks: AskServer | null = null
   #nextId = 1
+  /** System packages of the role, until all of them are installed. */
+  #awaited: SystemPackages = {}
 
   constructor (socket: Socket) {
     socket.on('close', () => { // The agent exited.
@@ -77,9 +80,15 @@ class RoleMain {
       case 'cease': return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
       case 'ping': return this.#send({
         type: 'pong', id: message.id, rssBytes: process.memoryUsage.rss(),
-        reconcilingMs: this.#runner?.reconcilingMs ?? 0
+        reconcilingMs: this.#runner?.reconcilingMs ?? 0, missingPackages: this.#missingPackages()
       })
     }
+  }
+
+  #missingPackages (): string[] {
+    const missing = missingPackages(this.#awaited)
+    if (missing.length === 0) this.#awaited = {}
+    return missing
   }
 
   async #start (begin: FromAgent & { type: 'begin' }): Promise<void> {
@@ -97,7 +106,8 @@ class RoleMain {
     const releaseMs = role.release?.timeoutMs ?? 0
     const receives = receivedTopics(role.asks)
     const reason = unusable === null ? {} : { unusable: { code: unusable.code, message: unusable.message } }
-    const needed = { releaseMs, limits, receives }
+    this.#awaited = role.systemPackages ?? {}
+    const needed = { releaseMs, limits, receives, missingPackages: this.#missingPackages() }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))
   }
@@ -111,7 +121,7 @@ class RoleMain {
       config,
       lease: this.#lease,
       emit: event => this.#send(event),
-      propose: async (fact, fence, cause) => await this.#propose(fact, fence, cause),
+      propose: async (...write) => await this.#propose(...write),
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),
       observe: seen => this.#send({ type: 'observe', seen: { ...seen } }),
       request: async (name, input, fence) => await this.#request(name, input, fence),
@@ -119,11 +129,11 @@ class RoleMain {
     })
   }
 
-  #propose (fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
+  #propose (fact: RoleFact, fence: number, cause: string, reason?: string): Promise<LogPosition> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
       this.#proposals.set(id, { resolve, reject })
-      this.#send({ type: 'propose', id, fence, fact: { type: fact.type, body: { ...fact.body } }, cause })
+      this.#send({ type: 'propose', id, fence, fact: { type: fact.type, body: { ...fact.body } }, cause, reason })
     })
   }
 

@@ -54,6 +54,24 @@ const feed = z.object({
 const self = z.object({ id, name: id })
 const config = z.record(z.string(), z.unknown())
 const error = z.object({ code: z.string().max(64), message: text })
+const position = z.object({ index, term: index, epoch: index, txid: z.string().max(64).optional() })
+const packages = z.array(id).max(64)
+
+/** Who sends an ask, and how. */
+const askTerms = z.object({
+  /** The caller has read access only. */
+  readsOnly: z.boolean(),
+  /** Another node got the request, and chose this one. */
+  passedOn: z.boolean().optional(),
+  /** The highest right of the caller on this node. Absent for asks of the agent itself. */
+  right: z.enum(['none', 'operator', 'admin', 'local']).optional(),
+  /** For the entries that the ask writes. */
+  reason: text.optional(),
+  dryRun: z.boolean().optional(),
+  /** This process does not hold the role, and answers because no holder does. */
+  standby: z.boolean().optional()
+})
+export type AskTerms = z.output<typeof askTerms>
 
 export const fromAgent = z.discriminatedUnion('type', [
   /** The first message: which role to load. No state follows when only the manifest is needed. */
@@ -92,15 +110,10 @@ export const fromAgent = z.discriminatedUnion('type', [
    */
   z.object({ type: z.literal('revoke'), reason: releaseReason.optional(), after: index.min(1).optional() }),
   z.object({
-    type: z.literal('answer'), id: index, place: z.object({ index, term: index, epoch: index }).nullable(),
-    refusal: error.nullable()
+    type: z.literal('answer'), id: index, place: position.nullable(), refusal: error.nullable()
   }),
   /** A request to the role, which answers with `answered`. */
-  z.object({
-    type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown(), readsOnly: z.boolean(),
-    /** Another node got the request, and chose this one. */
-    passedOn: z.boolean().optional()
-  }),
+  askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
   z.object({ type: z.literal('ping'), id: index }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */
   z.object({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),
@@ -126,7 +139,9 @@ export const fromRole = z.discriminatedUnion('type', [
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
     /** Memory and priority that its process needs. */
-    limits: processLimits.optional()
+    limits: processLimits.optional(),
+    /** System packages that it needs and this node lacks; also in each `pong`. */
+    missingPackages: packages.optional()
   }),
   /** The new settings can be used now, after a restart. */
   z.object({ type: z.literal('usable') }),
@@ -147,18 +162,25 @@ export const fromRole = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('request'), id: index, fence: index.min(1), name: z.string().max(64), input: z.unknown()
   }),
-  z.object({ type: z.literal('propose'), id: index, fence: index.min(1), fact, cause: z.string().max(128) }),
+  z.object({
+    type: z.literal('propose'), id: index, fence: index.min(1), fact, cause: z.string().max(128),
+    reason: text.optional()
+  }),
   /** All facts of this node on a topic. */
   z.object({ type: z.literal('publish'), topic, facts: z.record(z.string(), z.unknown()) }),
   /** All observations of resources, by id. */
   z.object({ type: z.literal('observe'), seen: z.record(id, z.unknown()) }),
-  /** `streams`: the values follow on request (ask-streams.ts). */
+  /** `streams`: the values follow on request (ask-streams.ts). `written`: the last write of the ask. */
   z.object({
-    type: z.literal('answered'), id: index, value: z.unknown(), refusal: error.nullable(),
-    streams: z.boolean().optional()
+    type: z.literal('answered'), id: index, value: z.unknown(),
+    refusal: error.extend({ notFound: z.boolean().optional() }).nullable(),
+    streams: z.boolean().optional(), written: position.optional()
   }),
   /** `reconcilingMs`: how long the present `reconcile` has been running; 0 for none. */
-  z.object({ type: z.literal('pong'), id: index, rssBytes: index, reconcilingMs: z.number().optional() }),
+  z.object({
+    type: z.literal('pong'), id: index, rssBytes: index, reconcilingMs: z.number().optional(),
+    missingPackages: packages.optional()
+  }),
   z.object({
     type: z.literal('acted'), id: index, outcome: z.enum(['done', 'failed', 'interrupted']), result: z.json(),
     problem: text
@@ -166,13 +188,14 @@ export const fromRole = z.discriminatedUnion('type', [
 ])
 export type FromRole = z.output<typeof fromRole>
 
-/** Input of the request BATCH_REQUEST. */
-export const batchInput = z.object({ facts: z.array(fact).max(BATCH_MAX), cause: z.string().max(128) })
+/** Input of the requests BATCH_REQUEST and CHECK_REQUEST. */
+export const batchInput =
+  z.object({ facts: z.array(fact).max(BATCH_MAX), cause: z.string().max(128), reason: text.optional() })
 
 /** Parse a message. @returns null when it is invalid */
 export const readFromRole = (value: unknown): FromRole | null => fromRole.safeParse(value).data ?? null
 export const readFromAgent = (value: unknown): FromAgent | null => fromAgent.safeParse(value).data ?? null
-export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer } from './context/batch-writes.ts'
+export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './context/batch-writes.ts'
 export { receiveAsk } from './context/broadcasts.ts'
 export { EVENTS_REQUEST, eventsRequest, type RoleEvent } from './context/event-history.ts'
 export { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from './context/membership.ts'
@@ -192,4 +215,4 @@ export type { StreamPage } from './runner/ask-streams.ts'
 export { bootMs } from './runner/boot-clock.ts'
 export { NdjsonStream, NdjsonStream as Lines } from './runner/ndjson.ts'
 export { SERVICES } from './state/services.ts'
-export type { FeedRow, MemberRow, ResourceRow } from './state/state.ts'
+export type { FeedRow, LogPosition, MemberRow, ResourceRow } from './state/state.ts'

@@ -115,10 +115,10 @@ function lastFailure ({ said }: Harness): string | undefined {
 
 async function withHarness (
   role: Role,
-  { config = {} }: Sample,
+  { config = {}, secrets = {} }: Sample,
   check: (cluster: Harness) => Promise<string | null>
 ): Promise<string | null> {
-  const cluster = new Harness(role, { config })
+  const cluster = new Harness(role, { config, secrets })
   try {
     return await check(cluster)
   } finally {

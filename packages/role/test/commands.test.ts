@@ -1,8 +1,8 @@
 /** Commands that a role adds: what the program `hivemind` is told of them, and definitions that are refused. */
 import t from 'tap'
 import * as z from 'zod'
+import { defineAsk } from '../src/definition/asks.ts'
 import { type CommandInput, readCommands } from '../src/definition/commands.ts'
-import { defineAsk } from '../src/definition/definition.ts'
 
 const asks = { store: defineAsk(z.object({ file: z.string().describe('A disk.') }), () => null) }
 const read = (command: Partial<CommandInput>) =>

@@ -5,7 +5,7 @@ import { defineRole } from '../src/definition/definition.ts'
 import { scheduleProblem, type TimedWork, timedWorkOf } from '../src/definition/timed-work.ts'
 import { harness } from '../src/harness.ts'
 import type { LastRuns } from '../src/runner/last-runs.ts'
-import type { RunnerEvent } from '../src/runner/runner-event.ts'
+import type { RunnerEvent } from '../src/runner/runner-needs.ts'
 import { Timetable } from '../src/runner/timetable.ts'
 
 const HOUR = 3_600_000

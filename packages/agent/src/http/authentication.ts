@@ -24,6 +24,8 @@ export interface Caller {
   readonly permission: Permission | null
   /** An access token with which a voter may do what this node may not; empty for none. */
   readonly token: string
+  /** Set for a caller on this machine who has the rights of the agent's account. */
+  readonly isLocal?: true
   /** Set for a caller whose network may read metrics and health without a token. */
   readonly monitors?: true
 }
@@ -33,9 +35,9 @@ declare module 'fastify' {
 }
 
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
-const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '' }
+const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
 const MONITOR: Caller = { ...ANONYMOUS, name: 'monitor', monitors: true }
-const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '' }
+const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '', isLocal: true }
 
 export interface AuthenticationNeeds {
   /** Which listener a request came from. */

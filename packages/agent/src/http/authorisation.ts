@@ -30,7 +30,7 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
 }
 
 /** Operators write resources, but not those that give rights. @throws {HivemindError} HIVE_API_FORBIDDEN */
-export function checkDraft (caller: Caller, control: Pick<Applied, 'resources'>, draft: Draft): void {
+export function checkDraft (caller: Caller, control: Pick<Applied, 'resources' | 'kinds'>, draft: Draft): void {
   if (caller.permission !== 'admin' && givesRights(control, draft)) requirePermission(caller, 'admin', 'this change')
 }
 

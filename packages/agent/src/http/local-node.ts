@@ -10,7 +10,7 @@ import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/local-status.ts'
 import type { RoleReach } from '../roles/reach/role-reach.ts'
-import type { RoleDescription } from '../roles/roles.ts'
+import type { RoleDescription } from '../roles/role-inspection.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 
 /** A log entry as the API shows it. */
@@ -120,7 +120,7 @@ export interface LocalNode {
   /** Ask roles whether they can use a resource, before it is written. @throws {HivemindError} HIVE_ROLE_DECLINED */
   checkResource (resource: ResourceRow): Promise<void>
   /** Sends requests to roles, here and on other nodes. */
-  roleReach (): Promise<Pick<RoleReach, 'askAny' | 'askSoon' | 'askAll' | 'askNode'>>
+  roleReach (): Promise<Pick<RoleReach, 'askAny' | 'askSoon' | 'askAll' | 'askNode' | 'askStandby' | 'query'>>
   /** Ask a voter about secrets, this node first if it votes. @throws {HivemindError} HIVE_SECRET_* */
   askVoter: AskVoter
   /** Give the keys of secrets to other voters, before this one leaves. @throws {HivemindError} HIVE_SECRET_LOCKED */

@@ -15,9 +15,11 @@ import type { CodeUsage, RoleCode } from './code/role-code.ts'
 import type { EventHistoryNeeds } from './event-history.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import { hasPrograms } from './program-file.ts'
+import { ROLE_CALLS } from './reach/call-names.ts'
 import type { HandlerNeeds } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
-import type { RoleDescription, Roles, RolesNeeds } from './roles.ts'
+import type { RoleDescription, RoleInspection } from './role-inspection.ts'
+import type { Roles, RolesNeeds } from './roles.ts'
 import { secretCalls } from './secret-calls.ts'
 
 const NO_CONTENTS: ReadonlyMap<string, StoredContents> = new Map()
@@ -53,9 +55,6 @@ function onTopics (kernel: Kernel, listener: () => void): () => void {
     listener()
   }
 }
-
-/** Calls of other agents about roles (reach/handlers.ts). */
-const ROLE_CALLS = ['role-ask', 'role-status', 'role-commands', 'role-facts']
 
 export class RoleLoader {
   readonly broadcasts: Broadcasts
@@ -171,12 +170,12 @@ export class RoleLoader {
     share: async (...args) => await (await this.#load()).code.share(...args)
   }
 
-  async describe (...args: Parameters<Roles['describe']>): Promise<RoleDescription> {
-    return await (await this.#load()).describe(...args)
+  async describe (...args: Parameters<RoleInspection['describe']>): Promise<RoleDescription> {
+    return await (await this.#load()).inspection.describe(...args)
   }
 
-  async examine (...args: Parameters<Roles['examine']>): ReturnType<Roles['examine']> {
-    return await (await this.#load()).examine(...args)
+  async examine (...args: Parameters<RoleInspection['examine']>): ReturnType<RoleInspection['examine']> {
+    return await (await this.#load()).inspection.examine(...args)
   }
 
   async stop (): Promise<void> {

@@ -17,6 +17,10 @@ export interface LocalRoleStatus {
   readonly problem: string
   readonly report: string
   readonly rssBytes: number
+  /** The revision of the role that its process runs. Agents of 0.1.1 send neither this nor `missingPackages`. */
+  readonly revision?: number
+  /** System packages that it needs and this node lacks. */
+  readonly missingPackages?: readonly string[]
   /** Its last lines of output. */
   readonly words: readonly string[]
 }

@@ -1,8 +1,8 @@
 /** Pending calls: requests to a role process (`hivemind role ask`) that wait for their answer. */
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
 import { type FromRole, roleErrorOf, roleErrors } from '@hivemind/role/protocol'
-import { StreamedAnswer } from './reach/answers.ts'
+import { StreamedAnswer, WrittenAnswer } from './reach/answers.ts'
 
 const PENDING_CALLS_MAX = 64
 
@@ -37,10 +37,12 @@ export class PendingCalls {
     }
   }
 
-  answer ({ id, value, refusal: error, streams }: FromRole & { type: 'answered' }): void {
+  answer ({ id, value, refusal: error, streams, written }: FromRole & { type: 'answered' }): void {
     const call = this.#calls.get(id)
-    if (error === null) call?.resolve(streams === true ? new StreamedAnswer(id) : value)
-    else call?.reject(new HivemindError(detailsOf(error)))
+    if (error !== null)
+      call?.reject(new HivemindError({ ...detailsOf(error), ...error.notFound === true && { exit: EXIT.notFound } }))
+    else if (streams === true) call?.resolve(new StreamedAnswer(id))
+    else call?.resolve(written === undefined ? value : new WrittenAnswer(value, written))
   }
 
   /** The process exited, so no answer will come. */

@@ -5,9 +5,10 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { NodeId } from '@hivemind/base'
-import { type Draft, errorFromCode } from '@hivemind/control'
+import { type Control, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import type { RoleRequestHandler } from './role-requests.ts'
 
 export interface ProposalsNeeds {
   readonly self: { readonly id: NodeId, readonly name: string }
@@ -43,14 +44,15 @@ export class Proposals {
     if (this.#pending >= PROPOSALS_MAX)
       return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
     this.#pending++
-    const answer = await this.#needs.request({ type: 'propose', drafts: [this.#draft(role, proposal)] }, PROPOSAL_MS)
+    const draft = draftOf(this.#needs.self, role, proposal)
+    const answer = await this.#needs.request({ type: 'propose', drafts: [draft] }, PROPOSAL_MS)
     const [result] = answer.type === 'proposed' ? answer.results : []
     const problem = result?.type === 'applied' ? await this.#untilSent(result.index) : null
     this.#pending--
     if (problem !== null) return refuse('HIVE_ROLE_BEHIND', problem)
     if (result?.type === 'applied') {
-      const { index, term, epoch } = result
-      return send({ type: 'answer', id, place: { index, term, epoch }, refusal: null })
+      const { index, term, epoch, txid } = result
+      return send({ type: 'answer', id, place: { index, term, epoch, txid }, refusal: null })
     }
     const error = result?.error ?? (answer.type === 'refused' ? answer.error : null)
     refuse(error?.code ?? 'HIVE_ROLE_PROTOCOL', error?.message ?? 'the leader gave no answer')
@@ -67,7 +69,7 @@ export class Proposals {
     if (this.#pendingBatches === BATCHES_MAX)
       return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
     this.#pendingBatches++
-    const drafts = data.facts.map(fact => this.#draft(role, { fence, fact, cause: data.cause }))
+    const drafts = data.facts.map(fact => draftOf(this.#needs.self, role, { ...data, fence, fact }))
     const answer = await this.#needs.request({ type: 'propose', drafts }, PROPOSAL_MS)
     const results = answer.type === 'proposed' ? answer.results : []
     const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
@@ -76,7 +78,7 @@ export class Proposals {
     if (answer.type === 'refused') return refuse(answer.error)
     if (problem !== null) return refuse({ code: 'HIVE_ROLE_BEHIND', message: problem })
     const value: BatchAnswer = results.map(result => result.type === 'applied'
-      ? { index: result.index, term: result.term, epoch: result.epoch }
+      ? { index: result.index, term: result.term, epoch: result.epoch, txid: result.txid }
       : { code: result.error.code, message: result.error.message.slice(0, 1_000) })
     send({ type: 'reply', id, value, refusal: null })
   }
@@ -119,12 +121,27 @@ export class Proposals {
       this.#unseen.add(one)
     })
   }
+}
 
-  #draft (role: string, { fence, fact, cause }: Pick<Proposal, 'fence' | 'fact' | 'cause'>): Draft {
-    const { self } = this.#needs
-    return {
-      type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), actor: `role:${role}@${self.name}`,
-      cause, reason: '', trace: '', session: '', sequence: 0, body: { role, member: self.id, fence, fact }
-    }
+function draftOf (
+  self: ProposalsNeeds['self'], role: string,
+  { fence, fact, cause, reason = '' }: Pick<Proposal, 'fence' | 'fact' | 'cause' | 'reason'>
+): Draft {
+  return {
+    type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), actor: `role:${role}@${self.name}`,
+    cause, reason, trace: '', session: '', sequence: 0, body: { role, member: self.id, fence, fact }
   }
+}
+
+/** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
+export const checkWrites = (
+  { self, control }: Pick<ProposalsNeeds, 'self'> & { readonly control: () => Readonly<Control> }
+): RoleRequestHandler => ({ role, fence }, input): BatchAnswer => {
+  const { facts, cause } = batchInput.parse(input)
+  return facts.map(fact => {
+    const error = precheck(control(), draftOf(self, role.id, { fence, fact, cause }))
+    return error === null
+      ? { index: control().appliedIndex, term: 0, epoch: 0 }
+      : { code: error.code, message: error.message.slice(0, 1_000) }
+  })
 }

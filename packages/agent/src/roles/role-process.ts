@@ -69,6 +69,8 @@ export class RoleProcess {
   #killReason: string | null = null
   #exited = false
   #reconcilingMs = 0
+  /** System packages that the role needs and this node lacks. */
+  missingPackages: readonly string[] = []
   /** Time that the role may need to clean up. */
   #releaseMs = 0
   #revokeTimer: NodeJS.Timeout | undefined
@@ -177,6 +179,7 @@ export class RoleProcess {
     if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.
     if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
     if (message.type === 'revoked') clearTimeout(this.#revokeTimer)
+    if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
     if (message.type !== 'pong') return this.#needs.received(message)
     this.#reconcilingMs = message.reconcilingMs ?? 0
   }

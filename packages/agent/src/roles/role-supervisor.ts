@@ -5,7 +5,7 @@
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
 import type { Role } from '@hivemind/control'
-import { type ActionResult, bootMs, type FromRole, type ReleaseReason } from '@hivemind/role/protocol'
+import { type ActionResult, type AskTerms, bootMs, type FromRole, type ReleaseReason } from '@hivemind/role/protocol'
 import { BroadcastDelivery } from './broadcast-delivery.ts'
 import { versionProblem } from './code-version.ts'
 import type { DesiredState, RoleSupervisorNeeds } from './desired-state.ts'
@@ -112,22 +112,25 @@ export class RoleSupervisor {
    *
    * @throws {HivemindError} HIVE_ROLE_ELSEWHERE, HIVE_ROLE_ASK, HIVE_ROLE_DECLINED, HIVE_BUSY, HIVE_TIMEOUT
    */
-  async ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, passedOn = false): Promise<unknown> {
+  async ask (
+    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  ): Promise<unknown> {
     const process = this.#process
     const send = process === null || this.#phase !== 'working'
       ? null
-      : (id: number): void => process.send({ type: 'ask', id, ask, input, readsOnly, passedOn })
+      : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
     return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs)
   }
 
   localStatus (): LocalRoleStatus {
     const { reconciledIndex, report, problem, ready } = this.#progress
-    const { lastLines = [], reconcilingMs = 0 } = this.#process ?? {}
+    const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
     const refused = this.#refused || this.#launch.problem
     return {
       state: refused === '' ? stateOf(this.#phase, problem !== '', ready) : 'refused',
       pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
-      reconciledIndex, report, reconcilingMs,
+      reconciledIndex, report, reconcilingMs, missingPackages,
+      revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
       problem: refused || problem || this.settings.problem, rssBytes: this.#process?.rssBytes() ?? 0,
       words: lastLines.length > 0 ? lastLines : this.#lastLines
     }

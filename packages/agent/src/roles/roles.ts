@@ -1,16 +1,16 @@
 /**
- * The roles of this node: supervises those that it holds, and reads the manifest of a role before it is enabled.
+ * The roles of this node: supervises those that it holds.
  *
  * Loaded with the first role.
  */
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, fenceOf, heldBack, type Role, type RoleSpec, roleAt, runsOn } from '@hivemind/control'
+import { type Control, fenceOf, type Role, roleAt, } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
 import type { Answer, Request } from '@hivemind/kernel'
 import {
-  bootMs, DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, protocolProblem, type ResourceRow, roleErrorOf
+  bootMs, CHECK_REQUEST, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -24,17 +24,18 @@ import { HeldRoles, releasedFence } from './held-roles.ts'
 import type { Sourced } from './launch-preparation.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import { type MembershipNeeds, membershipRequests } from './membership.ts'
-import { detailsOf } from './pending-calls.ts'
+import { checkWrites } from './proposals.ts'
 import { ResourceChecks } from './resource-checks.ts'
 import { resourceRequests } from './resource-requests.ts'
 import { RoleFootprint } from './role-footprint.ts'
+import { RoleInspection } from './role-inspection.ts'
 import { needsLease, RoleLeases, type RoleLeasesNeeds } from './role-leases.ts'
-import { RoleProcess, type RoleProcessNeeds } from './role-process.ts'
 import { RoleRequests } from './role-requests.ts'
 import { RoleSecrets, type RoleSecretsNeeds } from './role-secrets.ts'
 import { RoleSupervisor } from './role-supervisor.ts'
 import { RollingUpdate } from './rolling-update.ts'
 import { silenceRequests } from './silence.ts'
+import { StandbyProcesses } from './standby-process.ts'
 import type { Topics } from './state-updates.ts'
 import { TaskRunner } from './task-runner.ts'
 
@@ -61,12 +62,8 @@ export interface RolesNeeds
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
-/** The manifest of a role and its configuration, as the entry that enables it holds them. */
-export interface RoleDescription extends RoleSpec { readonly name: string }
-
 /** A lost quorum changes no entry, so it is looked for at this interval. */
 const RECONCILE_MS = 250
-const DESCRIBE_MS = 15_000
 
 export class Roles {
   readonly #needs: RolesNeeds
@@ -77,12 +74,14 @@ export class Roles {
   readonly #rollingUpdate: RollingUpdate
   readonly #held: HeldRoles
   readonly #leases: RoleLeases
-  readonly #resourceChecks: ResourceChecks
+  readonly #checks: ResourceChecks
+  readonly #standby: StandbyProcesses
   readonly #footprint: RoleFootprint
   readonly #requests: RoleRequests
   readonly #secrets: RoleSecrets
   readonly #sources: RoleSources
   readonly code: RoleCode
+  readonly inspection: RoleInspection
   /** Roles whose process is stopping: the next process of a role starts when the last one has exited. */
   readonly #stopping = new Set<string>()
   #stopped = false
@@ -92,6 +91,9 @@ export class Roles {
     const { self, control, degraded, request, log, dataDirectory } = needs
     this.code = new RoleCode({ self: self.id, control, calls: needs.calls, dataDirectory, log })
     this.#sources = new RoleSources({ dataDirectory, main: this.#main, code: this.code })
+    this.inspection = new RoleInspection({
+      ...needs, main: this.#main, sources: this.#sources, presentSettings: () => this.#presentSettings()
+    })
     this.#tasks = new TaskRunner({
       self, control, degraded, request, log, directory: join(dataDirectory, 'roles', '.outcomes'),
       actionRunner: role => this.#supervisors.get(role)
@@ -101,24 +103,24 @@ export class Roles {
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) needs.publishFacts(facts) })
     this.#leases = new RoleLeases({
       self: self.id, control, endedGrants: needs.endedGrants, catchUp: needs.catchUp, silentMs: needs.silentMs,
-      now: bootMs,
-      startedMs: bootMs() - process.uptime() * 1_000,
-      lastFence: role => this.#held.fenceOf(role),
+      now: bootMs, startedMs: bootMs() - process.uptime() * 1_000, lastFence: role => this.#held.fenceOf(role),
       releasedFence: (member, role) => releasedFence(needs.hostFacts(member), role),
       changed: () => this.reconcile()
     })
-    this.#resourceChecks = new ResourceChecks({
-      control, topics: needs.topics, present: role => this.#supervisors.get(role),
-      start: async (role, events) => await this.#startChecker(role, events)
+    const reads = { resource: resourceRequests(needs), ...eventRequests(needs) }
+    this.#standby = new StandbyProcesses({
+      control, topics: needs.topics, requests: new RoleRequests(reads),
+      start: async (role, events) => await this.inspection.start(role, events)
     })
+    this.#checks = new ResourceChecks({ control, present: role => this.#supervisors.get(role), standby: this.#standby })
     this.#footprint = new RoleFootprint({
       ...needs, node: self.name, directoryOf: role => this.#directory(role),
       supervisorNeeds: role => this.#supervisorNeeds(role)
     })
     this.#requests = new RoleRequests({
-      resource: resourceRequests(needs), ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts),
-      ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...eventRequests(needs),
-      ...silenceRequests(needs), ...this.#footprint.handlers
+      ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
+      ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
+      [CHECK_REQUEST]: checkWrites(needs)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()
@@ -180,25 +182,20 @@ export class Roles {
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} does not work on ${self.name}`))
   }
 
+  /** Send a query to a role's code on this node, which need not hold it. @throws {HivemindError} as `ask` */
+  async askStandby (name: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
+    const role = this.#needs.control().roles.get(name)
+    if (role === undefined) throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `no role "${name}" is enabled`))
+    return await this.#standby.of(role, true).ask(ask, input, true, deadlineMs)
+  }
+
   /** Ask the roles that watch its kind whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED */
   async checkResource (resource: ResourceRow): Promise<void> {
     this.reconcile() // They get what was written before.
-    const problem = await this.#resourceChecks.check(resource)
+    const problem = await this.#checks.check(resource)
     if (problem === null) return
     const message = `cannot write ${resource.kind}/${resource.name}: ${problem}`
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
-  }
-
-  async #startChecker (
-    { id, source, config, user }: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
-  ): Promise<RoleProcess> {
-    const { self, log } = this.#needs
-    const directory = this.#directory(user === undefined ? '.described' : `.described-${user}`)
-    const { account, path } = await this.#sources.prepare({ source, user }, directory)
-    const process = new RoleProcess({ role: id, main: this.#main, directory, account, log, ...events })
-    const proposed = { runsHere: false, present: {} }
-    process.send({ type: 'begin', path, self, config: { ...config }, proposed })
-    return process
   }
 
   async stop (): Promise<void> {
@@ -206,77 +203,15 @@ export class Roles {
     clearInterval(this.#timer)
     this.#tasks.stop()
     this.code.stop()
-    this.#resourceChecks.stop()
+    this.#standby.stop()
     await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop('stopping')))
     await this.#footprint.stop()
-  }
-
-  /**
-   * Load a role's code in a process of its own, read its manifest, and let it check its settings.
-   *
-   * @param user - the account that the code runs as, by default the agent's own
-   * @param runsHere - whether the role may run on this node, so that the settings must be usable here
-   * @throws {HivemindError} HIVE_ROLE_LOAD, HIVE_ROLE_MANIFEST, HIVE_ROLE_CONFIG, HIVE_ROLE_ENDED, HIVE_ROLE_USER
-   */
-  async describe (
-    source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
-  ): Promise<RoleDescription> {
-    const { self, log } = this.#needs
-    const directory = this.#directory(user === undefined ? '.described' : `.described-${user}`)
-    const { account, path } = await this.#sources.prepare({ source, user }, directory)
-    const hello = await new Promise<FromRole | string>(resolve => {
-      const process = new RoleProcess({
-        role: 'described', main: this.#main, directory, account, log,
-        limits: { ...DEFAULT_LIMITS, nice: 0 }, // Somebody waits for it.
-        received: message => { resolve(message); process.kill('its manifest was read') },
-        exited: reason => resolve([reason, ...process.lastLines].join('; '))
-      })
-      setTimeout(() => process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`), DESCRIBE_MS).unref()
-      const proposed = { runsHere, present: this.#presentSettings(), ...this.#enabledRoles() }
-      process.send({ type: 'begin', path, self, config: { ...config }, proposed })
-    })
-    if (typeof hello === 'string')
-      throw new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', `${path}: ${hello.slice(0, 2_000)}`))
-    if (hello.type === 'unfit') throw new HivemindError(detailsOf(hello.refusal))
-    if (hello.type !== 'hello')
-      throw new HivemindError(roleErrorOf('HIVE_ROLE_PROTOCOL', `${path} sent ${hello.type} before its manifest`))
-    const mismatch = protocolProblem(hello.protocol)
-    if (mismatch !== null) throw new HivemindError(roleErrorOf('HIVE_ROLE_VERSION', `${path}: ${mismatch}`))
-    const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes, actions } =
-      hello.manifest
-    const { publishes, feedKiB, observes, processes, kinds } = hello.manifest
-    const { feeds, ...watched } = watches
-    return {
-      name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
-      // Members of an earlier release do not know feeds, and need the form without them when a role watches none.
-      watches: feeds.length === 0 ? watched : { ...watched, feeds },
-      ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
-      ...observes.length === 0 ? {} : { observes },
-      config: hello.config, ...(actions.length === 0 ? {} : { actions }),
-      ...(processes.length === 0 ? {} : { processes }),
-      ...(kinds.length === 0 ? {} : { kinds })
-    }
-  }
-
-  #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
-    const control = this.#needs.control()
-    const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
-    return { enabled, isMixed: heldBack(control).length > 0 }
   }
 
   /** Settings with which roles work here, by role. */
   #presentSettings (): Record<string, Record<string, unknown>> {
     return Object.fromEntries([...this.#supervisors].flatMap(([name, { presentSettings }]) =>
       presentSettings === null ? [] : [[name, { ...presentSettings }]]))
-  }
-
-  /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
-  async examine (
-    role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
-  ): Promise<RoleDescription & { fits: boolean }> {
-    const runsHere = runsOn(this.#needs.control(), role, this.#needs.self.id)
-    const found = await this.describe(role.source, role.config, role.user, runsHere)
-    return { ...found, fits: found.name === role.id && isCompatible(found.version, role.version) }
   }
 
   #directory (role: string): string { return join(this.#needs.dataDirectory, 'roles', role) }

@@ -116,7 +116,10 @@ t.test('a role runs as its account in its own directory, and cannot read files o
   const owners = [statSync(directory).uid, statSync(join(directory, 'kept')).uid]
   t.same(owners, [uid, uid], 'files of an earlier run now belong to it')
   t.equal(statSync(beside).uid, 0, 'a link is not followed')
-  t.match(await node.roles.describe({ type: 'path', at: code }, {}, USER), { name: 'pages', version: '1.0.0' })
+  t.match(await node.roles.inspection.describe({ type: 'path', at: code }, {}, USER), {
+    name: 'pages',
+    version: '1.0.0'
+  })
 
   node.enable(2, { user: undefined } as never)
   const again = await node.until(({ state, report }) => state === 'ready' && report.startsWith('0'))
@@ -141,7 +144,7 @@ t.test('a role whose account is missing, or cannot read its code, is refused wit
   t.match(denied, { state: 'refused', problem: new RegExp(`cannot run as "${USER}" here: it may not read ${code}`) })
   t.equal(statSync(home).mode & 0o777, 0o755, 'no permission was changed')
   t.notOk(existsSync(join(directory, 'mine')))
-  await t.rejects(node.roles.describe({ type: 'path', at: code }, {}, USER), { code: 'HIVE_ROLE_USER' })
+  await t.rejects(node.roles.inspection.describe({ type: 'path', at: code }, {}, USER), { code: 'HIVE_ROLE_USER' })
   chmodSync(code, 0o755)
   node.enable(3, { user: USER })
   await node.until(({ state }) => state === 'ready')

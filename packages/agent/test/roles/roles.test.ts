@@ -211,7 +211,7 @@ t.test('in a rolling update, the node whose turn it is runs the new version and 
 t.test('a role that cannot be enabled is refused with the reason', async t => {
   const { roles } = makeNode()
   const refused = async (at: string, code: string, config = {}): Promise<unknown> =>
-    await t.rejects(roles.describe({ type: 'path', at }, config), { code }, code)
+    await t.rejects(roles.inspection.describe({ type: 'path', at }, config), { code }, code)
   await Promise.all([
     refused(join(root, 'nothing'), 'HIVE_ROLE_LOAD'),
     refused(writeRole('broken', 'export const x = {'), 'HIVE_ROLE_LOAD'),

@@ -22,6 +22,10 @@ export interface RoleRequest extends CallOptions {
   readonly on?: string | undefined
   /** Send it as a query, which needs read access only. */
   readonly reads?: boolean
+  /** For the entries that the role writes. */
+  readonly reason?: string | undefined
+  /** Only check it. A request that does not declare this is refused. */
+  readonly dryRun?: boolean | undefined
 }
 
 /** One reply; or the values of a streamed answer, and with `on: 'all'` those of each holder. */
@@ -38,13 +42,13 @@ export type RoleReply =
 export async function askRole (
   transport: Transport, request: RoleRequest & { readonly deadlineMs: number }, closing: AbortSignal
 ): Promise<RoleReply> {
-  const { role: name, ask, input = {}, on, reads = false, deadlineMs, signal } = request
-  const route = reads ? 'role-look' : 'role-ask'
+  const { role: name, ask, input = {}, on, reads = false, reason, dryRun = false, deadlineMs, signal } = request
+  const route = reads && !dryRun ? 'role-look' : 'role-ask'
   const where = on === undefined ? {} : { on } // Agents of 0.1.0 refuse the field.
   const params = { name, ask }
-  const { method, path, body } = requestFor(route, reads
+  const { method, path, body } = requestFor(route, route === 'role-look'
     ? { params, query: { input: JSON.stringify(input), ...where } }
-    : { params, body: { input, ...where } })
+    : { params, body: { input, ...where, ...reason !== undefined && { reason }, ...dryRun && { dryRun } } })
   const deadline = new Deadline(deadlineMs, API_TIMES.graceMs, signal, closing)
   const ended = AbortSignal.any([closing, ...signal === undefined ? [] : [signal]])
   const headers = { accept: `application/json, ${NDJSON}`, [DEADLINE_HEADER]: String(deadlineMs) }

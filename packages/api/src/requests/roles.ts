@@ -62,7 +62,9 @@ const on = z.string().min(1).max(128).optional().meta({
   description: 'Name or ID of the holder to ask, or `all`. By default this member answers if it holds the role, ' +
     'otherwise a holder that can be reached.'
 })
-export const askBody = z.strictObject({ input: z.json().default({}), on })
+export const askBody = z.strictObject({
+  input: z.json().default({}), on, reason: reason.optional(), dryRun: dryRun.optional()
+})
 export const askQuery = z.strictObject({
   input: z.string().max(8_192).default('{}').meta({ description: 'Input as JSON.' }), on
 })

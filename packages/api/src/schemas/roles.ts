@@ -22,6 +22,8 @@ export const roleHere = z.object({
   problem: z.string(),
   report: z.string().meta({ description: 'Status text of the role.' }),
   rssBytes: count,
+  revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
+  missingPackages: words.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
   words: words.meta({ description: 'The latest lines of output.' })
 }).meta({ id: 'RoleHere' })
 export type RoleHere = z.output<typeof roleHere>
@@ -111,10 +113,12 @@ export const codeShared = z.object({
     .meta({ description: 'What each voter has.' })
 }).meta({ id: 'RoleCodeShared' })
 export type RoleCodeShared = z.output<typeof codeShared>
+const lastWrite = written.optional().meta({ description: 'The last entry that the role has written for the request.' })
 /** An answer, or a value of a streamed one; `problem` instead if there is none. */
 export const roleAnswerRow = z.object({
   node: z.string().meta({ description: 'Name of the member that answers.' }),
   value: z.json().optional(),
+  written: lastWrite,
   problem: problem.optional()
 }).meta({ id: 'RoleAnswerRow' })
 export type RoleAnswerRow = z.output<typeof roleAnswerRow>
@@ -124,6 +128,8 @@ export const roleAnswer = z.object({
   ask: z.string(),
   answer: z.json().meta({ description: 'The answer; a list of its values if it is streamed; null with `on=all`.' }),
   node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
+  written: lastWrite,
+  fromLog: z.boolean().optional().meta({ description: 'True if no holder has answered: this is what the log says.' }),
   answers: z.array(roleAnswerRow).optional().meta({ description: 'The answers of all holders, with `on=all`.' })
 }).meta({ id: 'RoleAnswer' })
 export type RoleAnswer = z.output<typeof roleAnswer>
@@ -154,11 +160,20 @@ export const roleCommands = z.object({
     reads: z.boolean().meta({ description: 'Whether read access is enough.' }),
     fields: z.array(z.object({
       name: z.string(), about: z.string(), kind: z.enum(['flag', 'text', 'number', 'list', 'file', 'path', 'json']),
-      required: z.boolean(), choices: words.optional(), default: z.string().optional()
+      required: z.boolean(), choices: words.optional(), default: z.string().optional(),
+      option: z.string().optional().meta({ description: 'Name of the option. By default it follows from `name`.' }),
+      pairs: z.boolean().optional().meta({ description: 'An object of texts, which can be given as KEY=VALUE.' }),
+      split: z.boolean().optional().meta({ description: 'False for a list that is not split at commas.' }),
+      join: z.string().optional().meta({ description: 'What joins the values of a text that may be repeated.' })
     })).meta({ description: 'Options and arguments: the fields of its input.' }),
     arguments: words.meta({ description: 'Fields that are given without their names, in this order.' }),
     columns: words.meta({ description: 'Fields of the answer for a table; empty for JSON.' }),
     problems: z.string().optional().meta({ description: 'Field of the answer with a list of what was refused.' }),
+    format: z.enum(['json', 'fields']).optional().meta({ description: 'How an answer without columns is shown.' }),
+    notes: z.string().optional().meta({ description: 'Field of the answer with sentences to print below it.' }),
+    confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
+    dryRun: z.boolean().optional().meta({ description: 'Whether its request can be tried without an effect.' }),
+    fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
     next: z.object({ role: roleName, ask: z.string(), reads: z.boolean() }).optional().meta({
       description: 'Request to another role, whose input is the answer. Its field `on` names the node to ask.'
     }),

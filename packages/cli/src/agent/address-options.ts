@@ -14,6 +14,7 @@ export const addressOptions = {
   listen: {
     kind: 'text',
     value: 'ADDR',
+    repeats: ',',
     about: 'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 at the address of the default route; ' +
       'the agent follows when that changes. 0.0.0.0:7400 listens on all IPv4 interfaces, [::]:7400 on all.'
   },

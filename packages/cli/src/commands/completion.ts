@@ -8,7 +8,7 @@ const SHELLS = ['bash', 'zsh', 'fish'] as const
 export const completion = defineCommand({
   name: 'completion',
   about: 'Print the completion script for a shell.',
-  details: 'It includes the commands of the roles that are enabled now, if an agent answers.',
+  details: 'It includes the commands of all shipped roles, and those of your own roles if an agent answers.',
   examples: [
     'source <(hivemind completion bash)',
     'source <(hivemind completion zsh)',
@@ -21,9 +21,9 @@ export const completion = defineCommand({
     if (known === undefined) throw usageError(`SHELL must be ${alternatives(SHELLS)}; found ` +
       `"${shell}"${didYouMean(shell, SHELLS)}`)
     const { completionScript } = await import('../framework/completion.ts')
-    const { loadAll } = await import('../framework/help.ts')
-    const { allRoleCommands } = await import('../framework/role-command-lookup.ts')
-    const ofRoles = await allRoleCommands(context.globals, context.io)
+    const { loadAll } = await import('../framework/catalogue.ts')
+    const { allTeamCommands } = await import('../framework/roles/team-commands.ts')
+    const ofRoles = await allTeamCommands(context.globals, context.io)
     context.output.writeFile(completionScript(known, [...await loadAll(), ...ofRoles]))
     return EXIT.ok
   }

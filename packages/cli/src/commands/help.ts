@@ -12,23 +12,16 @@ export const help = defineCommand({
   operands: [{ name: 'COMMAND', about: 'Name of a command.', optional: true, many: true }],
   options: {},
   async run ({ operands }, context) {
-    const { commandHelp, groupHelp, overview, reference } = await import('../framework/help.ts')
-    const { output } = context
+    const { helpFor, reference } = await import('../framework/help.ts')
+    const { output, io, globals } = context
     if (output.form !== 'table') {
       output.show({ kind: 'CommandList', items: await reference(), text: () => '' })
       return EXIT.ok
     }
-    const found = findCommand(operands)
+    const found = await findCommand(operands, io, globals)
     if (found.type === 'command' && found.rest.length > 0)
-      throw usageError(`"${found.name}" has no command "${found.rest[0]}"`)
-    const { commands } = await import('./index.ts')
-    output.write(
-      found.type === 'nothing'
-        ? await overview()
-        : found.type === 'group'
-          ? await groupHelp(found.name)
-          : commandHelp(await commands[found.name]())
-    )
+      throw usageError(`"${found.command.name}" has no command "${found.rest[0]}"`)
+    output.write(await helpFor(found, io, globals))
     return EXIT.ok
   }
 })

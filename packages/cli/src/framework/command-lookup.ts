@@ -1,7 +1,10 @@
 /** Finds the command that a command line names, with aliases and global options in front of it. */
-import { didYouMean } from '@hivemind/base'
-import { type CommandName, commands, groups } from '../commands/index.ts'
+import { BUILT_IN_COMMANDS, didYouMean } from '@hivemind/base'
+import { type CommandName, commands } from '../commands/index.ts'
+import type { AnyCommand } from './command.ts'
+import type { CommandIo } from './context.ts'
 import { globalOptions, usageError } from './options.ts'
+import type { Location } from './roles/team-commands.ts'
 
 /** Aliases of nouns. */
 export const ALIASES: Readonly<Record<string, string>> = {
@@ -24,52 +27,51 @@ export const ALIASES: Readonly<Record<string, string>> = {
   recovery: 'recover'
 }
 /** Aliases of verbs. */
-const VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove', delete: 'remove', get: 'show' }
+export const VERBS: Readonly<Record<string, string>> = { ls: 'list', rm: 'remove', delete: 'remove', get: 'show' }
 
-export type Found =
-  | { readonly type: 'command', readonly name: CommandName, readonly rest: readonly string[] }
-  | { readonly type: 'group', readonly name: string, readonly rest: readonly string[] }
-  | { readonly type: 'nothing', readonly rest: readonly string[] }
+/** `rest` holds the other words of the command line, in their order. */
+export type Found = { readonly rest: readonly string[] } & (
+  | { readonly type: 'command', readonly command: AnyCommand }
+  | { readonly type: 'group', readonly name: string, readonly commands: readonly AnyCommand[] }
+  | { readonly type: 'nothing' }
+)
 
 /**
- * Find the command. `rest` holds the other words in their order.
+ * Find the command. Only for a word that is not reserved is the agent asked, about the commands of a team's roles.
  *
+ * @param location - of the agent; by default where the command line says
  * @throws {HivemindError} HIVE_CLI_USAGE when there is no such command
  */
-export function findCommand (argv: readonly string[]): Found {
+export async function findCommand (argv: readonly string[], io: CommandIo, location?: Location): Promise<Found> {
   const [first, second] = commandWords(argv)
   if (first === undefined) return { type: 'nothing', rest: argv }
+  if (!BUILT_IN_COMMANDS.includes(first.word))
+    return await (await import('./roles/lookup.ts')).findRoleCommand(argv, io, location)
   const noun = ALIASES[first.word] ?? first.word
   const rest = argv.filter((_, at) => at !== first.at)
-  const both = `${noun} ${second?.word}`
-  if (isCommand(noun) && isCommand(both)) // Such as `broadcast` and `broadcast watch`.
-    return { type: 'command', name: both, rest: argv.filter((_, at) => at !== first.at && at !== second?.at) }
-  if (isCommand(noun)) return { type: 'command', name: noun, rest }
-  if (!(noun in groups))
-    throw usageError(
-      `there is no command "${first.word}"${didYouMean(first.word, topWords())}`,
-      'Show all commands: hivemind help.'
-    )
-  if (second === undefined) return { type: 'group', name: noun, rest }
   const verbs = verbsOf(noun)
-  const verb = verbs.includes(second.word) ? second.word : VERBS[second.word] ?? second.word
+  const verb = second === undefined || verbs.includes(second.word) ? second?.word : VERBS[second.word]
   const name = `${noun} ${verb}`
-  if (!isCommand(name))
-    throw usageError(
-      `"${noun}" has no command "${second.word}"${didYouMean(second.word, verbs)}`,
-      `Commands of "${noun}": ${verbs.join(', ')}.`
-    )
-  return { type: 'command', name, rest: argv.filter((_, at) => at !== first.at && at !== second.at) }
+  if (isCommand(name))
+    return {
+      type: 'command',
+      command: await commands[name](),
+      rest: argv.filter((_, at) => at !== first.at && at !== second?.at)
+    }
+  if (isCommand(noun)) return { type: 'command', command: await commands[noun](), rest }
+  if (second === undefined)
+    return { type: 'group', name: noun, commands: await (await import('./catalogue.ts')).commandsUnder(noun), rest }
+  throw usageError(
+    `"${noun}" has no command "${second.word}"${didYouMean(second.word, verbs)}`,
+    `Commands of "${noun}": ${verbs.join(', ')}.`
+  )
 }
 
 const isCommand = (name: string): name is CommandName => Object.hasOwn(commands, name)
 
 /** The verbs of a noun, in the order of the table. */
-export const verbsOf = (noun: string): string[] =>
+const verbsOf = (noun: string): string[] =>
   Object.keys(commands).filter(name => name.startsWith(`${noun} `)).map(name => name.slice(noun.length + 1))
-
-/** Every noun and one-word command, in the order of the table. */
-export const topWords = (): string[] => [...new Set(Object.keys(commands).map(name => name.split(' ')[0] ?? ''))]
 
 /** The first two words that are neither options nor values of options. */
 export function commandWords (argv: readonly string[]): Array<{ word: string, at: number }> {

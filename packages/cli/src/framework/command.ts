@@ -22,15 +22,20 @@ export interface OptionRow {
   readonly minimum?: number
   /** Unit of a duration that is only a number. The default is an error that asks for a unit. */
   readonly plain?: 's'
+  /**
+   * For a text that may be given several times: `true` to get all values, or `,` to get them as one list with commas.
+   * Of any other option the last value counts, with a warning.
+   */
+  readonly repeats?: true | ','
 }
 export type OptionTable = Readonly<Record<string, OptionRow>>
 
 type Read<Kind extends OptionKind> = Kind extends 'flag' ? boolean : Kind extends 'text' ? string : number
 type ValueOf<Row extends OptionRow> = Row['kind'] extends 'flag'
   ? boolean
-  : Row extends { readonly default: string }
-    ? Read<Row['kind']>
-    : Read<Row['kind']> | undefined
+  : Row extends { readonly repeats: true }
+    ? readonly string[] | undefined
+    : Row extends { readonly default: string } ? Read<Row['kind']> : Read<Row['kind']> | undefined
 
 /** The parsed options of a table. */
 export type Values<Table extends OptionTable> = { readonly [Name in keyof Table]: ValueOf<Table[Name]> }
@@ -52,6 +57,10 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly examples: readonly string[]
   readonly operands: readonly Operand[]
   readonly options: Table
+  /** Options that work and that no help lists, such as earlier spellings. */
+  readonly unlisted?: OptionTable
+  /** The role that the command needs. */
+  readonly role?: string
   /** Whether the command supports `--watch`. */
   readonly watches?: true
   /** Whether the command works on the data directory of this machine, and so not in a context. */

@@ -4,6 +4,13 @@ import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import type { Context } from './context.ts'
 
+const canAsk = ({ io, output }: Context): boolean =>
+  io.stdin.isTTY === true && io.stderr.isTTY === true && output.form === 'table'
+
+/** As `confirm`, for commands that scripts run without `--yes`. */
+export const confirmOnTerminal = async (context: Context, yes: boolean, name: string, action: string): Promise<void> =>
+  await confirm(context, yes || !canAsk(context), name, action)
+
 /**
  * Return when the user passed `--yes` or types the name.
  *
@@ -12,8 +19,8 @@ import type { Context } from './context.ts'
  */
 export async function confirm (context: Context, yes: boolean, name: string, action: string): Promise<void> {
   if (yes) return
-  const { io, progress, output } = context
-  if (io.stdin.isTTY !== true || io.stderr.isTTY !== true || output.form !== 'table') {
+  const { io, progress } = context
+  if (!canAsk(context)) {
     throw new HivemindError(errorOf('HIVE_CLI_UNCONFIRMED', 'cannot ask for confirmation without a terminal: use ' +
       `--yes to ${action}`))
   }

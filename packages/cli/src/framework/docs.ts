@@ -1,8 +1,9 @@
 /** Makes docs/cli.md from the tables of the commands. Run as a program, it prints the page. */
-import { commands, groups } from '../commands/index.ts'
+
 import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
+import { aboutWord, commandNames, firstWords, loadAll } from './catalogue.ts'
 import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
-import { EXIT_CODES, loadAll } from './help.ts'
+import { aboutOption, EXIT_CODES, roleNote } from './help.ts'
 import { globalOptions } from './options.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */
@@ -10,15 +11,16 @@ export async function cliPage (): Promise<string> {
   const sections = Map.groupBy(await loadAll(), ({ name }) => nounOf(name))
   return `${[
     '# Command line',
-    '<!-- Made by `npm run docs -- --fix` from packages/cli/src/commands; edit there. -->',
+    '<!-- Made by `npm run docs -- --fix` from packages/cli/src/commands and the roles; edit there. -->',
     INTRODUCTION,
     `## Commands\n\n${table('noun | commands | purpose', [...sections].map(([noun, members]) => [
-      `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun)
+      `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun, members)
     ]))}`,
     inputSection(),
     `## Global options\n\n${optionTable(globalOptions)}`,
     `## Exit codes\n\n${table('code | meaning', Object.entries(EXIT_CODES))}`,
-    ...[...sections].flatMap(([noun, members]) => [`## ${noun}\n\n${aboutOf(noun)}`, ...members.map(commandSection)]),
+    ...[...sections].flatMap(([noun, members]) =>
+      [`## ${noun}\n\n${aboutOf(noun, members)}`, ...members.map(commandSection)]),
     liteSection()
   ].join('\n\n')}\n`
 }
@@ -42,6 +44,10 @@ For scripts, \`-o json\` prints an envelope with \`apiVersion\`, \`kind\`, \`ite
 \`-o ndjson\` prints one item per line. An error says what happened, whether anything changed, and what to do next;
 with \`-o json\` it is JSON on stderr. Every write prints its transaction ID and log index.
 
+Commands of roles work like the others. They need their role, except for \`--help\`; lists of what is in the log also
+work while the role is down. Their removals ask on a terminal only. If a role of your own has a command with the name
+of one of ours, yours runs, and ours is \`hivemind hive:pool list\`.
+
 \`NO_COLOR\`, \`HIVEMIND_NO_COLOR\` and \`TERM=dumb\` disable colors; \`FORCE_COLOR\` and \`CLICOLOR_FORCE\` enable
 them.`
 
@@ -52,6 +58,9 @@ const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
     'equal keys; numbers that would be written with other digits, such as `1234567890123456789`: send them as text'],
   ['duration', '`30s`, `5 min`, `1h 30m`, `1 day`, `2w`; `--ttl 300` in seconds',
     '`5M`, which may be minutes or months; other numbers without a unit'],
+  ['size', '`512 KiB`, `10GB`', '`5M`, which may be MB or MiB'],
+  ['list', '`--on a,b`, or `--on a --on b`', ''],
+  ['`KEY=VALUE`', 'one for each option; its value may contain commas', 'two values for one key'],
   ['number', '`10000`, `10 000`', '`10,000`, which may be a fraction']
 ]
 
@@ -66,10 +75,10 @@ const ABOUT: Readonly<Record<string, string>> = {
   broadcast: 'Send hints to all nodes, and watch them.',
   general: 'Help, version and shell completion.'
 }
-const aboutOf = (noun: string): string => groups[noun] ?? ABOUT[noun] ?? ''
+const aboutOf = (noun: string, members: readonly AnyCommand[]): string => ABOUT[noun] ?? aboutWord(noun, members)
 
 /** Help texts are plain text. In the page, mark commands and options as code. */
-const NAMES = [...Object.keys(commands), ...Object.keys(groups)].sort((one, other) => other.length - one.length)
+const NAMES = [...commandNames(), ...firstWords()].sort((one, other) => other.length - one.length)
 const CODE = new RegExp(
   `hivemind (${NAMES.join('|')})( [A-Z]{3,})?( -o json)?|(?<![\\w-])(-o (json|wide|env|systemd)|--?[a-z][\\w-]*)`, 'g'
 )
@@ -92,7 +101,8 @@ function optionTable (options: OptionTable): string {
   const rows = Object.entries(options).map(([name, row]) => {
     const short = row.short === undefined ? '' : `\`-${row.short}\` `
     const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
-    return [`${short}\`--${name}${value}\``, row.default === undefined ? '' : `\`${row.default}\``, markCode(row.about)]
+    const byDefault = row.default === undefined ? '' : `\`${row.default}\``
+    return [`${short}\`--${name}${value}\``, byDefault, markCode(aboutOption(row))]
   })
   return table('option | default | description', rows)
 }
@@ -103,6 +113,7 @@ function commandSection (command: AnyCommand): string {
     command.about,
     `\`${usageOf(command)}\``,
     ...(command.details === undefined ? [] : [markCode(command.details)]),
+    ...roleNote(command).map(note => note.replace(/hivemind .*/, '`$&`.')),
     ...(command.operands.length === 0
       ? []
       : [command.operands.map(({ name, about }) => `- \`${name}\`: ${markCode(about)}`).join('\n')]),

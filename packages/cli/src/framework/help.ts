@@ -1,9 +1,12 @@
 /** Help texts, made from the tables of the commands. */
 import { EXIT } from '@hivemind/base'
-import { commands, groups } from '../commands/index.ts'
-import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
-import { verbsOf } from './command-lookup.ts'
+import { enableCommandOf } from '@hivemind/catalogue'
+import { aboutWord, loadAll } from './catalogue.ts'
+import { type AnyCommand, type OptionRow, type OptionTable, usageOf } from './command.ts'
+import type { Found } from './command-lookup.ts'
+import type { CommandIo } from './context.ts'
 import { globalOptions } from './options.ts'
+import { allTeamCommands, type Location } from './roles/team-commands.ts'
 
 /** What each exit code means. */
 export const EXIT_CODES: Readonly<Record<number, string>> = {
@@ -23,8 +26,11 @@ export const EXIT_CODES: Readonly<Record<number, string>> = {
   [EXIT.interrupted]: 'Interrupted by Ctrl-C.'
 }
 
-/** Every command, in the order of the table. */
-export const loadAll = (): Promise<AnyCommand[]> => Promise.all(Object.values(commands).map(load => load()))
+/** What an option does, with its choices unless the text names them. */
+export function aboutOption ({ about, choices = [], repeats }: OptionRow): string {
+  const listed = choices.every(choice => about.includes(choice)) ? '' : ` One of: ${choices.join(', ')}.`
+  return `${about}${listed}${repeats === undefined ? '' : ' May be repeated.'}`
+}
 
 /** `-o, --output FORM` and what it does, one row each. */
 export function optionRows (table: OptionTable): Array<readonly [flag: string, about: string]> {
@@ -32,7 +38,7 @@ export function optionRows (table: OptionTable): Array<readonly [flag: string, a
     const short = row.short === undefined ? '    ' : `-${row.short}, `
     const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
     const byDefault = row.default === undefined ? '' : ` [default: ${row.default}]`
-    return [`${short}--${name}${value}`, row.about + byDefault]
+    return [`${short}--${name}${value}`, aboutOption(row) + byDefault]
   })
 }
 
@@ -66,12 +72,19 @@ export function commandHelp (command: AnyCommand): string {
   const parts = [
     `${usageOf(command)}\n\n${wrap(command.about, WIDTH).join('\n')}`,
     ...(command.details === undefined ? [] : [wrap(command.details, WIDTH).join('\n')]),
+    ...roleNote(command),
     ...section('Arguments', command.operands.map(({ name, about }) => [name, about])),
     ...section('Options', optionRows(command.options)),
     `Examples:\n${command.examples.map(example => `  ${example}`).join('\n')}`,
     `Global options:\n${columns(optionRows(globalOptionsOf(command)))}`
   ]
   return `${parts.join('\n\n')}\n`
+}
+
+/** Which role a command needs, if that is a shipped one. */
+export function roleNote ({ role = '' }: AnyCommand): string[] {
+  const enable = enableCommandOf(role)
+  return enable === undefined ? [] : [`It needs the role ${role}: ${enable}`]
 }
 
 const section = (title: string, rows: ReadonlyArray<readonly [string, string]>): string[] =>
@@ -84,30 +97,30 @@ function globalOptionsOf (command: AnyCommand): OptionTable {
 }
 
 /** Help of a noun without a verb. */
-export async function groupHelp (group: string): Promise<string> {
-  const all = await loadAll()
-  return groupText(group, groups[group] ?? '', verbsOf(group).map(
-    verb => [verb, all.find(({ name }) => name === `${group} ${verb}`)?.about ?? ''] as const
-  ))
+function groupHelp (word: string, commands: readonly AnyCommand[]): string {
+  // Ours has another first word where a team's command has its name.
+  const rows = commands.map(({ name, about }) =>
+    [name.startsWith(`${word} `) ? name.slice(word.length + 1) : name, about] as const)
+  return [
+    `hivemind ${word} <command> [options]`,
+    wrap(aboutWord(word, commands), WIDTH).join('\n'),
+    `Commands:\n${columns(rows)}`,
+    `Help for a command: hivemind ${commands[0]?.name} --help\n`
+  ].join('\n\n')
 }
 
-/** Help of a word under which roles have commands. */
-export const roleHelp = (word: string, found: readonly AnyCommand[]): string =>
-  groupText(word, `Commands of roles under "${word}".`,
-    found.map(({ name, about }) => [name.slice(word.length + 1), about]))
-
-const groupText = (group: string, about: string, rows: ReadonlyArray<readonly [verb: string, about: string]>): string =>
-  [
-    `hivemind ${group} <command> [options]`,
-    about,
-    `Commands:\n${columns(rows)}`,
-    `Help for a command: hivemind ${group} ${rows[0]?.[0] ?? ''} --help\n`
-  ].join('\n\n')
+/** @param location - of the agent that knows the commands of a team's roles */
+export async function helpFor (found: Found, io: CommandIo, location: Location | null): Promise<string> {
+  if (found.type === 'command') return commandHelp(found.command)
+  if (found.type === 'group') return groupHelp(found.name, found.commands)
+  return await overview(location === null ? [] : await allTeamCommands(location, io))
+}
 
 /** Help of the program. */
-export async function overview (ofRoles: readonly AnyCommand[] = []): Promise<string> {
-  const all = await loadAll()
-  const rows = all.map(({ name, about }) => [name, about] as const)
+async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
+  const rowsOf = (commands: readonly AnyCommand[] = []): Array<readonly [string, string]> =>
+    commands.map(({ name, about }) => [name, about])
+  const { core, roles } = Object.groupBy(await loadAll(), ({ role }) => role === undefined ? 'core' : 'roles')
   return [
     'hivemind <command> [options]\n\nManage a hivemind cluster through the agent of this node.',
     `Get started:\n${columns([
@@ -115,8 +128,9 @@ export async function overview (ofRoles: readonly AnyCommand[] = []): Promise<st
       ['hivemind init', 'Create a cluster with this node as its first member.'],
       ['hivemind join --help', 'Add another node to a cluster.']
     ])}`,
-    `Commands:\n${columns(rows)}`,
-    ...section('Commands of roles', ofRoles.map(({ name, about }) => [name, about])),
+    ...section('Commands', rowsOf(core)),
+    ...section('Commands of roles', rowsOf(roles)),
+    ...section('Commands of your own roles', rowsOf(ofTeam)),
     `Global options:\n${columns(optionRows(globalOptions))}`,
     `Exit codes:\n${columns(Object.entries(EXIT_CODES).map(([code, about]) => [code, about]))}`,
     'Help for a command: hivemind join --help. Fast, read-only access: hivemind-lite --help.\n'
@@ -125,7 +139,7 @@ export async function overview (ofRoles: readonly AnyCommand[] = []): Promise<st
 
 /** All commands as data for `help --json`, which calls an option's `default` `standard` and its `minimum` `least`. */
 export async function reference (): Promise<unknown[]> {
-  return (await loadAll()).map(({ run: _run, options, ...command }) => ({
+  return (await loadAll()).map(({ run: _run, unlisted: _unlisted, options, ...command }) => ({
     ...command,
     usage: usageOf(command),
     options: Object.fromEntries(Object.entries(options).map(([name, { default: standard, minimum: least, ...row }]) => [

@@ -1,5 +1,5 @@
 /** Global options, and the parser that reads a command line by a table of options. */
-import { parseArgs } from 'node:util'
+import { type ParseArgsOptionsConfig, parseArgs } from 'node:util'
 import { didYouMean, HivemindError, parseCount, parseDuration } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { formatDuration } from '../output/units.ts'
@@ -60,34 +60,36 @@ export const usageError = (message: string, hint?: string): HivemindError =>
 /**
  * Parse a command line by a table of options.
  *
- * @returns the options by their long names, with defaults, and the positional arguments in order
+ * @param unlisted - more options, which an error does not suggest
+ * @returns the options by their long names, with defaults; the positional arguments in order; and the options that
+ *   take one value and got different ones
  * @throws {HivemindError} HIVE_CLI_USAGE with the invalid word and what was expected
  */
 export function readOptions<Table extends OptionTable>(
-  table: Table,
-  words: readonly string[]
-): { options: Values<Table>, operands: string[] } {
+  table: Table, words: readonly string[], unlisted: OptionTable = {}
+): { options: Values<Table>, operands: string[], overridden: string[] } {
+  const rows = Object.entries({ ...unlisted, ...table })
   rejectSingleDash(table, words)
-  const options: Record<string, { type: 'string' | 'boolean', short?: string }> = {}
-  for (const [name, row] of Object.entries(table)) {
-    options[name] = {
-      type: row.kind === 'flag' ? 'boolean' : 'string',
-      ...(row.short === undefined ? {} : { short: row.short })
-    }
+  const { values, positionals } = parsed(table, words.map(protect), Object.fromEntries(rows.map(([name, row]) => [
+    name, { type: row.kind === 'flag' ? 'boolean' : 'string', multiple: true, ...row.short && { short: row.short } }
+  ])))
+  const given = (name: string): string[] => [values[name] ?? []].flat().map(value => restore(String(value)))
+  return {
+    options: Object.fromEntries(rows.map(([name, row]) => [name, valueFor(name, row, given(name))])) as Values<Table>,
+    operands: positionals.map(restore),
+    overridden: rows.flatMap(([name, { repeats }]) =>
+      repeats === undefined && new Set(given(name)).size > 1 ? [name] : []
+    )
   }
-  const { values, positionals } = parsed(table, words, options)
-  const read: Record<string, unknown> = {}
-  for (const [name, row] of Object.entries(table)) read[name] = valueFor(name, row, values[name])
-  return { options: read as Values<Table>, operands: positionals }
 }
 
-function parsed (
-  table: OptionTable,
-  words: readonly string[],
-  options: NonNullable<Parameters<typeof parseArgs>[0]>['options']
-) {
+/** No option begins with three dashes, but a pasted key does. No argument of a program contains a NUL. */
+const protect = (word: string): string => word.startsWith('---') ? `\0${word}` : word
+const restore = (word: string): string => word.startsWith('\0') ? word.slice(1) : word
+
+function parsed (table: OptionTable, words: readonly string[], options: ParseArgsOptionsConfig) {
   try {
-    return parseArgs({ args: [...words], options: options ?? {}, allowPositionals: true, strict: true })
+    return parseArgs({ args: [...words], options, allowPositionals: true, strict: true })
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause
     const unknown = /Unknown option '(-{1,2}[^'\s]*)/.exec(cause.message)?.[1]
@@ -97,9 +99,10 @@ function parsed (
   }
 }
 
-function valueFor (name: string, row: OptionRow, given: unknown): unknown {
-  if (row.kind === 'flag') return given === true
-  const text = typeof given === 'string' ? given : row.default
+function valueFor (name: string, row: OptionRow, given: readonly string[]): unknown {
+  if (row.kind === 'flag') return given.length > 0
+  if (row.repeats === true) return given.length === 0 ? undefined : given
+  const text = row.repeats === ',' && given.length > 0 ? given.join() : given.at(-1) ?? row.default
   if (text === undefined) return undefined
   if (row.choices !== undefined) return chosen(`--${name}`, text, row.choices)
   if (row.kind === 'duration') {

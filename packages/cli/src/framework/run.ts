@@ -1,13 +1,12 @@
 /** Runs one command line of `hivemind`, prints its error and returns its exit code. */
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { explainUnreachable } from '../agent/unreachable.ts'
-import { commands } from '../commands/index.ts'
 import { errorOf } from '../errors.ts'
 import { errorJson, errorText } from '../output/progress.ts'
 import { styleOf, terminalText } from '../output/terminal.ts'
 import type { AnyCommand } from './command.ts'
 import { usageOf } from './command.ts'
-import { type Found as FoundName, findCommand } from './command-lookup.ts'
+import { type Found, findCommand } from './command-lookup.ts'
 import { type CommandIo, contextOf } from './context.ts'
 import { type GlobalValues, globalOptions, readOptions, rejectSingleDash, usageError } from './options.ts'
 
@@ -29,23 +28,12 @@ export async function run (argv: readonly string[], io: CommandIo): Promise<Exit
 
 async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCode> {
   rejectSingleDash(globalOptions, argv)
-  const found = await findAnyCommand(argv, io)
-  if (found.type === 'role') {
-    const { roleHelp } = await import('./help.ts')
-    io.stdout.write(terminalText(roleHelp(found.name, found.commands)))
-    return EXIT.ok
-  }
-  if (found.type !== 'command') {
-    const { options } = readOptions(globalOptions, found.rest)
-    return await showOverview(found.type === 'group' ? found.name : null, options, io)
-  }
+  const found = await findCommand(argv, io)
+  if (found.type !== 'command') return await showHelp(found, readOptions(globalOptions, found.rest).options, io)
   const { command, rest } = found
-  if (asksForHelp(rest)) {
-    const { commandHelp } = await import('./help.ts')
-    io.stdout.write(terminalText(commandHelp(command)))
-    return EXIT.ok
-  }
-  const { options, operands } = readOptions({ ...globalOptions, ...command.options }, rest)
+  if (asksForHelp(rest)) return await showHelp(found, null, io)
+  const { options, operands, overridden } =
+    readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
   checkOperands(command, operands)
   if (options.watch && command.watches !== true)
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
@@ -57,6 +45,8 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
         'a cluster elsewhere',
       'Run it on the node itself. For an agent on this machine, add --data-dir DIR.'
     )
+  for (const name of overridden.filter(name => !(name in globalOptions)))
+    io.stderr.write(`warning: --${name} is given more than once; only its last value is used\n`)
   try {
     return await command.run({ options: options as never, operands }, context)
   } catch (error) {
@@ -67,35 +57,10 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
   }
 }
 
-type Found =
-  | { readonly type: 'command', readonly command: AnyCommand, readonly rest: readonly string[] }
-  | Exclude<FoundName, { readonly type: 'command' }>
-  /** A word under which roles have commands, alone. */
-  | { readonly type: 'role', readonly name: string, readonly commands: readonly AnyCommand[] }
-
-/** A built-in command, or one that a role of the cluster defines. */
-async function findAnyCommand (argv: readonly string[], io: CommandIo): Promise<Found> {
-  try {
-    const found = findCommand(argv)
-    return found.type === 'command' ? { ...found, command: await commands[found.name]() } : found
-  } catch (error) {
-    const { findRoleCommand } = await import('./role-command-lookup.ts')
-    const found = await findRoleCommand(argv, io)
-    if (found === null) throw error
-    return found
-  }
-}
-
-async function showOverview (group: string | null, options: GlobalValues, io: CommandIo): Promise<ExitCode> {
-  if (options.version) {
-    const { VERSION } = await import('../version.ts')
-    io.stdout.write(`hivemind ${VERSION}\n`)
-    return EXIT.ok
-  }
-  const { groupHelp, overview } = await import('./help.ts')
-  const { allRoleCommands } = await import('./role-command-lookup.ts')
-  const text = group === null ? await overview(await allRoleCommands(options, io)) : await groupHelp(group)
-  io.stdout.write(terminalText(text))
+async function showHelp (found: Found, options: GlobalValues | null, io: CommandIo): Promise<ExitCode> {
+  io.stdout.write(options?.version === true
+    ? `hivemind ${(await import('../version.ts')).VERSION}\n`
+    : terminalText(await (await import('./help.ts')).helpFor(found, io, options)))
   return EXIT.ok
 }
 

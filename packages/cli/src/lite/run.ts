@@ -6,14 +6,14 @@ import { explainUnreachable } from '../agent/unreachable.ts'
 import { errorOf } from '../errors.ts'
 import type { CommandIo } from '../framework/context.ts'
 import { outputFormat, readOptions, usageError } from '../framework/options.ts'
-import { type Form, type Output, outputTo, type Result } from '../output/output.ts'
+import { type Form, type Output, outputTo, } from '../output/output.ts'
 import { errorJson, errorText } from '../output/progress.ts'
 import { styleOf } from '../output/terminal.ts'
 import { VERSION } from '../version.ts'
 import { LITE_COMMANDS, type LiteCommand, liteOptions } from './commands.ts'
 import { exitOf, unknownHealth } from './health.ts'
 import { type Reader, readerOf } from './reader.ts'
-import { follow, show } from './show.ts'
+import { follow, type LiteResult, show } from './show.ts'
 
 const POLL_MS = 500
 
@@ -53,8 +53,9 @@ async function perform (
     if (command === 'log' && (options.follow || options.watch))
       return await follow(reader, output, options.number, io.stop)
     if (options.watch) return await watch(command, words, reader, options, output, io)
-    const { shown, exit } = await runOnce(command, words, reader, options)
+    const { shown, exit, note } = await runOnce(command, words, reader, options)
     output.show(shown)
+    if (note !== undefined && output.form === 'table') io.stderr.write(`${note(output.style)}\n`)
     return exit
   } catch (error) {
     throw await explainUnreachable(error, location)
@@ -69,7 +70,7 @@ async function runOnce (
   words: readonly string[],
   reader: Reader,
   options: Options
-): Promise<{ shown: Result, exit: number }> {
+): Promise<LiteResult> {
   try {
     return await show(command, words, reader, options.number)
   } catch (error) {

@@ -16,7 +16,12 @@ import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
 import type { Reader } from './reader.ts'
 
-interface LiteResult { readonly shown: Result, readonly exit: number }
+export interface LiteResult {
+  readonly shown: Result
+  readonly exit: number
+  /** For stderr, where a script reads the text itself. */
+  readonly note?: (style: Style) => string
+}
 
 /** Run a command. */
 export async function show (
@@ -114,9 +119,9 @@ async function showLeader (reader: Reader): Promise<LiteResult> {
     item: { leader, term, degraded },
     meta
   } = await reader.read('status')
-  const text = withAge(meta, () => (leader === null ? 'no leader' : `${printable(leader.name)} (term ${term})`))
   return {
-    shown: { kind: 'Leader', item: { leader, term, degraded }, meta, text },
+    shown: { kind: 'Leader', item: { leader, term, degraded }, meta, text: () => printable(leader?.name ?? '') },
+    note: style => `${leader === null ? 'no leader' : `term ${term}`}, ${ageLine(meta, style)}`,
     exit: leader === null ? EXIT.degraded : EXIT.ok
   }
 }

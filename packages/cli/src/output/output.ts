@@ -4,22 +4,26 @@ import { type Sink, type Style, terminalText } from './terminal.ts'
 export const API_VERSION = 'hivemind/v1'
 export type Form = 'table' | 'json' | 'ndjson'
 
-/** The result of a command: an `item` or `items` as data, and its text form. */
+/** The result of a command: an `item`, `items` or both as data, and its text form. */
 export interface Result {
   /** The `kind` of the JSON envelope, such as `Status` or `NodeList`. */
   readonly kind: string
   readonly item?: unknown
   readonly items?: readonly unknown[]
+  /** Where a role's command is in the log. */
+  readonly written?: unknown
   readonly meta?: unknown
   readonly text: (style: Style) => string
 }
 
 /** The versioned envelope of JSON output. */
-export function envelopeOf ({ kind, item, items, meta }: Result): Record<string, unknown> {
+export function envelopeOf ({ kind, item, items, written, meta }: Result): Record<string, unknown> {
   return {
     apiVersion: API_VERSION,
     kind,
-    ...(items === undefined ? { item } : { items }),
+    ...(item === undefined && items !== undefined ? {} : { item }),
+    ...(items === undefined ? {} : { items }),
+    ...(written === undefined ? {} : { written }),
     ...(meta === undefined ? {} : { meta })
   }
 }

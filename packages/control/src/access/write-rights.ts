@@ -12,7 +12,7 @@ import type { Draft, EntryBodies, EntryType, RoleWrite } from '../entries/envelo
 import { errorOf } from '../errors.ts'
 import { mayRunOn } from '../roles/placement.ts'
 import type { Control, JoinRequest, Role } from '../state.ts'
-import { RIGHTS_KINDS } from './tokens.ts'
+import { isInstalled, RIGHTS_KINDS } from './tokens.ts'
 
 /** Kinds with which a role creates machines or admits people. */
 const POWERFUL_KINDS: ReadonlySet<string> = new Set(['machine', 'pool', 'user', 'vm'])
@@ -132,7 +132,7 @@ function mayKeep ({ kinds }: Control, kind: string, fields: Readonly<Record<stri
 /** What a role declares, it may write; whether the member holds the role is checked with every entry. */
 function mayRoleWrite (control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
   const [role, kind] = [control.roles.get(id), kindOf(control, fact)]
-  if (RIGHTS_KINDS.has(kind)) return false
+  if (RIGHTS_KINDS.has(kind) || isInstalled(control, kind)) return false
   return role === undefined || !POWERFUL_KINDS.has(kind) || mayHold(control, role, writer)
 }
 

@@ -5,8 +5,8 @@
  * answer has the same place as its query, and goes to its sender from the address that was asked. The kernel uses these
  * addresses unchecked, so a mistake here crashes the process instead of throwing: keep this file small.
  */
-import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory } from '../response-cache.ts'
-import { networkOfSockaddr } from '../response-rate-limit.ts'
+import { MESSAGE_OFFSET, MESSAGE_PADDING, type MessageMemory } from '../queries/response-cache.ts'
+import { networkOfSockaddr } from '../queries/response-rate-limit.ts'
 import { ADDRESS_BYTES_MAX, type Libc, socketAddress } from './libc.ts'
 
 

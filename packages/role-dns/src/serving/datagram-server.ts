@@ -1,7 +1,7 @@
 /** Receives, answers and sends the datagrams of one socket in batches, whenever the socket is readable. */
 
-import type { ClientFilter } from '../clients.ts'
-import type { MessageMemory } from '../response-cache.ts'
+import type { ClientFilter } from '../queries/clients.ts'
+import type { MessageMemory } from '../queries/response-cache.ts'
 import { BATCH_SIZE, DatagramBatch } from './datagram-batch.ts'
 import type { Libc } from './libc.ts'
 

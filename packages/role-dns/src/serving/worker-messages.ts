@@ -1,7 +1,7 @@
 /** Messages between the main thread of the name server and its workers. */
 import type { Config } from '../config.ts'
-import type { CounterArray } from '../counters.ts'
-import type { StatusChange, StatusTable } from '../status-records.ts'
+import type { CounterArray } from '../queries/counters.ts'
+import type { StatusChange, StatusTable } from '../queries/status-records.ts'
 import type { Key } from '../tsig.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
 import type { ZoneChange } from '../zone/builder.ts'

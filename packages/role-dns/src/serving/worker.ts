@@ -6,9 +6,9 @@
  * arrives after a change is answered with the new zones.
  */
 import { type MessagePort, parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
-import { nodesOf, rangesOf } from '../clients.ts'
-import { Responder } from '../responder.ts'
-import { StatusTable, statusRecord } from '../status-records.ts'
+import { nodesOf, rangesOf } from '../queries/clients.ts'
+import { Responder } from '../queries/responder.ts'
+import { StatusTable, statusRecord } from '../queries/status-records.ts'
 import { keyOf, type Name, type NameKey, parseName } from '../wire/name.ts'
 import { Zone } from '../zone/zone.ts'
 import { DatagramServer, selfTest } from './datagram-server.ts'

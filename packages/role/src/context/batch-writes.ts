@@ -13,6 +13,8 @@ export type ProposeAll = (facts: readonly RoleFact[], options?: WriteOptions) =>
 
 /** Name of the request to the agent, with the writes of one batch. */
 export const BATCH_REQUEST = 'propose-all'
+/** The same request, whose writes are only checked. */
+export const CHECK_REQUEST = 'check-all'
 export interface BatchInput { readonly facts: readonly RoleFact[], readonly cause: string }
 /** The answer of the agent: for each write its position, or the error. */
 export type BatchAnswer = ReadonlyArray<LogPosition | { readonly code: string, readonly message: string }>

@@ -5,7 +5,7 @@
  */
 import { HivemindError, NAMES } from '@hivemind/base'
 import * as z from 'zod'
-import type { Ask } from '../definition/definition.ts'
+import type { Ask } from '../definition/asks.ts'
 import { errorOf } from '../errors.ts'
 import type { Self } from '../state/state.ts'
 import type { Context } from './context.ts'

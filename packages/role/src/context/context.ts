@@ -2,7 +2,7 @@
 import { HivemindError } from '@hivemind/base'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
-import type { RunnerInput, RunnerNeeds } from '../runner/runner.ts'
+import type { RunnerInput, RunnerNeeds } from '../runner/runner-needs.ts'
 import type { Cluster, ResourceRow, Self } from '../state/state.ts'
 import { makeProposeAll, type ProposeAll } from './batch-writes.ts'
 import { type Broadcast, makeBroadcast } from './broadcasts.ts'
@@ -153,10 +153,12 @@ export interface Call {
   readonly again: (atMs: number) => void
   /** The cause of its writes, unless they name another one. */
   readonly cause?: string
+  /** Whether its writes are only checked. */
+  readonly dryRun?: boolean
 }
 
 export function makeContext (
-  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
+  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '', dryRun }: Call
 ): Context<unknown> {
   const { self, cluster, config, lease, emit } = needs
   const propose = makePropose((fact, cause) => needs.propose(fact, fence, cause), signal, cause)
@@ -169,7 +171,7 @@ export function makeContext (
     get view () { return views.view },
     get before () { return views.before },
     get stale () { return views.stale },
-    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
+    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null, dryRun),
     history: makeEventHistory(role.manifest, request),
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>

@@ -60,10 +60,15 @@ export type ReadResource = (query: ResourceQuery) => Promise<ResourceRow | null>
 
 const CONFLICTS_MAX = 10
 
-interface Access { readonly propose: Propose, readonly read: ReadResource }
+interface Access {
+  readonly propose: Propose
+  readonly read: ReadResource
+  /** Read a resource right after it was written; null when the log does not have it so. */
+  readonly readBack: ReadResource
+}
 
-export function makeResources (propose: Propose, read: ReadResource): Resources {
-  const access = { propose, read }
+export function makeResources (propose: Propose, read: ReadResource, dryRun = false): Resources {
+  const access = { propose, read, readBack: dryRun ? async () => null : read }
   return {
     find: async (kind, name) => await read({ kind, name }),
     create: async (kind, name, fields = {}, options) => await create(access, { kind, name }, fields, options),
@@ -83,7 +88,8 @@ export function makeResources (propose: Propose, read: ReadResource): Resources 
 }
 
 async function create (
-  { propose, read }: Access, named: Pick<ResourceRow, 'kind' | 'name'>, fields: NewResource, options?: WriteOptions
+  { propose, read, readBack }: Access, named: Pick<ResourceRow, 'kind' | 'name'>, fields: NewResource,
+  options?: WriteOptions
 ): Promise<ResourceRow> {
   const id = `R${randomBytes(8).toString('hex')}`
   const body = { id, ...named, definition: {}, tags: {}, parent: '', keys: [], ...fields }
@@ -94,7 +100,7 @@ async function create (
     if (found === null || !hasFields(found, fields)) throw error
     return found
   }
-  return await read({ id }) ?? { ...body, version: 1 }
+  return await readBack({ id }) ?? { ...body, version: 1 }
 }
 
 /** Change the present resource, again after each conflict. */
@@ -112,7 +118,9 @@ async function revise (access: Access, id: string, change: Revise, options?: Wri
   }
 }
 
-async function write ({ propose, read }: Access, row: ResourceRow, options?: WriteOptions): Promise<ResourceRow> {
+async function write (
+  { propose, read, readBack }: Access, row: ResourceRow, options?: WriteOptions
+): Promise<ResourceRow> {
   const { id, version: from, name, definition, tags, parent, keys } = row
   const body = { id, from, name, definition, tags, parent, keys }
   try {
@@ -120,7 +128,7 @@ async function write ({ propose, read }: Access, row: ResourceRow, options?: Wri
   } catch (error) {
     throw await isGone(read, id, error) ? unknownResource(id) : error
   }
-  return await read({ id }) ?? { ...row, version: from + 1 }
+  return await readBack({ id }) ?? { ...row, version: from + 1 }
 }
 
 const unknownResource = (id: string): HivemindError =>

@@ -5,7 +5,8 @@
 import { BUILT_IN_COMMANDS, GLOBAL_OPTIONS, HivemindError, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { errorOf } from '../errors.ts'
-import type { Ask, Role } from './definition.ts'
+import type { Ask } from './asks.ts'
+import type { Role } from './definition.ts'
 import { describeIssue } from './manifest.ts'
 import { named } from './named.ts'
 
@@ -26,8 +27,26 @@ const definition = z.strictObject({
   files: z.array(field).max(8).default([]),
   /** Fields with the path of a file: a relative one is made absolute, and a URL stays as it is. */
   paths: z.array(field).max(8).default([]),
-  /** Fields of the answer that are shown as a table. By default it is shown as JSON. */
+  /**
+   * How fields are given. An option has the name of its field in kebab-case; one whose name ends with a unit, such as
+   * `idleSeconds` or `bodyMiB`, loses it and takes `90s` or `1GiB`.
+   */
+  options: z.record(field, z.strictObject({
+    /** Another name for the option. */
+    name: z.string().regex(/^[a-z][a-z0-9-]{0,31}$/).optional(),
+    /** For a list: false if each value is one item, commas included, such as KEY=VALUE. */
+    split: z.literal(false).optional(),
+    /** For a text: the option may be repeated, and its values are joined by this. */
+    join: z.string().min(1).max(8).optional()
+  })).default({}),
+  /** Fields of the answer that are shown as a table. */
   columns: z.array(z.string().min(1).max(64)).max(16).default([]),
+  /** An answer without columns is shown as JSON, or as names and values, which is the default for `show`. */
+  format: z.enum(['json', 'fields']).optional(),
+  /** Field of the answer with sentences to print below it, such as what a change has removed. */
+  notes: z.string().min(1).max(64).optional(),
+  /** What it destroys, as in "This will ...": on a terminal it asks first. `remove` and `delete` ask without it. */
+  confirm: line.optional(),
   /**
    * Field of the answer with a list of what was refused, as objects. They have a table of their own, and the exit code
    * tells of a partial success.
@@ -63,6 +82,11 @@ export interface CommandField {
   readonly required: boolean
   readonly choices?: readonly string[]
   readonly default?: string
+  /** For `json`: an object of texts, which can also be given as KEY=VALUE. */
+  readonly pairs?: true
+  readonly option?: string
+  readonly split?: false
+  readonly join?: string
 }
 
 /** A command as the program `hivemind` gets it. */
@@ -79,6 +103,13 @@ export interface RoleCommand {
   readonly arguments: readonly string[]
   readonly columns: readonly string[]
   readonly problems?: string
+  readonly format?: 'json' | 'fields'
+  readonly notes?: string
+  readonly confirm?: string
+  /** Whether its ask can be tried without an effect. */
+  readonly dryRun?: true
+  /** Whether it works while no holder answers. */
+  readonly fromLog?: true
   /** The ask of another role that gets the answer as its input. */
   readonly next?: { readonly role: string, readonly ask: string, readonly reads: boolean }
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
@@ -96,23 +127,27 @@ export const readCommands = (
     fail('expected one or two words of lower-case letters, digits and dashes')
   const read = definition.safeParse(given)
   if (!read.success) return fail(describeIssue(read.error))
-  const { ask: asked = name.replace(' ', '-'), details, files, paths, problems, next, terminal, ...rest } = read.data
+  const { ask: asked = name.replace(' ', '-'), files, paths, options, ...rest } = read.data
   const ask = asks[asked]
   if (ask === undefined) return fail(`there is no ask "${asked}"`)
-  const fields = fieldsOf(ask.input).map(one => ({
-    ...one, ...files.includes(one.name) ? { kind: 'file' as const } : {},
-    ...paths.includes(one.name) ? { kind: 'path' as const } : {}
-  }))
-  const unknown = [...rest.arguments, ...files, ...paths].find(given => !fields.some(one => one.name === given))
+  const fields = fieldsOf(ask.input).map((one): CommandField => {
+    const { name: option, ...how } = options[one.name] ?? {}
+    const kind = paths.includes(one.name) ? 'path' : files.includes(one.name) ? 'file' : one.kind
+    return withoutUndefined({ ...one, ...how, option, kind })
+  })
+  const unknown = [...rest.arguments, ...files, ...paths, ...Object.keys(options)]
+    .find(given => !fields.some(one => one.name === given))
   if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
-  const taken = fields.find(one => GLOBAL_OPTIONS.includes(one.name))
-  if (taken !== undefined) fail(`--${taken.name} is an option of every command`)
-  return {
-    name, ask: asked, reads: ask.reads, fields, ...rest, ...details === undefined ? {} : { details },
-    ...problems === undefined ? {} : { problems }, ...next === undefined ? {} : { next },
-    ...terminal === undefined ? {} : { terminal }
-  }
+  const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
+  if (taken !== undefined) fail(`--${taken} is an option of every command`)
+  const [dryRun, fromLog] = [ask.dryRun, ask.fromLog].map(flag => flag === true || undefined)
+  return withoutUndefined({ name, ask: asked, reads: ask.reads, fields, ...rest, dryRun, fromLog })
 })
+
+type Defined<Value> = { [Name in keyof Value]: Exclude<Value[Name], undefined> }
+
+const withoutUndefined = <Value extends object>(value: Value): Defined<Value> =>
+  Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as Defined<Value>
 
 /** Why a role cannot add its commands; null when it can. */
 export function commandNameProblem (
@@ -131,6 +166,7 @@ interface Property {
   readonly enum?: readonly unknown[]
   readonly default?: unknown
   readonly items?: Property
+  readonly additionalProperties?: Property | boolean
 }
 
 function fieldsOf (input: z.ZodType): readonly CommandField[] {
@@ -141,11 +177,15 @@ function fieldsOf (input: z.ZodType): readonly CommandField[] {
     const { description: about = '', default: standard } = property
     return {
       name, about, kind: kindOf(property), required: schema.required?.includes(name) === true,
+      ...isPairs(property) ? { pairs: true as const } : {},
       ...property.enum === undefined ? {} : { choices: property.enum.map(String) },
       ...standard === undefined ? {} : { default: typeof standard === 'string' ? standard : JSON.stringify(standard) }
     }
   })
 }
+
+const isPairs = ({ type, additionalProperties: values }: Property): boolean =>
+  type === 'object' && typeof values === 'object' && values.type === 'string'
 
 function kindOf ({ type, items }: Property): CommandField['kind'] {
   if (type === 'boolean') return 'flag'

@@ -7,6 +7,7 @@ import { errorOf } from '../errors.ts'
 import { LAST_RUN_KIND } from '../runner/last-runs.ts'
 import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
+import type { Ask } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import { checkDefinition } from './definition-check.ts'
 import { describeIssue, type Manifest, type ManifestInput, readManifest } from './manifest.ts'
@@ -15,6 +16,7 @@ import type { ProcessInput } from './process-template.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type PublishedTopics, topicsOf } from './published-topics.ts'
 import { type Release, type ReleaseReason, releaseOf } from './release.ts'
+import type { SystemPackages } from './system-packages.ts'
 import { type Interval, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 
 /** Where settings are checked, and for what. */
@@ -25,26 +27,6 @@ export interface ConfigCheck<Config> {
   /** Settings with which the role works on this node now, so its ports are in use by itself; null when it does not. */
   readonly present: Config | null
 }
-
-/** A request that the role answers on its node: `hivemind role ask`. */
-export interface Ask {
-  readonly input: z.ZodType
-  /** Whether it changes nothing, so that callers with read access may use it. */
-  readonly reads: boolean
-  /** Whether it is about the node that answers, so that no agent sends it to a node that the caller did not name. */
-  readonly local?: boolean
-  readonly answer: (input: never, context: Context<unknown>) => unknown
-}
-
-/**
- * Define a request, typed by the schema of its input. An error that `answer` throws reaches the caller as
- * HIVE_ROLE_DECLINED. If `answer` is an async generator, callers get each value as it comes.
- */
-export const defineAsk = <Schema extends z.ZodType>(
-  input: Schema,
-  answer: (input: z.output<Schema>, context: Context<unknown>) => unknown,
-  { reads = false, local = false }: { readonly reads?: boolean, readonly local?: boolean } = {}
-): Ask => ({ input, reads, local, answer })
 
 /** An action that tasks can run: `hivemind task run ROLE ACTION`. */
 export interface Action<Config, Input extends z.ZodType<Readonly<Record<string, unknown>>>, View = unknown> {
@@ -64,6 +46,8 @@ type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>
 /** A state for `hivemind role test`. */
 export interface Sample {
   readonly config?: Readonly<Record<string, unknown>>
+  /** Values of the secrets that the role reads, by name. */
+  readonly secrets?: Readonly<Record<string, string | Uint8Array>>
   readonly state: Partial<Omit<RoleState, 'self'>>
 }
 
@@ -130,7 +114,7 @@ export interface RoleDefinition<
   /** Work at times of the day, by name, such as a backup. */
   readonly schedules?: Readonly<Record<string, Schedule<z.output<Schema>, NoInfer<View>>>>
   /** Requests that it answers, by name: `hivemind role ask`. Answers are JSON. */
-  readonly asks?: Readonly<Record<string, Ask>>
+  readonly asks?: Readonly<Record<string, Ask<NoInfer<z.output<Schema>>, NoInfer<View>>>>
   /**
    * Topics on which it publishes facts. Each node may publish 32 KiB and 256 facts on a topic, or up to 1,024 KiB and
    * 8,192 facts if the topic declares it: `{ stats: { kiB: 1024 } }`.
@@ -153,6 +137,8 @@ export interface RoleDefinition<
   readonly processes?: Readonly<Record<string, ProcessInput | ProgramInput<z.output<Schema>>>>
   /** Kinds of resources that it defines, each with its schema. `hivemind kind define --help` lists the keywords. */
   readonly kinds?: Readonly<Record<string, KindSchema>>
+  /** Debian's packages that it needs, each with a program or path that it installs: `{ nginx: '/usr/sbin/nginx' }`. */
+  readonly systemPackages?: SystemPackages
   /** States for `hivemind role test`; by default an empty one. */
   readonly samples?: readonly Sample[]
 }
@@ -194,6 +180,9 @@ export interface Role {
   readonly programs?: Readonly<Record<string, Program>>
   /** Absent for roles without commands. */
   readonly commands?: readonly RoleCommand[]
+  /** Absent in roles of earlier releases, as is `configSchema`. */
+  readonly systemPackages?: SystemPackages
+  readonly configSchema?: z.ZodType
   /** Run an action. @throws {HivemindError} HIVE_ROLE_ACTION for an unknown action or invalid input */
   readonly act: (action: string, input: unknown, context: ActionContext<unknown>) => Promise<unknown>
   readonly samples: readonly Sample[]
@@ -216,7 +205,7 @@ export function defineRole<
   const {
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
-    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, ...rest
+    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -228,8 +217,8 @@ export function defineRole<
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
   return {
-    mark: MARK, manifest, samples, commands: readCommands(commands, asks),
-    ...broadcastsOf(broadcasts, receives, asks),
+    mark: MARK, manifest, samples, systemPackages, configSchema: schema,
+    commands: readCommands(commands, asks as Role['asks']), ...broadcastsOf(broadcasts, receives, asks as Role['asks']),
     readConfig (raw) {
       const read = schema.safeParse(raw)
       if (read.success) return { config: read.data }

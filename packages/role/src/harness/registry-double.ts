@@ -94,6 +94,14 @@ export class RegistryDouble {
     return errorFrom('HIVE_FACT_MALFORMED', `${issue.path.join('.') || 'body'} of ${type}: ${issue.message}`)
   }
 
+  /** A registry with the same content, for writes that are only checked. */
+  copy (): RegistryDouble {
+    const copy = new RegistryDouble(this.#manifest)
+    copy.#unwatched = this.#unwatched
+    for (const [key, holder] of this.#keys) copy.#keys.set(key, holder)
+    return copy
+  }
+
   #undeclared (fact: RoleFact, watched: readonly ResourceRow[]): ErrorDetails | null {
     const { name, proposes: { events, resources, keys } } = this.#manifest
     const [what, wanted, allowed] = ((): readonly [string, string, readonly string[]] => {

@@ -1,24 +1,14 @@
 /** Answers the requests that the agent passes to the role, and its own ones about them. */
-import { HivemindError } from '@hivemind/base'
+import { EXIT } from '@hivemind/base'
 import {
   CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, NEXT_VALUES, ROLE_LINE_MAX, resource
 } from '../protocol.ts'
-import { programmingErrorMessage } from '../source-location.ts'
-import { AskStreams, isStream } from './ask-streams.ts'
+import { askError } from './ask-checks.ts'
+import { AskStreams, type AskWrites, isStream } from './ask-streams.ts'
 import type { Runner } from './runner.ts'
 
 type AskMessage = FromAgent & { readonly type: 'ask' }
 type Answered = FromRole & { readonly type: 'answered' }
-
-/** Who sends a request to the role. */
-export interface AskCaller {
-  /** Whether the caller has read access only. */
-  readonly readsOnly: boolean
-  /** Whether another agent chose this node. */
-  readonly passedOn: boolean
-  /** Aborted when the caller does not wait any more. */
-  readonly signal: AbortSignal
-}
 
 export class AskServer {
   readonly #runner: Runner
@@ -29,22 +19,22 @@ export class AskServer {
   /** Never rejects. */
   async answer (message: AskMessage): Promise<Answered> {
     const { id } = message
+    const writes: AskWrites = {}
     try {
-      const value = await this.#answerTo(message) ?? null
+      const value = await this.#answerTo(message, writes) ?? null
       if (value === STREAMS) return { type: 'answered', id, value: null, refusal: null, streams: true }
       const size = JSON.stringify(value).length
       if (size > ROLE_LINE_MAX / 2)
         throw new Error(`the answer has ${size} characters, at most ${ROLE_LINE_MAX / 2} are allowed`)
-      return { type: 'answered', id, value, refusal: null }
+      return { type: 'answered', id, value, refusal: null, ...writes }
     } catch (error) {
-      const { code, message: text } = error instanceof HivemindError
-        ? error
-        : { code: 'HIVE_ROLE_DECLINED', message: programmingErrorMessage(error) }
-      return { type: 'answered', id, value: null, refusal: { code, message: text.slice(0, 4_000) } }
+      const { code, message: text, exit } = askError(error).details
+      const refusal = { code, message: text.slice(0, 4_000), notFound: exit === EXIT.notFound }
+      return { type: 'answered', id, value: null, refusal }
     }
   }
 
-  async #answerTo ({ id, ask, input, readsOnly, passedOn = false }: AskMessage): Promise<unknown> {
+  async #answerTo ({ type: _type, id, ask, input, ...terms }: AskMessage, writes: AskWrites): Promise<unknown> {
     switch (ask) {
       case NEXT_VALUES: return await this.#streams.nextValues(input as number)
       case END_STREAM: return this.#streams.end(input as number)
@@ -55,9 +45,11 @@ export class AskServer {
     }
     const cancel = new AbortController()
     const { signal: revoked } = this.#runner
-    const answer = await this.#runner.ask(ask, input, { readsOnly, passedOn, signal: cancel.signal })
+    const answer = await this.#runner.ask(ask, input, {
+      ...terms, signal: cancel.signal, wrote: position => { writes.written = position }
+    })
     if (!isStream(answer)) return answer
-    this.#streams.open(id, answer, cancel, revoked)
+    this.#streams.open(id, answer, cancel, revoked, writes)
     return STREAMS
   }
 }

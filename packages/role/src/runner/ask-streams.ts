@@ -4,9 +4,12 @@
  */
 import { roleError } from '../context/context.ts'
 import { ROLE_LINE_MAX } from '../protocol.ts'
+import type { LogPosition } from '../state/state.ts'
 
+/** The last write of an ask so far. */
+export interface AskWrites { written?: LogPosition }
 /** Values that were ready, in order. */
-export interface StreamPage { readonly values: readonly unknown[], readonly done: boolean }
+export interface StreamPage extends Readonly<AskWrites> { readonly values: readonly unknown[], readonly done: boolean }
 
 /** A page without values is sent after this time: the agent then knows that the role still responds. */
 const IDLE_MS = 2_000
@@ -28,6 +31,7 @@ interface OpenStream {
   isWorking: boolean
   wake: () => void
   readonly unread: NodeJS.Timeout
+  readonly writes: Readonly<AskWrites>
 }
 
 export const isStream = (value: unknown): value is AsyncIterable<unknown> =>
@@ -41,14 +45,16 @@ export class AskStreams {
    * @param cancel - aborts the signal that the ask works with
    * @param revoked - aborted when the role is revoked
    */
-  open (id: number, values: AsyncIterable<unknown>, cancel: AbortController, revoked: AbortSignal): void {
+  open (
+    id: number, values: AsyncIterable<unknown>, cancel: AbortController, revoked: AbortSignal, writes: AskWrites = {}
+  ): void {
     if (this.#streams.size >= STREAMS_MAX) {
       cancel.abort()
       throw roleError('HIVE_ROLE_DECLINED', `the role sends ${STREAMS_MAX} streamed answers already, the maximum`)
     }
     const unread = setTimeout(() => this.end(id), UNREAD_MS).unref()
     const stream: OpenStream =
-      { values: values[Symbol.asyncIterator](), cancel, next: null, isWorking: false, wake: () => {}, unread }
+      { values: values[Symbol.asyncIterator](), cancel, next: null, isWorking: false, wake: () => {}, unread, writes }
     this.#streams.set(id, stream)
     revoked.addEventListener('abort', () => {
       stream.next = { error: revoked.reason }
@@ -68,13 +74,13 @@ export class AskStreams {
       if (next === 'end' || 'error' in next) {
         this.end(id)
         if (next !== 'end') throw next.error
-        return { values, done: true }
+        return { values, done: true, ...stream.writes }
       }
       stream.next = null
       values.push(next.value)
       characters += next.characters
     }
-    return { values, done: false }
+    return { values, done: false, ...stream.writes }
   }
 
   /** The caller has gone. The generator's `finally` runs as soon as it reaches a `yield`. */

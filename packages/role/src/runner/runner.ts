@@ -4,57 +4,38 @@
  *
  * The role process and the test harness use the same runner.
  */
-import { backoffMs, HivemindError } from '@hivemind/base'
-import { namedAsks } from '../context/broadcasts.ts'
-import { type Context, makeContext, roleError } from '../context/context.ts'
+import { backoffMs } from '@hivemind/base'
+import { type Call, type Context, makeContext, roleError } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
-import { describeIssue } from '../definition/manifest.ts'
 import type { ReleaseReason } from '../definition/release.ts'
-import { locatedMessage, programmingErrorMessage, sourceLocation } from '../source-location.ts'
-import type { Cluster, LogPosition, ResourceRow, RoleFact, Self, StateChanges } from '../state/state.ts'
+import { locatedMessage, sourceLocation } from '../source-location.ts'
+import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
-import type { AskCaller } from './ask-server.ts'
-import type { LastRuns } from './last-runs.ts'
-import type { Lease } from './lease.ts'
-import type { RunnerEvent } from './runner-event.ts'
+import { askError, checkAsk } from './ask-checks.ts'
+import { type AskCaller, needsOfAsk } from './ask-needs.ts'
+import type { RunnerInput, RunnerNeeds } from './runner-needs.ts'
 import { Alarm } from './timers.ts'
 import { Timetable } from './timetable.ts'
-
-export interface RunnerNeeds {
-  readonly self: Self
-  readonly cluster: Cluster
-  readonly config: unknown
-  readonly lease: Pick<Lease, 'leftMs' | 'waitFor' | 'guard'>
-  /** Write to the log. @returns when `apply` and `update` were called with what was written */
-  readonly propose: (fact: RoleFact, fence: number, cause: string) => Promise<LogPosition>
-  readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
-  readonly observe: (seen: Readonly<Record<string, unknown>>) => void
-  /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
-  readonly request: (name: string, input: unknown, fence: number) => Promise<unknown>
-  readonly emit: (said: RunnerEvent) => void
-  /** Absent where nothing runs at its times, but only when it is called. */
-  readonly lastRuns?: LastRuns
-  /** Backoff: the first retry comes after this time, each further one after twice as long, up to `retryMsMax`. */
-  readonly retryMs?: number
-  readonly retryMsMax?: number
-}
-
-/** Which state is complete, and the fence of the role. */
-export interface RunnerInput {
-  readonly index: number
-  readonly fence: number
-  readonly degraded: boolean
-}
 
 const RETRY_MS = 100
 const RETRY_MS_MAX = 10_000
 const HEALTH_MS = 10_000
+/** No holder has this fence: the first entry of a log creates the cluster. */
+const STANDBY: RunnerInput = { index: 0, fence: 1, degraded: false }
 
 /** A view, in an object of its own: the same view after another one is a new object. */
-interface View { readonly value: unknown }
-interface Work { readonly input: RunnerInput, readonly view: View }
-interface CallOptions { readonly view?: View | null, readonly cause?: string }
+interface View {
+  readonly value: unknown
+}
+interface Work {
+  readonly input: RunnerInput
+  readonly view: View
+}
+interface CallOptions extends Pick<Call, 'cause' | 'dryRun'> {
+  readonly view?: View | null
+  readonly needs?: RunnerNeeds
+}
 
 export class Runner {
   readonly #role: Role
@@ -167,26 +148,19 @@ export class Runner {
   /** Aborted when the role is revoked. */
   get signal (): AbortSignal { return this.#abortController.signal }
 
-  /** Answer a request. @throws {HivemindError} HIVE_ROLE_ASK, HIVE_ROLE_ELSEWHERE, HIVE_ROLE_DECLINED */
-  async ask (name: string, input: unknown, { readsOnly, passedOn, signal }: AskCaller): Promise<unknown> {
-    const { name: role } = this.#role.manifest
-    const ask = Object.hasOwn(this.#role.asks, name) ? this.#role.asks[name] : undefined
-    if (ask === undefined || (readsOnly && !ask.reads)) {
-      const known = namedAsks(this.#role.asks).join(', ') || 'none'
-      const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`
-      throw roleError('HIVE_ROLE_ASK', `role ${role} ${problem}; its requests are: ${known}`)
-    }
-    if (passedOn && ask.local === true)
-      throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
-    const read = ask.input.safeParse(input)
-    if (!read.success) throw roleError('HIVE_ROLE_ASK', `${role} ${name}: ${describeIssue(read.error)}`)
-    if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', `role ${role} does not work here now`)
+  /** Answer a request. @throws {HivemindError} as `checkAsk`; HIVE_ROLE_DECLINED */
+  async ask (name: string, given: unknown, caller: AskCaller): Promise<unknown> {
+    const { ask, input } = checkAsk(this.#role, name, given, caller)
+    const { standby = false, dryRun = false } = caller
+    const state = standby ? STANDBY : this.#input
+    if (state === null)
+      throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
+    const view = standby ? { value: this.#tracker.view({ self: this.#needs.self, degraded: false }) } : this.#view
+    const signal = AbortSignal.any([this.signal, caller.signal])
+    const context = this.#context(state, signal, { view, dryRun, needs: needsOfAsk(this.#needs, caller) })
     try {
-      return await ask.answer(read.data as never, this.#context(this.#input, AbortSignal.any([this.signal, signal])))
-    } catch (error) {
-      if (error instanceof HivemindError) throw error
-      throw roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
-    }
+      return await ask.answer(input, Object.assign(context, { dryRun, isHolder: !standby }))
+    } catch (error) { throw askError(error) }
   }
 
   /**
@@ -284,12 +258,12 @@ export class Runner {
 
   /** @param view - the one that the call is about; by default the present one */
   #context (
-    input: RunnerInput, signal: AbortSignal, { view = this.#view, cause = '' }: CallOptions = {}
+    input: RunnerInput, signal: AbortSignal, { view = this.#view, needs = this.#needs, ...call }: CallOptions = {}
   ): Context<unknown> {
     const newest = (): View | null => this.#view ?? view
     const before = (): View | null => this.#before
-    return makeContext(this.#role, this.#needs, {
-      input, signal, cause, again: atMs => this.#alarm.set(atMs),
+    return makeContext(this.#role, needs, {
+      ...call, input, signal, again: atMs => this.#alarm.set(atMs),
       views: {
         get view () { return newest()?.value },
         get before () { return before()?.value ?? null },

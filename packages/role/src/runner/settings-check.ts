@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
 import { commandNameProblem } from '../definition/commands.ts'
 import type { ConfigCheck, Role } from '../definition/definition.ts'
+import { missingPackages } from '../definition/system-packages.ts'
 import { errorOf } from '../errors.ts'
 import type { FromAgent } from '../protocol.ts'
 import { programmingErrorMessage } from '../source-location.ts'
@@ -69,5 +70,7 @@ async function checkSettings (role: Role, raw: unknown, node: ConfigCheck<unknow
   if (reason === null) return { config, problem: null }
   const { manifest: { name } } = role
   const where = node.runsHere ? ` on ${node.self.name}` : ''
-  return { config, problem: errorOf('HIVE_ROLE_CONFIG', `${name}${where}: ${reason}`.slice(0, 1_000)) }
+  const missing = node.runsHere ? missingPackages(role.systemPackages) : []
+  const advice = missing.length === 0 ? '' : `; this node lacks system packages: apt-get install ${missing.join(' ')}`
+  return { config, problem: errorOf('HIVE_ROLE_CONFIG', `${name}${where}: ${reason}`.slice(0, 1_000) + advice) }
 }

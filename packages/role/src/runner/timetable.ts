@@ -4,8 +4,7 @@ import { type Context, roleError } from '../context/context.ts'
 import { keyOf, type TimedWork } from '../definition/timed-work.ts'
 import { sourceLocation } from '../source-location.ts'
 import type { LastRuns } from './last-runs.ts'
-import type { RunnerNeeds } from './runner.ts'
-import type { RunnerEvent } from './runner-event.ts'
+import type { RunnerEvent, RunnerNeeds } from './runner-needs.ts'
 
 /** A timer waits at most that long, so that it follows when the clock is set. */
 const TIMER_MS_MAX = 60_000

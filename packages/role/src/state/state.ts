@@ -72,7 +72,13 @@ export interface StateChanges {
 }
 
 /** Where a write is in the log. */
-export interface LogPosition { readonly index: number, readonly term: number, readonly epoch: number }
+export interface LogPosition {
+  readonly index: number
+  readonly term: number
+  readonly epoch: number
+  /** Id of the transaction; absent in the test harness. */
+  readonly txid?: string | undefined
+}
 /** The earlier name of `LogPosition`. */
 export type Place = LogPosition
 

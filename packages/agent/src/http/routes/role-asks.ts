@@ -3,6 +3,7 @@ import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker } from '@hivemind/control'
 import type { AnswerPart, RoleAsk } from '../../roles/reach/answers.ts'
+import { ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
 import { problemOf } from '../problem.ts'
 import { accepts, type Call, type Handler, one, Streamed } from '../service.ts'
@@ -14,7 +15,7 @@ const VALUES_MAX = 10_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
 
 type AnyCall = Call<'role-ask'> | Call<'role-look'>
-type Request = Pick<RoleAsk, 'input' | 'readsOnly'> & { readonly on: string | undefined }
+type Request = Pick<RoleAsk, 'input' | 'readsOnly' | 'reason' | 'dryRun'> & { readonly on: string | undefined }
 type From = FromNode<AnswerPart>
 type Parts = AsyncGenerator<From, void, void>
 
@@ -24,11 +25,11 @@ export const queryRole: Handler<'role-look'> = async call => {
 }
 
 export const askRole: Handler<'role-ask'> = async call => {
-  const { body: { input, on }, caller: { token }, node, params: { name: role } } = call
+  const { body: { input, on, reason, dryRun }, caller: { token }, node, params: { name: role } } = call
   // What the role here then writes would be refused, since this node does not vote.
   const denied = token === '' ? null : checkAsker(node.control(), node.view().self, role)
   if (denied !== null) throw new HivemindError(denied)
-  return await answer(call, { input, readsOnly: false, on })
+  return await answer(call, { input, readsOnly: false, on, reason, dryRun })
 }
 
 function parseInput (text: string): unknown {
@@ -52,10 +53,11 @@ async function answer (call: AnyCall, request: Request) {
       if (gone.aborted) ended.abort() // `rows` does not start then.
       return rows(call, first, parts, gone, ended)
     })
-    const answers = await collect(call, first, parts, ended)
+    const { answers, last } = await collect(call, first, parts, ended)
     if (isAll) return one(call, 'RoleAnswer', { role, ask, answer: null, answers: answers.map(rowOf(call)) })
     return one(call, 'RoleAnswer', {
-      role, ask, answer: answers[0]?.[1] as RoleAnswer['answer'], node: nameOf(call, first.node)
+      role, ask, answer: answers[0]?.[1] as RoleAnswer['answer'], node: nameOf(call, first.node),
+      ...writtenOf(last), ...first.part?.fromLog === true && { fromLog: true }
     })
   } catch (error) {
     ended.abort()
@@ -65,14 +67,22 @@ async function answer (call: AnyCall, request: Request) {
 
 async function partsOf (call: AnyCall, { on, ...request }: Request, signal: AbortSignal): Promise<Parts> {
   const { node, deadlineMs, params: { name: role, ask } } = call
-  const input = { role, ask, ...request }
+  const input = { role, ask, ...request, right: rightOf(call.caller) }
+  const name = request.reason === undefined && request.dryRun !== true ? 'role-ask' : ASK_WITH_TERMS
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()
-  if (on === undefined) return reach.askSoon(role, 'role-ask', input, deadlineMs, signal)
-  if (on === 'all') return reach.askAll(role, 'role-ask', input, deadlineMs, signal)
+  if (on === undefined && request.readsOnly) return reach.query(input, deadlineMs, signal)
+  if (on === undefined) return reach.askSoon(role, name, input, deadlineMs, signal)
+  if (on === 'all') return reach.askAll(role, name, input, deadlineMs, signal)
   const { id } = await memberNamed(call, on)
-  return reach.askNode(id, 'role-ask', input, deadlineMs, signal)
+  return reach.askNode(id, name, input, deadlineMs, signal)
 }
+
+const rightOf = ({ isLocal, permission }: AnyCall['caller']): RoleAsk['right'] =>
+  isLocal === true ? 'local' : permission === 'admin' || permission === 'operator' ? permission : 'none'
+
+const writtenOf = ({ written }: Pick<AnswerPart, 'written'> = {}): Pick<RoleAnswer, 'written'> =>
+  written === undefined ? {} : { written: { ...written, txid: written.txid ?? '' } }
 
 /** An answer as lines of JSON. An error after the first line is a line as well. */
 async function * rows (
@@ -99,7 +109,7 @@ async function * rows (
 
 function linesOf (call: AnyCall, { node, part, error }: From): string {
   const values = part === undefined ? [error] : 'answer' in part ? [part.answer] : part.values
-  return values.map(value => `${JSON.stringify(rowOf(call)([node, value]))}\n`).join('')
+  return values.map(value => `${JSON.stringify({ ...rowOf(call)([node, value]), ...writtenOf(part) })}\n`).join('')
 }
 
 const rowOf = (call: AnyCall) => ([id, value]: readonly [NodeId, unknown]): RoleAnswerRow => {
@@ -112,16 +122,18 @@ const rowOf = (call: AnyCall) => ([id, value]: readonly [NodeId, unknown]): Role
 /**
  * Read everything into memory.
  *
- * @returns the answer or the error of each node; a list for a streamed answer
+ * @returns the answer or the error of each node, a list for a streamed answer; and the last part
  * @throws {HivemindError} HIVE_API_BAD_REQUEST when a stream is too long
  */
 async function collect (
   { deadlineMs }: AnyCall, first: From, parts: Parts, ended: AbortController
-): Promise<ReadonlyArray<readonly [NodeId, unknown]>> {
+): Promise<{ readonly answers: ReadonlyArray<readonly [NodeId, unknown]>, readonly last: AnswerPart | undefined }> {
   const answers = new Map<NodeId, unknown>()
   const streams = new Map<NodeId, unknown[]>()
   let [count, characters] = [0, 0]
+  let last: AnswerPart | undefined
   const take = ({ node, part, error }: From): void => {
+    last = part
     if (part === undefined || 'answer' in part) return void answers.set(node, part === undefined ? error : part.answer)
     const values = streams.get(node) ?? []
     streams.set(node, values)
@@ -138,7 +150,7 @@ async function collect (
     take(first)
     for await (const from of parts) take(from)
     ended.signal.throwIfAborted()
-    return [...answers]
+    return { answers: [...answers], last }
   } finally { clearTimeout(timer) }
 }
 

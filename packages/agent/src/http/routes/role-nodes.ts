@@ -1,7 +1,8 @@
 /** What the nodes of a role tell about it: its processes, the facts that it publishes, and its commands. */
-import { errorOf, type RoleCommands, type RoleFacts, type RoleNode } from '@hivemind/api'
+import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
+import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import type { LocalRoleStatus } from '../../roles/local-status.ts'
 import type { NodeFacts } from '../../roles/reach/handlers.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
@@ -22,6 +23,9 @@ const byNode = (one: { readonly node: string }, other: { readonly node: string }
 
 const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE_MS)
 
+export const hereOf = ({ words, missingPackages = [], ...status }: LocalRoleStatus): RoleHere =>
+  ({ ...status, words: [...words], missingPackages: [...missingPackages] })
+
 export const listRoleNodes: Handler<'role-nodes'> = async call => {
   const { params: { name }, query: { on }, node } = call
   if (!node.control().roles.has(name)) await catchUp(call)
@@ -32,7 +36,7 @@ export const listRoleNodes: Handler<'role-nodes'> = async call => {
       (await memberNamed(call, on)).id, 'role-status', { role: name }, timeLimit(call), never)
   const rows: RoleNode[] = []
   for await (const { node: id, part, error } of answers) {
-    const row = { node: nameOf(call, id), here: part == null ? null : { ...part, words: [...part.words] } }
+    const row = { node: nameOf(call, id), here: part == null ? null : hereOf(part) }
     rows.push(error === undefined ? row : { ...row, problem: error.message })
   }
   return list(call, 'RoleNodeList', rows.sort(byNode))
@@ -83,7 +87,13 @@ async function commandsOf (call: Call<'command-list'>, role: Role): Promise<Role
   const answers =
     reach.askAny<RoleCommands['commands']>(role.id, 'role-commands', { role: role.id }, timeLimit(call), never)
   let commands: RoleCommands['commands'] = []
-  for await (const { part } of answers) commands = part ?? [] // To the end, which closes the stream.
+  try {
+    for await (const { part } of answers) commands = part ?? [] // To the end, which closes the stream.
+  } catch (error) {
+    if (call.query.role === undefined) throw error
+    commands = await reach.askStandby(role.id, LIST_COMMANDS, {}, call.deadlineMs).catch(() => Promise.reject(error)) as
+      RoleCommands['commands']
+  }
   known.set(role.id, { of, commands })
   return { role: role.id, commands }
 }

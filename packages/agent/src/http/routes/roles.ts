@@ -1,6 +1,7 @@
 /** Routes of roles: which are enabled, on which nodes, and their local status. */
 import { errorOf, type Role as Shown } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource,
   type EntryBodies,
@@ -15,12 +16,12 @@ import {
   type RoleUpdate,
   runsOn
 } from '@hivemind/control'
-import { companionOf } from '../../roles/companions.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
 import { catchUp, checkOne, draft, proposeOne } from '../write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
 import { waitForApplied } from './resources.ts'
 import { requireCopies } from './role-code.ts'
+import { hereOf } from './role-nodes.ts'
 import { choosePlacement, withoutMember } from './role-placement.ts'
 
 /** Of a role that every member holds, this many holders are listed. */
@@ -40,7 +41,7 @@ export const showRole: Handler<'role-show'> = async call => {
 export const enableRole: Handler<'role-enable'> = async call => {
   const { source } = call.body
   const placement = await choosePlacement(call)
-  const companion = companionOf(source)
+  const companion = shippedRoleAt(source)?.companion
   const isMissing = companion !== undefined && !call.node.control().roles.has(companion)
   // Reading code takes most of the time, and happens before anything is written.
   const [first, second] = await Promise.all([
@@ -203,6 +204,6 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
     holding: holders.map(id => ({
       id, name: nameOf(id), fence: fenceOf(control, name, id) ?? 0, reachable: !isUnreachable(control, id)
     })),
-    here: here === null ? null : { ...here, words: [...here.words] }
+    here: here === null ? null : hereOf(here)
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the code of a role on this node by its source, and prepares it for the account that the role runs as. */
 import { createRequire } from 'node:module'
 import { isAbsolute, join } from 'node:path'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import type { RoleSource } from '@hivemind/control'
 import { accountFor } from '../../processes/account.ts'
 import type { Launch, Sourced } from '../launch-preparation.ts'
@@ -11,11 +12,6 @@ export interface RoleSourcesNeeds {
   /** The program that role processes run. */
   readonly main: string
   readonly code: Pick<RoleCode, 'locate'>
-}
-
-/** Roles that ship in the package of another one. */
-const BUNDLED: Readonly<Partial<Record<string, string>>> = {
-  accounts: '@hivemind/role-ssh-proxy/accounts', placement: '@hivemind/role-hypervisor/placement'
 }
 
 export class RoleSources {
@@ -46,7 +42,9 @@ export class RoleSources {
   #find ({ type, at }: RoleSource): string {
     if (type === 'path') return at
     // A plain word means a role that ships with the agent: `dns` is @hivemind/role-dns, not a module of Node.
-    const names = /^[a-z][a-z0-9-]*$/.test(at) ? [BUNDLED[at] ?? `@hivemind/role-${at}`, at] : [at]
+    const names = /^[a-z][a-z0-9-]*$/.test(at)
+      ? [shippedRoleAt({ type, at })?.module ?? `@hivemind/role-${at}`, at]
+      : [at]
     for (const name of names) {
       for (const from of [join(this.#needs.dataDirectory, 'roles', 'package.json'), import.meta.url]) {
         try {

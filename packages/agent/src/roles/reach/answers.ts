@@ -1,23 +1,35 @@
 /** Answers of the roles that work on this node, to its own callers and to those of other agents. */
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
-import { END_STREAM, NEXT_VALUES, roleErrorOf, type StreamPage } from '@hivemind/role/protocol'
+import {
+  type AskTerms, END_STREAM, type LogPosition, NEXT_VALUES, roleErrorOf, type StreamPage
+} from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
 
 /** A request to a role. */
-export interface RoleAsk {
+export interface RoleAsk extends AskTerms {
   readonly role: string
   readonly ask: string
   readonly input: unknown
-  /** Whether the caller has read access only. */
-  readonly readsOnly: boolean
-  /** Whether another agent got the request, and chose this node. */
-  readonly passedOn: boolean
   /** Time for the answer, or for the first part of a stream. */
   readonly deadlineMs: number
 }
 
-/** One answer; or a stream of values, which begins with an empty list. */
-export type AnswerPart = { readonly answer: unknown } | { readonly values: readonly unknown[] }
+/** One answer; or a stream of values, which begins with an empty list. `written` is the last write so far. */
+export type AnswerPart = ({ readonly answer: unknown } | { readonly values: readonly unknown[] }) & {
+  readonly written?: LogPosition | undefined
+  /** Set if no holder has answered, but a process that only knows the log. */
+  readonly fromLog?: true
+}
+
+/** The answer to an ask that wrote to the log. */
+export class WrittenAnswer {
+  readonly answer: unknown
+  readonly written: LogPosition
+  constructor (answer: unknown, written: LogPosition) {
+    this.answer = answer
+    this.written = written
+  }
+}
 
 /** A role answers with a stream, whose values are fetched under this number. */
 export class StreamedAnswer {
@@ -36,6 +48,7 @@ export async function * answerHere (
   askProcess: AskProcess, request: RoleAsk, signal: AbortSignal
 ): AsyncGenerator<AnswerPart, void, void> {
   const answer = await askProcess(request)
+  if (answer instanceof WrittenAnswer) return yield answer
   if (!(answer instanceof StreamedAnswer)) return yield { answer }
   const ask = async (name: string): Promise<unknown> =>
     await askProcess({ ...request, ask: name, input: answer.id, deadlineMs: PAGE_MS })
@@ -46,7 +59,7 @@ export async function * answerHere (
     yield { values: [] }
     while (!done && !signal.aborted) {
       const page = await ask(NEXT_VALUES) as StreamPage
-      if (page.values.length > 0) yield { values: page.values }
+      if (page.values.length > 0) yield { values: page.values, written: page.written }
       done = page.done
     }
   } finally {
@@ -57,25 +70,45 @@ export async function * answerHere (
 
 /** Names of requests that roles define. Others are the agent's own. */
 const ASK = /^[a-z][a-z0-9-]{0,62}$/
+const RIGHTS = ['none', 'operator', 'admin', 'local'] as const
 
-/**
- * Answer the call `role-ask`. That of another agent is not trusted to be well-formed.
- *
- * @param denialOf - why a node may not have a role change something; null when it may
- */
+/** Why another node may not do something here; null when it may. */
+export interface Denials {
+  /** Have a role change anything. */
+  readonly ofRole: (from: NodeId, role: string) => ErrorDetails | null
+  /** Speak for operators and admins. */
+  readonly ofRights: (from: NodeId, role: string) => ErrorDetails | null
+}
+
+/** Answer the call `role-ask`. That of another agent is not trusted to be well-formed. */
 export const answerAsks = (
-  askProcess: AskProcess, denialOf: (from: NodeId, role: string) => ErrorDetails | null
+  askProcess: AskProcess, self: NodeId, denials: Denials
 ): CallHandler => async function * (given, from, signal) {
-  const { role, ask, input, readsOnly, passedOn, deadlineMs } = (given ?? {}) as Partial<Record<string, unknown>>
+  const request = readAsk(given)
+  const isOwn = from === self
+  const denied = isOwn || request.readsOnly ? null : denials.ofRole(from, request.role)
+  const untrusted = isOwn ? null : denials.ofRights(from, request.role)
+  // Root on another node is not root here, and only a voter's word about its caller counts.
+  const right = untrusted !== null ? 'none' : !isOwn && request.right === 'local' ? 'admin' : request.right
+  try {
+    yield * answerHere(askProcess, { ...request, right, readsOnly: request.readsOnly || denied !== null }, signal)
+  } catch (error) {
+    // With HIVE_WRITE_DENIED, the other node has a voter try it for a caller who is signed in.
+    const { code = '' } = error instanceof HivemindError ? error : {}
+    const reason = code === 'HIVE_ROLE_ASK' ? denied : code === 'HIVE_ROLE_FORBIDDEN' ? untrusted : null
+    throw reason === null ? error : new HivemindError(reason, { cause: error })
+  }
+}
+
+function readAsk (given: unknown): RoleAsk {
+  const { role, ask, input, readsOnly, passedOn, deadlineMs, right, reason, dryRun } =
+    (given ?? {}) as Partial<Record<string, unknown>>
   if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))
-  const denied = readsOnly === false ? denialOf(from, role) : null
-  const isLimited = readsOnly !== false || denied !== null
-  const request = { role, ask, input, readsOnly: isLimited, passedOn: passedOn === true }
-  try {
-    yield * answerHere(askProcess, { ...request, deadlineMs: Number(deadlineMs) }, signal)
-  } catch (error) {
-    const isRefused = error instanceof HivemindError && error.code === 'HIVE_ROLE_ASK'
-    throw isRefused && denied !== null ? new HivemindError(denied, { cause: error }) : error
+  // Agents of 0.1.1 name no right: their callers who may write are operators at least.
+  const named = RIGHTS.find(one => one === right) ?? (readsOnly === false ? 'operator' : 'none')
+  return {
+    role, ask, input, deadlineMs: Number(deadlineMs), readsOnly: readsOnly !== false, passedOn: passedOn === true,
+    right: named, dryRun: dryRun === true, reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
   }
 }

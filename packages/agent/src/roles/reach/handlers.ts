@@ -1,12 +1,13 @@
 /** What agents answer about the roles on their nodes: to their own callers, and to other agents. */
 import type { NodeId } from '@hivemind/base'
-import { type Control, checkRemoteAsker } from '@hivemind/control'
+import { type Control, checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
 import type { Roles } from '../roles.ts'
 import { parseFacts } from '../state-updates.ts'
 import { answerAsks } from './answers.ts'
+import { ASK_WITH_TERMS } from './call-names.ts'
 
 interface AboutRole { readonly role: string, readonly lines?: number, readonly topic?: string }
 
@@ -26,23 +27,31 @@ export interface HandlerNeeds {
 
 const LIST_MS = 5_000
 
+const askHandler = ({ roles, self, control }: HandlerNeeds): CallHandler => answerAsks(
+  async ({ role, ask, input, deadlineMs, ...terms }) =>
+    await (await roles()).ask(role, ask, input, terms.readsOnly, deadlineMs, terms),
+  self, // What a role on this node writes for its own callers is checked by the leader.
+  {
+    ofRole: (from, role) => checkRemoteAsker(control(), from, role),
+    ofRights: (from, role) => checkVoterOnly(control(), from, `have role ${role} of another node do that`)
+  }
+)
+
 export const roleCallHandlers = (
-  { roles, ownFacts, self, control }: HandlerNeeds
+  needs: HandlerNeeds
 ): Readonly<Record<string, CallHandler>> => ({
-  'role-ask': answerAsks(async ({ role, ask, input, readsOnly, deadlineMs, passedOn }) =>
-    await (await roles()).ask(role, ask, input, readsOnly, deadlineMs, passedOn),
-  // What a role on this node then writes is checked by the leader.
-  (from, role) => from === self ? null : checkRemoteAsker(control(), from, role)),
+  'role-ask': askHandler(needs),
+  [ASK_WITH_TERMS]: askHandler(needs),
 
   /** The status of its process, with its latest output; null when it does not run here. */
-  async * 'role-status' (input) { yield (await roles()).localStatus((input as AboutRole).role) },
+  async * 'role-status' (input) { yield (await needs.roles()).localStatus((input as AboutRole).role) },
 
   async * 'role-commands' (input) {
-    yield await (await roles()).ask((input as AboutRole).role, LIST_COMMANDS, {}, true, LIST_MS)
+    yield await (await needs.roles()).ask((input as AboutRole).role, LIST_COMMANDS, {}, true, LIST_MS)
   },
 
   async * 'role-facts' (input) {
-    const own = ownFacts((input as AboutRole).topic ?? '')
+    const own = needs.ownFacts((input as AboutRole).topic ?? '')
     yield own === null ? null : { at: own.at, facts: parseFacts(own.facts) } satisfies NodeFacts
   }
 })

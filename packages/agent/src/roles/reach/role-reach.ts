@@ -6,9 +6,12 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorFactory, HivemindError, invariant, type NodeId, sharedErrors } from '@hivemind/base'
+import { enableCommandOf } from '@hivemind/catalogue'
 import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
+import type { AnswerPart } from './answers.ts'
+import { ASK_WITH_TERMS } from './call-names.ts'
 import { type HandlerNeeds, roleCallHandlers } from './handlers.ts'
 import { mergeAll } from './merge.ts'
 
@@ -30,6 +33,8 @@ const TRIES_MAX = 4
 /** A role whose node has crashed works elsewhere after some five seconds. */
 const MOVE_MS = 8_000
 const RETRY_MS = 100
+/** For so long a query waits for a holder on a node that can be reached, before it is answered from the log. */
+const HOLDER_MS = 3_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
@@ -60,7 +65,7 @@ export class RoleReach {
     const { self, control } = this.#needs
     if (fenceOf(control(), role, self) !== null) return yield * this.askNode(self, name, input, deadlineMs, signal)
     const holders = shuffled(this.#holdersOf(role).filter(id => !isUnreachable(control(), id))).slice(0, TRIES_MAX)
-    let last = new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', holdersProblem(control(), role)))
+    let last = withoutHolder(control(), role)
     for (const node of holders) {
       let answered = false
       try {
@@ -98,6 +103,39 @@ export class RoleReach {
     }
   }
 
+  /** As `askSoon` for a query. If no holder answers soon and the role can, it answers on this node from the log. */
+  async * query (
+    request: { readonly role: string, readonly ask: string, readonly input: unknown }, deadlineMs: number,
+    signal: AbortSignal
+  ): AsyncGenerator<FromNode<AnswerPart>, void, void> {
+    const { self, control } = this.#needs
+    const [answered, needless] = [new AbortController(), new AbortController()]
+    const parts = this.askSoon<AnswerPart>(
+      request.role, 'role-ask', request, deadlineMs, AbortSignal.any([signal, needless.signal]))
+    const isHeld = this.#holdersOf(request.role).some(id => !isUnreachable(control(), id))
+    const standby = delay(isHeld ? Math.min(HOLDER_MS, deadlineMs / 3) : 0, null, { signal: answered.signal })
+      .then(async () => ({ answer: await this.askStandby(request.role, request.ask, request.input, deadlineMs) }))
+      .catch((error: unknown) => error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' ? error : null)
+    const first = parts.next().catch(async (error: unknown) => {
+      if (!isSilent(error)) throw error
+      return await standby ?? Promise.reject(error)
+    }).finally(() => answered.abort())
+    const found = await Promise.race([first, standby.then(async one => one ?? await first)])
+    if ('value' in found) {
+      if (found.done !== true) yield found.value
+      return yield * parts
+    }
+    needless.abort()
+    void parts.return()
+    if (found instanceof HivemindError) throw found
+    yield { node: self, part: { ...found, fromLog: true } }
+  }
+
+  /** Ask a process on this node that does not hold the role. @throws {HivemindError} as `Roles.askStandby` */
+  async askStandby (role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown> {
+    return await (await this.#needs.roles()).askStandby(role, ask, input, deadlineMs)
+  }
+
   /**
    * Ask all holders of a role at the same time.
    *
@@ -108,7 +146,7 @@ export class RoleReach {
   ): AsyncGenerator<FromNode<Part>, void, void> {
     const holders = this.#holdersOf(role)
     if (holders.length === 0)
-      throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', holdersProblem(this.#needs.control(), role)))
+      throw withoutHolder(this.#needs.control(), role)
     if (holders.length > HOLDERS_MAX) {
       const message = `role ${role} has ${holders.length} holders, and at most ${HOLDERS_MAX} can be asked at once`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', message, { hint: 'Choose a node with --on NODE.' }))
@@ -135,7 +173,7 @@ export class RoleReach {
         yield { node, part: part as Part }
       }
     } catch (error) {
-      throw this.#explained(node, error)
+      throw this.#explained(node, name, error)
     } finally { clearTimeout(timer) }
   }
 
@@ -165,12 +203,13 @@ export class RoleReach {
   }
 
   /** The caller knows roles and nodes, not connections and protocols. */
-  #explained (node: NodeId, error: unknown): unknown {
+  #explained (node: NodeId, call: string, error: unknown): unknown {
     if (!(error instanceof HivemindError) || !error.code.startsWith('HIVE_NET_')) return error
     const name = this.#nameOf(node)
     if (error.code === 'HIVE_NET_UNSUPPORTED') {
       const { version = '' } = this.#needs.control().members.get(node) ?? {}
-      const message = `${name} runs release ${version}, whose agent answers only callers on its own node`
+      const message = `${name} runs release ${version}, whose agent ` +
+        (call === ASK_WITH_TERMS ? 'knows neither --reason nor --dry-run' : 'answers only callers on its own node')
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
     }
     const { changed } = error.details
@@ -194,9 +233,16 @@ const membersOf = (control: Readonly<Control>, role: Role): readonly NodeId[] =>
 const isElsewhere = (error: unknown): error is HivemindError =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE' && error.details.changed === 'no'
 
-function holdersProblem (control: Readonly<Control>, name: string): string {
-  if (!control.roles.has(name)) return `no role "${name}" is enabled`
-  return `role ${name} works on no node that can be reached`
+/** Whether no holder has answered. */
+const isSilent = (error: unknown): boolean =>
+  error instanceof HivemindError && ['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ENDED', 'HIVE_TIMEOUT'].includes(error.code)
+
+function withoutHolder ({ roles }: Readonly<Control>, name: string): HivemindError {
+  const enable = enableCommandOf(name)
+  return new HivemindError(roles.has(name)
+    ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} works on no node that can be reached`)
+    : roleErrorOf('HIVE_ROLE_ELSEWHERE', `no role "${name}" is enabled`,
+      enable === undefined ? {} : { hint: `Enable it with: ${enable}` }))
 }
 
 /** Callers spread over the holders. */

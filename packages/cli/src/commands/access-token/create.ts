@@ -36,7 +36,7 @@ export const accessTokenCreate = defineCommand({
     person: { kind: 'text', value: 'NAME', about: 'The person whose token it is; none for a program.' },
     permission: permissionOption,
     from: {
-      kind: 'text', value: 'NETWORKS',
+      kind: 'text', value: 'NETWORKS', repeats: ',',
       about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
     },
     ttl: {

@@ -28,7 +28,7 @@ export const agentHttps = defineCommand({
     pem: { kind: 'flag', about: 'Print the certificate, for clients such as Prometheus.' },
     key: { kind: 'text', value: 'FILE', about: 'Its private key in PEM.' },
     monitors: {
-      kind: 'text', value: 'NETWORKS',
+      kind: 'text', value: 'NETWORKS', repeats: ',',
       about: 'Networks that read metrics and health without a token, such as 10.0.9.0/24,10.0.8.7; "" for none.'
     }
   },

@@ -28,7 +28,7 @@ export const agentStart = defineCommand({
   options: {
     ...addressOptions,
     peer: {
-      kind: 'text', value: 'ADDR',
+      kind: 'text', value: 'ADDR', repeats: ',',
       about: 'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
         'moved or were replaced. You vouch for these members: without a leader, this node believes what they say ' +
         'about the cluster. Also for a running agent.'

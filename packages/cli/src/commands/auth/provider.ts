@@ -17,7 +17,9 @@ export const authProvider = defineCommand({
   operands: [{ name: 'ISSUER', about: 'URL of the provider.' }],
   options: {
     'client-id': { kind: 'text', value: 'ID', default: 'hivemind', about: 'ID of the client at the provider.' },
-    groups: { kind: 'text', value: 'GROUP=PERMISSION', about: 'Permissions of groups, separated by commas.' },
+    groups: {
+      kind: 'text', value: 'GROUP=PERMISSION', repeats: ',', about: 'Permissions of groups, separated by commas.'
+    },
     claim: { kind: 'text', value: 'NAME', default: 'groups', about: 'The claim with the groups.' },
     scope: { kind: 'text', value: 'TEXT', default: 'openid profile groups', about: 'What to ask the provider for.' },
     reason: reasonOption

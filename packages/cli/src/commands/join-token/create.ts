@@ -31,7 +31,7 @@ export const joinTokenCreate = defineCommand({
     },
     voter: { kind: 'flag', about: 'Allow nodes to join as voters.' },
     tags: {
-      kind: 'text', value: 'TAGS',
+      kind: 'text', value: 'TAGS', repeats: ',',
       about: 'Tags of the nodes that join with it, such as zone=ams,ssd. Their roles start with them.'
     },
     replace: {

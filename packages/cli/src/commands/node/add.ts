@@ -20,7 +20,7 @@ export const nodeAdd = defineCommand({
   operands: [{ name: 'NODE', about: 'Name or ID of a node.' }],
   options: {
     role: {
-      kind: 'text', value: 'ROLES',
+      kind: 'text', value: 'ROLES', repeats: ',',
       about: 'Roles, separated by commas: names, or a path or package for a role that is not enabled yet. Required.'
     },
     'dry-run': dryRunOption, ...waitOptions, reason: reasonOption

@@ -15,7 +15,7 @@ export const processAdd = defineCommand({
     'configuration.',
   examples: [
     'hivemind process add pages --on b',
-    'hivemind process add pages --on b --template worker --set instances=4,level=debug',
+    'hivemind process add pages --on b --template worker --set instances=4 --set level=debug',
     'hivemind process add pages --on b --dry-run',
     'hivemind process add pages --on b -o env'
   ],
@@ -23,7 +23,7 @@ export const processAdd = defineCommand({
   options: {
     on: { kind: 'text', value: 'NODE', about: 'Node to run on. The default is this node.' },
     template: { kind: 'text', value: 'NAME', about: 'Use only this template. The default is all templates.' },
-    set: { kind: 'text', value: 'KEY=VALUE', about: 'Settings of the template, separated by commas.' },
+    set: { kind: 'text', value: 'KEY=VALUE', repeats: true, about: 'A setting of the template.' },
     output: {
       kind: 'text', short: 'o', value: 'FORMAT', choices: ['table', 'wide', 'json', 'ndjson', 'env', 'systemd'],
       about: 'Output format: table, wide, json or ndjson, or the configuration as env or systemd.'

@@ -14,7 +14,7 @@ export const processList = defineCommand({
     on: { kind: 'text', value: 'NODE', about: 'Show only processes of this node.' },
     role: { kind: 'text', value: 'ROLE', about: 'Show only processes of this role.' },
     selector: {
-      kind: 'text', short: 'l', value: 'SELECTOR',
+      kind: 'text', short: 'l', value: 'SELECTOR', repeats: ',',
       about: 'Filter by tags of the node, or by node, role or template: zone=ams,template!=worker.'
     }
   },

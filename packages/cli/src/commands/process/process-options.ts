@@ -3,7 +3,7 @@ import type { Process, ProcessWritten, Written } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { errorOf } from '../../errors.ts'
 import { type Context, pause } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
+import { parsePairs, splitWords } from '../../framework/resource-options.ts'
 import { type Envelope, logPositionText, reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
 import type { Style } from '../../output/terminal.ts'
 
@@ -30,15 +30,11 @@ export const processOperand = { name: 'NAME', about: 'Name or ID of a process.' 
 
 const POLL_MS = 150
 
-/** `instances=4,level=debug`. */
-export function settingsOf (text: string | undefined): Record<string, string> {
-  const words = (text ?? '').split(',').map(word => word.trim()).filter(word => word !== '')
-  return Object.fromEntries(words.map(word => {
-    const at = word.indexOf('=')
-    if (at > 0) return [word.slice(0, at), word.slice(at + 1)]
-    throw usageError(`--set must be KEY=VALUE, separated by commas; found "${word}"`, 'Example: --set instances=4.')
-  }))
-}
+/** Release 0.1.1 took `instances=4,level=debug` for two settings, so that form stays. Other commas are text. */
+const SEVERAL = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/
+
+export const settingsOf = (given: readonly string[] = []): Record<string, string> =>
+  parsePairs('--set', given.flatMap(text => text === '' || SEVERAL.test(text) ? splitWords(text) : [text]))
 
 /** `index 812  term 3 ...`, or a note about the dry run. */
 export const processPositionText = (style: Style, location: Written | null): string =>

@@ -1,5 +1,6 @@
 /** `hivemind resource list`. */
 import { defineCommand } from '../../framework/command.ts'
+import { usageError } from '../../framework/options.ts'
 import { selectorOption } from '../../framework/resource-options.ts'
 import { ageText, resultOf } from '../../output/reply.ts'
 import { emptyText, renderTable } from '../../output/table.ts'
@@ -10,17 +11,18 @@ export const resourceList = defineCommand({
   about: 'List resources.',
   examples: [
     'hivemind resource list',
-    'hivemind resource list --kind vm -l zone=ams,!retired',
+    'hivemind resource list vm -l zone=ams,!retired',
     'hivemind resource list --on b'
   ],
-  operands: [],
+  operands: [{ name: 'KIND', about: 'Show only this kind.', optional: true }],
   options: {
-    kind: { kind: 'text', value: 'KIND', about: 'Show only this kind.' },
+    kind: { kind: 'text', value: 'KIND', about: 'Same as KIND.' },
     selector: selectorOption,
     on: { kind: 'text', value: 'NAME', about: 'Show only resources on this node or resource.' }
   },
   watches: true,
-  async run ({ options: { kind, selector, on } }, context) {
+  async run ({ operands: [operand], options: { kind = operand, selector, on } }, context) {
+    if (kind !== (operand ?? kind)) throw usageError(`two kinds are given: ${operand} and ${kind}`)
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const query = { kind, selector, parent: on }

@@ -1,7 +1,8 @@
 /** `hivemind role ask NAME ASK [JSON]`. */
 import { defineCommand } from '../../framework/command.ts'
 import { parseJsonObject } from '../../framework/input.ts'
-import { onOption, showAnswer } from './answers.ts'
+import { onOption, showAnswer } from '../../framework/roles/answers.ts'
+import { checkOption, reasonOption } from '../../output/reply.ts'
 
 export const roleAsk = defineCommand({
   name: 'role ask',
@@ -22,10 +23,11 @@ export const roleAsk = defineCommand({
     { name: 'ASK', about: 'Name of the request.' },
     { name: 'INPUT', about: 'A JSON object, or @FILE. The default is {}.', optional: true }
   ],
-  options: { on: onOption },
-  async run ({ operands: [role = '', ask = '', input = '{}'], options: { on } }, context) {
+  options: { on: onOption, 'dry-run': checkOption, reason: reasonOption },
+  async run ({ operands: [role = '', ask = '', input = '{}'], options }, context) {
     const client = await context.client()
-    const request = { role, ask, input: parseJsonObject(input), on, signal: context.io.stop }
-    return await showAnswer(context, await client.askRole(request), on === 'all')
+    const { on, reason, 'dry-run': dryRun } = options
+    const request = { role, ask, input: parseJsonObject(input), on, reason, dryRun, signal: context.io.stop }
+    return await showAnswer(context, await client.askRole(request), request)
   }
 })

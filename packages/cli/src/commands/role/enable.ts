@@ -1,15 +1,22 @@
 /** `hivemind role enable SOURCE`. */
 import { EXIT } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand } from '../../framework/command.ts'
-import { parseJsonObject } from '../../framework/input.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
+import { selectorOption, splitWords } from '../../framework/resource-options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { awaitReady } from './readiness.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from './role-source.ts'
+import { noteSettings, setOption, settingsOf } from './settings.ts'
+
+const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
+  .map(({ name }) => name).join(', ')
 
 export const roleEnable = defineCommand({
   name: 'role enable',
   about: 'Enable a role, or change its settings, nodes or version.',
-  details: 'A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
+  details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10. If no node matches ' +
+    'yet, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
+    'single ones. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
     'need it. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
     'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
     'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +
@@ -20,12 +27,12 @@ export const roleEnable = defineCommand({
     'hivemind role enable ./pages --in-place',
     'hivemind role enable hivemind-role-pages -l zone=ams',
     'hivemind role enable /opt/roles/pages --user www-data',
-    'hivemind role enable dns --on d,e --config \'{"zone":"hive.internal"}\''
+    'hivemind role enable dns --on d,e --set zone=hive.internal'
   ],
-  operands: [{ name: 'SOURCE', about: 'A built-in role (host, dns, ssh-proxy, nginx, certificates, floating-ip, fleet, package-server, hypervisor), a path, or the name of a package.' }],
+  operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, or the name of a package.` }],
   options: {
     on: {
-      kind: 'text', value: 'NAMES',
+      kind: 'text', value: 'NAMES', repeats: ',',
       about: 'Nodes that may run it, separated by commas. The default is all nodes.'
     },
     selector: { ...selectorOption, about: 'Nodes with these tags may run it, also those that join or get them later. With --on, ' +
@@ -35,24 +42,25 @@ export const roleEnable = defineCommand({
       about: 'Account to run as. The default is the account of the agent.'
     },
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
+    set: setOption,
+    wait: { kind: 'duration', value: 'TIME', default: '2m', about: 'Maximum time to wait until the role is ready.' },
+    detach: { kind: 'flag', about: 'Return without waiting.' },
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
     'dry-run': checkOption,
     reason: reasonOption
   },
-  async run (
-    { operands: [text = ''], options },
-    context
-  ) {
-    const { on, selector = '', user, config, reason, 'dry-run': dryRun } = options
-    const members = (on ?? '').split(',').map(name => name.trim()).filter(name => name !== '')
+  async run ({ operands: [text = ''], options }, context) {
+    const { on, selector = '', user, reason, 'dry-run': dryRun } = options
+    const members = splitWords(on ?? '')
     const client = await context.client()
     const source = await distributeSource(context, client, text, options, dryRun)
+    const config = settingsOf(options, source)
+    const { items: enabled } = await client.call('role-list', {})
     const reply = await client.call('role-enable', {
       body: {
-        source, members, selector, ...user === undefined ? {} : { user },
-        ...config === undefined ? {} : { config: parseJsonObject(config) }, ...dryRunOf(dryRun),
-        ...reasonOf(reason)
+        source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config },
+        ...dryRunOf(dryRun), ...reasonOf(reason)
       }
     })
     const { role } = reply.item
@@ -62,9 +70,16 @@ export const roleEnable = defineCommand({
     for (const kind of role.adopts ?? [])
       context.progress.hint(`(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
         'its resources stay)')
-    if (selector !== '' && members.length === 0 && role.selector === undefined && !dryRun)
+    if (dryRun) return EXIT.ok
+    if (selector !== '' && members.length === 0 && role.selector === undefined)
       context.progress.hint('(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
         'others. Enable it again after hivemind upgrade status shows none.)')
-    return EXIT.ok
+    const { name, companion } = role
+    const code = options.detach ? EXIT.ok : await awaitReady(context, role, options.wait)
+    const before = enabled.find(one => one.name === name)?.config
+    if (before !== undefined || options.set !== undefined)
+      noteSettings(context, options, before ?? {}, (await client.call('role-show', { params: { name } })).item.config)
+    if (options.detach || code !== EXIT.ok || companion === undefined) return code
+    return await awaitReady(context, { name: companion, revision: 1 }, options.wait)
   }
 })

@@ -6,12 +6,12 @@ import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
-import { parseJsonObject } from '../../framework/input.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
 import {
   distributeSource, ignorePermissionsOption, inPlaceOption, type RoleSource, type SourceOptions
 } from './role-source.ts'
+import { noteSettings, setOption, settingsOf } from './settings.ts'
 import { codeNote, followUpdate } from './update-progress.ts'
 
 export const roleUpdate = defineCommand({
@@ -27,6 +27,7 @@ export const roleUpdate = defineCommand({
   examples: [
     'hivemind role update pages /opt/roles/pages-1.1',
     'hivemind role update pages',
+    'hivemind role update dns --set port=53',
     'hivemind role update hivemind-role-pages --config \'{"directory":"/srv"}\' --detach',
     'hivemind role update pages --resume',
     'hivemind role update pages --abort',
@@ -37,7 +38,9 @@ export const roleUpdate = defineCommand({
     { name: 'SOURCE', about: 'Path or package of the new version.', optional: true }
   ],
   options: {
-    config: { kind: 'text', short: 'c', value: 'JSON', about: 'New settings: a JSON object, or @FILE.' },
+    config: { kind: 'text', short: 'c', value: 'JSON', about: 'All settings anew: a JSON object, or @FILE.' },
+    set: { ...setOption, about: `${setOption.about} The others stay.` },
+    unset: { kind: 'text', value: 'KEYS', repeats: ',', about: 'Reset settings to their defaults.' },
     resume: { kind: 'flag', about: 'Continue at the node where the update stopped.' },
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
     rollback: { kind: 'flag', about: 'After an update: roll out the version and settings from before it.' },
@@ -49,36 +52,42 @@ export const roleUpdate = defineCommand({
     yes: yesOption
   },
   async run ({ operands: [name = '', source], options }, context) {
-    const { config, resume, abort, rollback, wait, detach, reason } = options
+    const { resume, abort, rollback, wait, detach, reason } = options
+    const isNew = [source, options.config, options.set, options.unset].some(given => given !== undefined)
     if ([resume, abort, rollback].filter(Boolean).length > 1)
       throw usageError('only one of --resume, --abort and --rollback can be used')
-    if ((resume || abort || rollback) && (source !== undefined || config !== undefined))
-      throw usageError('SOURCE and --config cannot be changed with --resume, --abort or --rollback')
+    if ((resume || abort || rollback) && isNew)
+      throw usageError('SOURCE and settings cannot be changed with --resume, --abort or --rollback')
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
-    const isChange = source !== undefined || config !== undefined || rollback
-    const begins = !resume && !abort && (role.update === null || isChange)
-    if (begins) {
-      if (!isChange) await confirmAgain(context, options.yes, role)
+    const config = settingsOf(options, role.source, role.config)
+    if (resume || abort) {
+      const reply = await client.call('role-update-decide', {
+        params: { name },
+        body: { go: resume, ...reasonOf(reason) }
+      })
+      showWritten(
+        context,
+        reply,
+        resume ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`
+      )
+      if (abort && isInPlace(role)) context.progress.hint(codeNote(role))
+    } else if (role.update === null || isNew || rollback) {
+      if (!isNew && !rollback) await confirmAgain(context, options.yes, role)
+      const text = source ?? (config === undefined ? '' : null)
       const next = rollback
         ? previousOf(role)
-        : {
-            source: await nextSource(context, client, role, source ?? (config === undefined ? '' : null), options),
-            ...config === undefined ? {} : { config: parseJsonObject(config) }
-          }
-      if (isInPlace(role) && next.source.at === role.source.at) context.progress.hint(codeNote(role))
-      const body = { ...next, ...reasonOf(reason) }
-      const reply = await client.call('role-update', { params: { name }, body })
+        : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
+      if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
+      const reply = await client.call('role-update', { params: { name }, body: { ...next, ...reasonOf(reason) } })
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
-    } else if (resume || abort) {
-      const body = { go: resume, ...reasonOf(reason) }
-      const reply = await client.call('role-update-decide', { params: { name }, body })
-      const { version } = reply.item.role
-      showWritten(context, reply, resume ? `resumed the update of ${name}` : `returned ${name} to ${version}`)
-      if (abort && isInPlace(role)) context.progress.hint(codeNote(role))
     }
-    return detach || abort ? EXIT.ok : await followUpdate(context, name, wait)
+    if (detach || abort) return EXIT.ok
+    const code = await followUpdate(context, name, wait)
+    if (code === EXIT.ok && config !== undefined)
+      noteSettings(context, options, role.config, (await client.call('role-show', { params: { name } })).item.config)
+    return code
   }
 })
 

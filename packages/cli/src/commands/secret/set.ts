@@ -22,7 +22,7 @@ export const secretSet = defineCommand({
   options: {
     file: { kind: 'text', short: 'f', value: 'FILE', about: 'File with the value; - for stdin, byte for byte.' },
     roles: {
-      kind: 'text', value: 'ROLES',
+      kind: 'text', value: 'ROLES', repeats: ',',
       about: 'Roles that may read it, separated by commas. By default they stay the same; a new secret has none.'
     },
     'keep-value': { kind: 'flag', about: 'Keep the value, and change only --roles.' },

@@ -29,7 +29,7 @@ export const serviceRegister = defineCommand({
       kind: 'text', value: 'NAME', choices: ['tcp', 'udp'], default: 'tcp',
       about: 'Transport protocol: tcp or udp.'
     },
-    tags: { kind: 'text', value: 'WORDS', about: 'Tags, separated by commas.' },
+    tags: { kind: 'text', value: 'WORDS', repeats: ',', about: 'Tags, separated by commas.' },
     check: {
       kind: 'text', value: 'CHECK',
       about: 'Health check: an HTTP URL, tcp:PORT, tcp:HOST:PORT, or a script as a JSON array.'

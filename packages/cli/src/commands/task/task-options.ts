@@ -8,7 +8,7 @@ export const taskOptions = {
   selector: { ...selectorOption, about: 'Run it only on nodes with these tags.' },
   input: { kind: 'text', short: 'i', value: 'JSON', about: 'Input of the action: a JSON object, or @FILE.' },
   on: {
-    kind: 'text', value: 'NAMES',
+    kind: 'text', value: 'NAMES', repeats: ',',
     about: 'Nodes to run on, separated by commas. The default is every node that holds the role.'
   },
   any: { kind: 'flag', about: 'Run it on any one node that holds the role.' },

@@ -2,8 +2,8 @@
  * The order of the records in an answer. Clients connect to the first address, and some have only the first ones of a
  * truncated answer. So each answer has a random order, whatever else a client or its resolver asks in between.
  */
-import type { Rdata } from './wire/rdata.ts'
-import type { Order } from './wire/response-writer.ts'
+import type { Rdata } from '../wire/rdata.ts'
+import type { Order } from '../wire/response-writer.ts'
 
 export class RecordOrder {
   #state: number

@@ -4,12 +4,12 @@
  * Source: RFC 1034 4.3.2 (lookup), RFC 2308 (negative answers), RFC 8482 (ANY), RFC 6891 6.1.3 (EDNS versions), RFC
  * 2782 (additional records of SRV).
  */
-import { CLASS, RCODE, TYPE } from './wire/constants.ts'
-import { keyOf, type Name, type NameKey } from './wire/name.ts'
-import type { Query } from './wire/query-reader.ts'
-import { targetOf, txtRdata } from './wire/rdata.ts'
-import type { Answer, RecordSet } from './wire/response-writer.ts'
-import { closestZone, lookUp, recordSetAt, type Zone } from './zone/zone.ts'
+import { CLASS, RCODE, TYPE } from '../wire/constants.ts'
+import { keyOf, type Name, type NameKey } from '../wire/name.ts'
+import type { Query } from '../wire/query-reader.ts'
+import { targetOf, txtRdata } from '../wire/rdata.ts'
+import type { Answer, RecordSet } from '../wire/response-writer.ts'
+import { closestZone, lookUp, recordSetAt, type Zone } from '../zone/zone.ts'
 
 export type Zones = ReadonlyMap<NameKey, Zone>
 

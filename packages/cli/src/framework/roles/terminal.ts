@@ -8,11 +8,11 @@ import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { RoleAnswerRow, RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
-import { errorFromProblem } from '../output/reply.ts'
-import { TerminalModes } from '../output/terminal-modes.ts'
-import type { CommandIo, Context } from './context.ts'
-import { sendCommand } from './role-requests.ts'
+import { errorOf } from '../../errors.ts'
+import { errorFromProblem } from '../../output/reply.ts'
+import { TerminalModes } from '../../output/terminal-modes.ts'
+import type { CommandIo, Context } from '../context.ts'
+import { sendCommand } from './requests.ts'
 
 /** Ctrl-], as for `virsh console` and telnet. */
 const LEAVE = 0x1D

@@ -5,7 +5,7 @@
  * place, and the answer overwrites it. An answer with several records is stored in several orders, each with another
  * record first, so that clients still spread over them.
  */
-import { HEADER_BYTES } from './wire/constants.ts'
+import { HEADER_BYTES } from '../wire/constants.ts'
 
 /** Memory of messages, as bytes and as 32-bit words. */
 export interface MessageMemory { readonly bytes: Buffer, readonly words: Int32Array }

@@ -2,7 +2,7 @@
  * Counters of queries and response codes, in shared memory: each thread writes its own, and the main thread adds them
  * up.
  */
-import { rcodeText } from './wire/constants.ts'
+import { rcodeText } from '../wire/constants.ts'
 
 export interface Counters {
   readonly queries: number

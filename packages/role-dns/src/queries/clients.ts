@@ -1,7 +1,7 @@
 /** Who may query the server: addresses and ranges, compared as bytes, because every datagram is checked. */
 import { networkInterfaces } from 'node:os'
+import { addressRdata } from '../wire/rdata.ts'
 import type { StatusTable } from './status-records.ts'
-import { addressRdata } from './wire/rdata.ts'
 
 /** Stands for private addresses, the networks of the node, and the addresses of all other nodes. */
 export const LOCAL = 'local'

@@ -1,10 +1,10 @@
 /** Sends a command to its role. It may continue at another one, whose input is the answer of the first. */
 import type { RoleCommands, RoleReply, RoleRequest } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
-import { errorFromProblem } from '../output/reply.ts'
-import { type Context, pause, throwIfInterrupted } from './context.ts'
-import { usageError } from './options.ts'
+import { errorOf } from '../../errors.ts'
+import { errorFromProblem } from '../../output/reply.ts'
+import { type Context, pause, throwIfInterrupted } from '../context.ts'
+import { usageError } from '../options.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
 
@@ -15,7 +15,7 @@ const START_MS = 8_000
 const RETRY_MS = 200
 const AGAIN = 'Run the same command again to finish it.'
 
-interface SendOptions {
+export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
   /** The node to ask first, or `all`. */
   readonly on: string | undefined
   /** Ends a streamed answer; by default Ctrl-C does. */
@@ -24,11 +24,11 @@ interface SendOptions {
 
 export async function sendCommand (
   context: Context, role: string, { name, ask, reads, fields, next }: RoleCommand, input: unknown,
-  { on, signal = context.io.stop }: SendOptions
+  { on, signal = context.io.stop, ...terms }: SendOptions
 ): Promise<RoleReply> {
   const client = await context.client()
   const isLong = fields.some(({ kind }) => kind === 'file')
-  const options = { signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
+  const options = { ...terms, signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
   if (next !== undefined && on === 'all')
     throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
   const first = await client.askRole({ role, ask, input, reads, on, ...options })

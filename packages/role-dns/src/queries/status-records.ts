@@ -3,12 +3,12 @@
  *
  * They are created for each query and are not in zone transfers, since they differ between servers.
  */
-import type { Host } from './view.ts'
-import { TYPE } from './wire/constants.ts'
-import { joined, keyOf, label, type Name, type NameKey, parentOf } from './wire/name.ts'
-import { addressRdata, txtRdata } from './wire/rdata.ts'
-import type { RecordSet } from './wire/response-writer.ts'
-import type { Zone } from './zone/zone.ts'
+import type { Host } from '../view.ts'
+import { TYPE } from '../wire/constants.ts'
+import { joined, keyOf, label, type Name, type NameKey, parentOf } from '../wire/name.ts'
+import { addressRdata, txtRdata } from '../wire/rdata.ts'
+import type { RecordSet } from '../wire/response-writer.ts'
+import type { Zone } from '../zone/zone.ts'
 
 const AGE = label('_age')
 const SEQ = label('_seq')

@@ -5,9 +5,9 @@
  */
 import { Resolver } from 'node:dns/promises'
 import { withPort } from '@hivemind/role'
-import { answer } from './answer.ts'
 import type { NameServer } from './name-server.ts'
-import { statusRecord } from './status-records.ts'
+import { answer } from './queries/answer.ts'
+import { statusRecord } from './queries/status-records.ts'
 import type { Host } from './view.ts'
 import { parseType, rcodeText, typeText } from './wire/constants.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'

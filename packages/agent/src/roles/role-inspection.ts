@@ -1,0 +1,110 @@
+/** Runs the code of a role without granting it: to read its manifest, to check its settings, or as a standby. */
+import { join } from 'node:path'
+import { HivemindError } from '@hivemind/base'
+import { type Control, heldBack, type Role, type RoleSpec, runsOn } from '@hivemind/control'
+import {
+  DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, protocolProblem, roleErrorOf
+} from '@hivemind/role/protocol'
+import type { RoleSources } from './code/role-sources.ts'
+import type { Launch, Sourced } from './launch-preparation.ts'
+import { detailsOf } from './pending-calls.ts'
+import type { ProposalsNeeds } from './proposals.ts'
+import { RoleProcess, type RoleProcessNeeds } from './role-process.ts'
+
+export interface RoleInspectionNeeds extends Pick<ProposalsNeeds, 'self'>, Pick<RoleProcessNeeds, 'main' | 'log'> {
+  readonly dataDirectory: string
+  readonly control: () => Readonly<Control>
+  readonly sources: Pick<RoleSources, 'prepare'>
+  /** Settings with which roles work here, by role. */
+  readonly presentSettings: () => Record<string, Record<string, unknown>>
+}
+
+/** The manifest of a role and its configuration, as the entry that enables it holds them. */
+export interface RoleDescription extends RoleSpec { readonly name: string }
+
+const DESCRIBE_MS = 15_000
+
+export class RoleInspection {
+  readonly #needs: RoleInspectionNeeds
+
+  constructor (needs: RoleInspectionNeeds) { this.#needs = needs }
+
+  /** Start a process that gets no fence. */
+  async start (
+    { id, source, config, user }: Role, events: Pick<RoleProcessNeeds, 'received' | 'exited' | 'drained'>
+  ): Promise<RoleProcess> {
+    const { self, log, main } = this.#needs
+    const { directory, account, path } = await this.#prepare({ source, user })
+    const process = new RoleProcess({ role: id, main, directory, account, log, ...events })
+    const proposed = { runsHere: false, present: {} }
+    process.send({ type: 'begin', path, self, cluster: this.#needs.control().cluster, config: { ...config }, proposed })
+    return process
+  }
+
+  /**
+   * Load a role's code in a process of its own, read its manifest, and let it check its settings.
+   *
+   * @param user - the account that the code runs as, by default the agent's own
+   * @param runsHere - whether the role may run on this node, so that the settings must be usable here
+   * @throws {HivemindError} HIVE_ROLE_LOAD, HIVE_ROLE_MANIFEST, HIVE_ROLE_CONFIG, HIVE_ROLE_ENDED, HIVE_ROLE_USER
+   */
+  async describe (
+    source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
+  ): Promise<RoleDescription> {
+    const { self, log, main } = this.#needs
+    const { directory, account, path } = await this.#prepare({ source, user })
+    const hello = await new Promise<FromRole | string>(resolve => {
+      const process = new RoleProcess({
+        role: 'described', main, directory, account, log,
+        limits: { ...DEFAULT_LIMITS, nice: 0 }, // Somebody waits for it.
+        received: message => { resolve(message); process.kill('its manifest was read') },
+        exited: reason => resolve([reason, ...process.lastLines].join('; '))
+      })
+      setTimeout(() => process.kill(`it sent no manifest in ${DESCRIBE_MS / 1_000} s`), DESCRIBE_MS).unref()
+      const proposed = { runsHere, present: this.#needs.presentSettings(), ...this.#enabledRoles() }
+      process.send({ type: 'begin', path, self, config: { ...config }, proposed })
+    })
+    if (typeof hello === 'string')
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', `${path}: ${hello.slice(0, 2_000)}`))
+    if (hello.type === 'unfit') throw new HivemindError(detailsOf(hello.refusal))
+    if (hello.type !== 'hello')
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_PROTOCOL', `${path} sent ${hello.type} before its manifest`))
+    const mismatch = protocolProblem(hello.protocol)
+    if (mismatch !== null) throw new HivemindError(roleErrorOf('HIVE_ROLE_VERSION', `${path}: ${mismatch}`))
+    const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes, actions } =
+      hello.manifest
+    const { publishes, feedKiB, observes, processes, kinds } = hello.manifest
+    const { feeds, ...watched } = watches
+    return {
+      name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
+      // Members of an earlier release do not know feeds, and need the form without them when a role watches none.
+      watches: feeds.length === 0 ? watched : { ...watched, feeds },
+      ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
+      ...observes.length === 0 ? {} : { observes },
+      config: hello.config, ...(actions.length === 0 ? {} : { actions }),
+      ...(processes.length === 0 ? {} : { processes }),
+      ...(kinds.length === 0 ? {} : { kinds })
+    }
+  }
+
+  #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
+    const control = this.#needs.control()
+    const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
+    return { enabled, isMixed: heldBack(control).length > 0 }
+  }
+
+  /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
+  async examine (
+    role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
+  ): Promise<RoleDescription & { fits: boolean }> {
+    const runsHere = runsOn(this.#needs.control(), role, this.#needs.self.id)
+    const found = await this.describe(role.source, role.config, role.user, runsHere)
+    return { ...found, fits: found.name === role.id && isCompatible(found.version, role.version) }
+  }
+
+  async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {
+    const { dataDirectory, sources } = this.#needs
+    const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
+    return { ...await sources.prepare(role, directory), directory }
+  }
+}

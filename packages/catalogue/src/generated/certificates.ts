@@ -1,0 +1,32 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { ShippedRole } from '../shipped-role.ts'
+
+export const certificates: ShippedRole = {
+  name: "certificates",
+  about: "Certificates: orders and renews them by ACME, and keeps their keys as secrets.",
+  module: "@hivemind/role-certificates",
+  holders: "one",
+  systemPackages: [],
+  topics: [],
+  secrets: ["certificates.account","certificates.external-account"],
+  settings: [
+    {"name":"agreed","type":"true or false","about":"Whether you agree to the terms of service of the CA. Without it, no certificate is ordered.","required":false,"default":"false"},
+    {"name":"contact","type":"text","about":"E-mail address for the CA.","required":false},
+    {"name":"directory","type":"text","about":"Directory of an ACME server (RFC 8555).","required":false,"default":"\"https://acme-v02.api.letsencrypt.org/directory\""},
+    {"name":"caFile","type":"text","about":"File on each node with the root certificate of a private CA.","required":false},
+    {"name":"externalAccount","type":"text","about":"Key id of an external account, as some CAs give it; its HMAC key is the secret `certificates.external-account`.","required":false},
+    {"name":"readers","type":"list of text","about":"Roles that may read the keys.","required":false,"default":"[\"nginx\"]"},
+    {"name":"automatic","type":"true or false","about":"Whether hosts of routes get certificates by themselves.","required":false,"default":"true"}
+  ],
+  kinds: [
+    {"name":"certificate","fields":[{"name":"names","type":"list of text","about":"Host names.","required":true},{"name":"source","type":"\"acme\", \"imported\"","about":"Whether it is ordered from a CA, or was imported.","required":false,"default":"\"acme\""},{"name":"automatic","type":"true or false","about":"Whether it exists because of a route, and is removed with it.","required":false,"default":"false"},{"name":"issuer","type":"text","about":"Name of the CA; empty until the certificate is issued.","required":false,"default":"\"\""},{"name":"issuedAt","type":"text","about":"Start of its validity.","required":false,"default":"\"\""},{"name":"expiresAt","type":"text","about":"End of its validity.","required":false,"default":"\"\""},{"name":"fingerprint","type":"text","about":"SHA-256 of the certificate; empty until it is issued.","required":false,"default":"\"\""},{"name":"secret","type":"text","about":"Secret with the key and the certificate chain in PEM.","required":false,"default":"\"\""},{"name":"account","type":"text","about":"Thumbprint of the ACME account (RFC 8555 8.1), with which balancers answer the CA.","required":false,"default":"\"\""},{"name":"ordering","type":"true or false","about":"Whether there may be an open order.","required":false,"default":"false"},{"name":"orderedAt","type":"text","about":"When the last order began.","required":false,"default":"\"\""},{"name":"nextAt","type":"text","about":"When the next order may begin; empty for now.","required":false,"default":"\"\""},{"name":"failures","type":"whole number, 0 to 1000000","about":"Failed orders in a row.","required":false,"default":"0"},{"name":"problem","type":"text","about":"Why the last order failed.","required":false,"default":"\"\""}]}
+  ],
+  commands: [
+    {"name":"certificate list","ask":"certificate-list","reads":true,"fields":[],"about":"List certificates, when they expire, and why an order has failed.","examples":[],"arguments":[],"columns":["name","state","issuer","expires","next","problem"]},
+    {"name":"certificate show","ask":"certificate-show","reads":true,"fields":[{"name":"certificate","about":"Name of the certificate, or a host that it is for.","kind":"text","required":true}],"about":"Show a certificate.","examples":["hivemind certificate show shop.example.com"],"arguments":["certificate"],"columns":[]},
+    {"name":"certificate add","ask":"certificate-add","reads":false,"fields":[{"name":"names","about":"Host names, separated by commas.","kind":"list","required":true}],"about":"Order a certificate for names without a route, or for several names.","examples":["hivemind certificate add example.com,www.example.com"],"arguments":["names"],"columns":["name","state","issuer","expires","next","problem"]},
+    {"name":"certificate renew","ask":"certificate-renew","reads":false,"fields":[{"name":"certificate","about":"Name of the certificate, or a host that it is for.","kind":"text","required":true}],"about":"Order a certificate again now.","details":"Certificates are renewed by themselves when a third of their lifetime is left. CAs limit how often they give one for the same names: Let's Encrypt five times a week.","examples":["hivemind certificate renew shop.example.com"],"arguments":["certificate"],"columns":["name","state","issuer","expires","next","problem"]},
+    {"name":"certificate import","ask":"certificate-import","reads":false,"fields":[{"name":"file","about":"Certificate and chain in PEM, with or without the key.","kind":"file","required":true},{"name":"key","about":"The private key in PEM, if it is in a file of its own.","kind":"file","required":false}],"about":"Store a certificate of your own, or replace it.","details":"The files are in PEM. Key, certificate and chain can be in any order, in one file or two.","examples":["hivemind certificate import shop.pem","hivemind certificate import fullchain.pem --key privkey.pem"],"arguments":["file"],"columns":["name","state","issuer","expires","next","problem"]},
+    {"name":"certificate remove","ask":"certificate-remove","reads":false,"fields":[{"name":"certificate","about":"Name of the certificate, or a host that it is for.","kind":"text","required":true}],"about":"Remove a certificate and its key.","examples":["hivemind certificate remove shop.example.com"],"arguments":["certificate"],"columns":["name","state"]}
+  ]
+}

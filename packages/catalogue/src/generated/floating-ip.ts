@@ -1,0 +1,31 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { ShippedRole } from '../shipped-role.ts'
+
+export const floatingIp: ShippedRole = {
+  name: "floating-ip",
+  about: "IP addresses that one node has at a time, and another one when it fails.",
+  module: "@hivemind/role-floating-ip",
+  holders: "every",
+  systemPackages: [],
+  topics: ["addresses"],
+  secrets: ["digitalocean-token","hetzner-token","vultr-token"],
+  settings: [
+    {"name":"providers","type":"object","about":"Providers that have reserved addresses.","required":false,"default":"{}"},
+    {"name":"providers.digitalocean","type":"object","about":"Account at DigitalOcean. Its token is the secret digitalocean-token.","required":false},
+    {"name":"providers.digitalocean.url","type":"text","about":"Base URL of the API: https://api.digitalocean.com/v2. The token is sent nowhere else.","required":true},
+    {"name":"providers.hetzner","type":"object","about":"Account at Hetzner Cloud. Its token is the secret hetzner-token.","required":false},
+    {"name":"providers.hetzner.url","type":"text","about":"Base URL of the API: https://api.hetzner.cloud/v1. The token is sent nowhere else.","required":true},
+    {"name":"providers.vultr","type":"object","about":"Account at Vultr. Its token is the secret vultr-token.","required":false},
+    {"name":"providers.vultr.url","type":"text","about":"Base URL of the API: https://api.vultr.com/v2. The token is sent nowhere else.","required":true}
+  ],
+  kinds: [
+    {"name":"address","fields":[{"name":"ip","type":"text","about":"","required":true},{"name":"prefix","type":"whole number, 1 to 128","about":"","required":true},{"name":"interface","type":"text","about":"","required":false,"default":"\"\""},{"name":"nodes","type":"list of text","about":"","required":false,"default":"[]"},{"name":"check","type":"text","about":"","required":false,"default":"\"\""},{"name":"provider","type":"\"\", \"digitalocean\", \"hetzner\", \"vultr\"","about":"","required":false,"default":"\"\""},{"name":"holder","type":"text","about":"","required":false,"default":"\"\""},{"name":"former","type":"text","about":"","required":false,"default":"\"*\""},{"name":"moveTo","type":"text","about":"","required":false,"default":"\"\""},{"name":"reason","type":"text","about":"","required":false,"default":"\"\""},{"name":"since","type":"whole number, from 0","about":"","required":false,"default":"0"}]}
+  ],
+  commands: [
+    {"name":"address add","ask":"address-add","reads":false,"fields":[{"name":"address","about":"IPv4 or IPv6 address with the length of its prefix.","kind":"text","required":true},{"name":"name","about":"Name; by default the address.","kind":"text","required":false},{"name":"interface","about":"Network interface; by default the one in the same network.","kind":"text","required":false},{"name":"nodes","about":"Nodes that may have it, the preferred one first; by default all that run the role.","kind":"list","required":false},{"name":"provider","about":"Provider that has reserved the address.","kind":"text","required":false,"choices":["digitalocean","hetzner","vultr"]},{"name":"check","about":"What must answer on its node: http://127.0.0.1:80/ or tcp://HOST:PORT.","kind":"text","required":false}],"about":"Add an IP address that one node has at a time.","examples":["hivemind address add 203.0.113.10/24 --interface eth0 --nodes a,b","hivemind address add 203.0.113.10/24 --check http://127.0.0.1:80/"],"arguments":["address"],"columns":["name","address","state"]},
+    {"name":"address list","ask":"address-list","reads":true,"fields":[],"about":"List addresses: which node has each of them, and why.","examples":[],"arguments":[],"columns":["name","address","node","state","expires-ms","reason"]},
+    {"name":"address show","ask":"address-show","reads":true,"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true}],"about":"Show which nodes can have an address, in their order of preference.","examples":["hivemind address show 203.0.113.10"],"arguments":["name"],"columns":["node","holds","ready","problem"]},
+    {"name":"address move","ask":"address-move","reads":false,"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true},{"name":"to","about":"Node that gets it.","kind":"text","required":true}],"about":"Move an address to another node.","examples":["hivemind address move 203.0.113.10 --to b"],"arguments":["name"],"columns":["name","node","state"]},
+    {"name":"address remove","ask":"address-remove","reads":false,"fields":[{"name":"name","about":"Name of the address, or the IP address itself.","kind":"text","required":true}],"about":"Remove an address. No node has it then.","examples":["hivemind address remove 203.0.113.10"],"arguments":["name"],"columns":["name","state"]}
+  ]
+}

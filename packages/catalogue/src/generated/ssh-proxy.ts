@@ -1,0 +1,36 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { ShippedRole } from '../shipped-role.ts'
+
+export const sshProxy: ShippedRole = {
+  name: "ssh-proxy",
+  about: "SSH proxy: users of the cluster forward connections to permitted targets.",
+  module: "@hivemind/role-ssh-proxy",
+  holders: "every",
+  systemPackages: [],
+  topics: ["services","ssh-users","ssh-sessions","connections","ssh-usage"],
+  secrets: ["ssh-proxy-host-key"],
+  settings: [
+    {"name":"port","type":"whole number, 1 to 65535","about":"Port to listen on.","required":false,"default":"2222"},
+    {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node. With `node`, it is the first one that the node advertises.","required":false},
+    {"name":"targets","type":"list of text","about":"Where every user may connect to.","required":false,"default":"[]"},
+    {"name":"groups","type":"object","about":"Where the users of a group may connect to as well.","required":false,"default":"{}"},
+    {"name":"admitUnconfirmed","type":"true or false","about":"Whether a node that starts without a quorum admits the users that it knew, until the quorum is back.","required":false,"default":"false"},
+    {"name":"login","type":"text","about":"System account with which all users log in; by default that of the role, or `nobody` instead of root.","required":false},
+    {"name":"accounts","type":"\"shared\", \"system\"","about":"Whether all users log in as `login`, or each as a system account that the role creates.","required":false,"default":"\"shared\""},
+    {"name":"capacity","type":"whole number, 1 to 100000 or object","about":"Sessions with which a node is full; or a number for each node by name, `*` for the others. By default, a machine of the role `fleet` has what its pool says.","required":false},
+    {"name":"hysteresis","type":"whole number, 0 to 100000","about":"A full node takes new clients again when it is this many sessions below its capacity.","required":false,"default":"5"},
+    {"name":"bandwidth","type":"number, 0.001 to 1000000 or object","about":"Megabits a second with which a node is full, in both directions together, or an object like that of `capacity`; by default any number.","required":false},
+    {"name":"order","type":"\"any\", \"newest-first\", \"least-used\", \"fill-first\"","about":"Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new clients need.","required":false,"default":"\"any\""},
+    {"name":"room","type":"whole number, 1 to 100000","about":"New clients that the nodes in DNS must have room for.","required":false,"default":"10"},
+    {"name":"connectionsMax","type":"whole number, 1 to 100000","about":"Most connections of a node; further ones are closed at once.","required":false,"default":"1000"},
+    {"name":"service","type":"text","about":"Name of the service in DNS.","required":false,"default":"\"ssh-proxy\""}
+  ],
+  kinds: [],
+  commands: [
+    {"name":"user list","ask":"user-list","reads":true,"fields":[],"about":"List users, and whether they may log in.","examples":[],"arguments":[],"columns":["name","access","groups","keys","expires","quota"]},
+    {"name":"user show","ask":"user-show","reads":true,"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Show the keys and targets of a user.","examples":["hivemind user show ada"],"arguments":["name"],"columns":[]},
+    {"name":"user sessions","ask":"user-sessions","reads":true,"fields":[],"about":"List the sessions on a node.","examples":["hivemind user sessions --on all"],"arguments":[],"columns":["user","from","since"]},
+    {"name":"user sync","ask":"user-sync","reads":true,"fields":[],"about":"Show which nodes have applied all users.","examples":[],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
+  ],
+  companion: "accounts"
+}

@@ -1,0 +1,22 @@
+/**
+ * The catalogue: the roles that ship with hivemind, with their commands, settings and kinds. It serves help without an
+ * agent, completion, manual pages and the reference pages, and is the core's only list of these roles.
+ *
+ * `npm run docs -- --fix` writes `generated/` from the code of the roles (scripts/docs/catalogue.ts). Pure.
+ */
+import { SHIPPED_ROLES } from './generated/roles.ts'
+import type { ShippedRole } from './shipped-role.ts'
+
+export type { Property, ShippedRole } from './shipped-role.ts'
+export { SHIPPED_ROLES }
+
+/** The shipped role whose code a source names; undefined for a team's role. */
+export const shippedRoleAt = ({ type, at }: { readonly type: string, readonly at: string }): ShippedRole | undefined =>
+  type === 'package' ? SHIPPED_ROLES.find(({ name, module }) => at === name || at === module) : undefined
+
+/** The command that enables a shipped role; undefined for any other name. */
+export function enableCommandOf (role: string): string | undefined {
+  const enabled = SHIPPED_ROLES.find(({ companion }) => companion === role) ??
+    SHIPPED_ROLES.find(({ name }) => name === role)
+  return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
+}

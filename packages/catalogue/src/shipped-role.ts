@@ -1,0 +1,34 @@
+/** An entry of the catalogue. */
+import type { RoleCommands } from '@hivemind/api'
+
+/** A setting of a role, or a field of a kind. */
+export interface Property {
+  /** Nested ones have dots: `zone.ttl`. */
+  readonly name: string
+  /** As people read it: `whole number, 1 to 65535`. */
+  readonly type: string
+  readonly about: string
+  readonly required: boolean
+  /** As JSON. */
+  readonly default?: string
+}
+
+export interface ShippedRole {
+  readonly name: string
+  readonly about: string
+  /** What `import` loads it from. */
+  readonly module: string
+  /**
+   * The role that is enabled with it. That one writes what this one must not, because it runs on nodes that are easier
+   * to break into.
+   */
+  readonly companion?: string
+  readonly holders: 'one' | 'every' | number
+  /** Debian's packages that it needs. */
+  readonly systemPackages: readonly string[]
+  readonly topics: readonly string[]
+  readonly secrets: readonly string[]
+  readonly settings: readonly Property[]
+  readonly kinds: ReadonlyArray<{ readonly name: string, readonly fields: readonly Property[] }>
+  readonly commands: RoleCommands['commands']
+}

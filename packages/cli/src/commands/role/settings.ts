@@ -1,0 +1,88 @@
+/** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
+import type { Role } from '@hivemind/api'
+import { canonical, parseJson } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import type { Context } from '../../framework/context.ts'
+import { parseJsonObject } from '../../framework/input.ts'
+import { parsedBy, usageError } from '../../framework/options.ts'
+import { parsePairs, splitWords } from '../../framework/resource-options.ts'
+import { isRow } from '../../framework/roles/answer-text.ts'
+import { amountOf } from '../../framework/roles/options.ts'
+
+type Settings = Role['config']
+
+export const setOption = {
+  kind: 'text', value: 'KEY=VALUE', repeats: true,
+  about: 'One setting: a text, a number, a list with commas, or JSON. Dots reach into objects, as in smtp.host.'
+} as const
+
+export interface SettingOptions {
+  readonly config: string | undefined
+  readonly set: readonly string[] | undefined
+  readonly unset?: string | undefined
+}
+
+/**
+ * The settings that the options give; undefined if they give none.
+ *
+ * @param base - what --set and --unset change, unless --config replaces it
+ */
+export function settingsOf (
+  { config, set, unset }: SettingOptions, source: Role['source'], base: Settings = {}
+): Settings | undefined {
+  if (config === undefined && set === undefined && unset === undefined) return undefined
+  let settings: unknown = config === undefined ? base : parseJsonObject(config)
+  for (const key of splitWords(unset ?? '')) {
+    if (valueAt(settings, key) === undefined) throw usageError(`--unset ${key}: the role has no such setting`)
+    settings = withValue(settings, key.split('.'), undefined)
+  }
+  for (const [key, text] of Object.entries(parsePairs('--set', set ?? []))) {
+    const type = shippedRoleAt(source)?.settings.find(({ name }) => name === key)?.type ?? typeOf(valueAt(base, key))
+    settings = withValue(settings, key.split('.'), parsedBy(`--set ${key}`, () => readValue(key, text, type)))
+  }
+  return settings as Settings
+}
+
+const valueAt = (settings: unknown, key: string): unknown =>
+  key.split('.').reduce((inner, name) => isRow(inner) && Object.hasOwn(inner, name) ? inner[name] : undefined, settings)
+
+/** @param value - undefined to remove it */
+function withValue (settings: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
+  if (name === undefined) return value
+  const entries = new Map(Object.entries(isRow(settings) ? settings : {}))
+  entries.set(name, withValue(entries.get(name), rest, value))
+  return Object.fromEntries([...entries].filter(([, one]) => one !== undefined))
+}
+
+/** In the words of the catalogue. Of a team's role, only the present value tells it. */
+const typeOf = (present: unknown): string =>
+  typeof present === 'string' ? 'text' : Array.isArray(present) ? 'list' : typeof present === 'number' ? 'number' : ''
+
+function readValue (key: string, text: string, type: string): unknown {
+  if (type === 'text') return text
+  if (/^\s*(\{|\[(?![\da-f]*:))/i.test(text)) return jsonOf(text)
+  if (type.startsWith('list') && text !== 'null') return splitWords(text)
+  if (/^(whole )?number/.test(type) && text !== 'null') return amountOf(key, text)
+  try { return parseJson(text) } catch { return text }
+}
+
+function jsonOf (text: string): unknown {
+  try {
+    return parseJson(text)
+  } catch (cause) { throw new SyntaxError(`valid JSON: ${(cause as Error).message}`) }
+}
+
+/** Say which settings have lost their value without being named, and which named ones the role has ignored. */
+export function noteSettings (
+  { progress }: Context, { config, set = [], unset = '' }: SettingOptions, before: Settings, after: Settings
+): void {
+  const keys = Object.keys(parsePairs('--set', set))
+  const given = config === undefined ? [] : Object.keys(parseJsonObject(config))
+  const named = new Set([...given, ...[...keys, ...splitWords(unset)].map(key => key.split('.')[0])])
+  for (const [key, value] of Object.entries(before)) {
+    if (!named.has(key) && canonical(value) !== canonical(after[key] ?? null))
+      progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and has its default now)`)
+  }
+  for (const key of keys.filter(key => valueAt(after, key) === undefined))
+    progress.hint(`(the role has no setting ${key}, and ignores it)`)
+}

@@ -1,0 +1,36 @@
+/**
+ * All commands that hivemind ships: those that run in the client (commands/index.ts), and those that shipped roles
+ * answer (@hivemind/catalogue). None needs an agent to be found.
+ */
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { commands, groups } from '../commands/index.ts'
+import type { AnyCommand } from './command.ts'
+import { commandName, commandOf } from './roles/commands.ts'
+
+type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
+
+const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
+
+const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
+  commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
+const ENTRIES: readonly Entry[] =
+  [...Object.entries(commands), ...[...Map.groupBy(ofRoles, ([name]) => firstWordOf(name)).values()].flat()]
+
+const load = async (entries: readonly Entry[]): Promise<AnyCommand[]> =>
+  await Promise.all(entries.map(async ([, one]) => await one()))
+
+/** Every command, in the order of the help. */
+export const loadAll = async (): Promise<AnyCommand[]> => await load(ENTRIES)
+
+export const commandsUnder = async (word: string): Promise<AnyCommand[]> =>
+  await load(ENTRIES.filter(([name]) => firstWordOf(name) === word))
+
+export const commandNames = (): string[] => ENTRIES.map(([name]) => name)
+export const firstWords = (): string[] => [...new Set(commandNames().map(firstWordOf))]
+
+/** What the commands under a word are for. */
+export function aboutWord (word: string, under: readonly AnyCommand[]): string {
+  const roles = [...new Set(under.flatMap(({ role }) => role ?? []))]
+  const about = SHIPPED_ROLES.find(({ name }) => name === roles[0])?.about ?? ''
+  return groups[word] ?? `Commands of the role${roles.length > 1 ? 's' : ''} ${roles.join(' and ')}. ${about}`.trim()
+}

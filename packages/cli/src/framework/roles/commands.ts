@@ -1,0 +1,91 @@
+/** Makes a command of `hivemind` from one of a role, with the options that commands of its kind have in the core. */
+import type { RoleCommands, RoleReply } from '@hivemind/api'
+import { EXIT, type ExitCode } from '@hivemind/base'
+import { checkOption, reasonOption, yesOption } from '../../output/reply.ts'
+import { showOrWatch } from '../../output/watch.ts'
+import type { AnyCommand, Operand, OptionTable } from '../command.ts'
+import { confirmOnTerminal } from '../confirm.ts'
+import type { Context } from '../context.ts'
+import { usageError } from '../options.ts'
+import { answerTextOf, refusedIn } from './answer-text.ts'
+import { answerResult, onOption, showAnswer } from './answers.ts'
+import { type Field, inputOf, listedOptions, nameOptions, unlistedOptions } from './options.ts'
+import { type SendOptions, sendCommand } from './requests.ts'
+import { runTerminal } from './terminal.ts'
+
+export type RoleCommand = RoleCommands['commands'][number]
+
+/** The two words of a command. */
+export const commandName = (role: string, { name }: RoleCommand): string =>
+  name.includes(' ') ? name : `${role} ${name}`
+
+export function commandOf (role: string, declared: RoleCommand): AnyCommand {
+  const name = commandName(role, declared)
+  const command = { ...declared, name }
+  const { about, details, examples, fields } = command
+  const positional = command.arguments.flatMap(argument => fields.filter(field => field.name === argument))
+  const named = nameOptions(fields.filter(field => !positional.includes(field)))
+  const [listed, unlisted] = [listedOptions(named), unlistedOptions(named)]
+  const isFree = (option: string): boolean => !(option in listed || option in unlisted)
+  const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
+  return {
+    name, about, role, ...details !== undefined && { details },
+    examples: examples.length > 0 ? examples : [`hivemind ${name}`],
+    operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
+    options: { ...listed, ...standard },
+    unlisted: { ...unlisted, ...isFree('dry-run') && { 'dry-run': checkOption } },
+    ...!writes(command) && command.terminal === undefined && { watches: true },
+    async run ({ options: given, operands }, context) {
+      const input = inputOf(positional, named, given, operands)
+      const dryRun = isFree('dry-run') && given['dry-run'] === true
+      if (dryRun && command.dryRun !== true)
+        throw usageError(`"${name}" cannot be tried with --dry-run`, 'Remove --dry-run to run it.')
+      const destroys = destructionOf(command, operands)
+      if (destroys !== null && given['dry-run'] !== true)
+        await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
+      const reason = 'reason' in standard ? given['reason'] : undefined
+      return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun })
+    }
+  }
+}
+
+const writes = ({ reads, next }: RoleCommand): boolean => !reads || next?.reads === false
+
+/** What a command destroys, as in "This will ..."; null for nothing. */
+function destructionOf (command: RoleCommand, operands: readonly string[]): string | null {
+  const [noun, verb] = command.name.split(' ')
+  if (command.confirm !== undefined) return [command.confirm, operands.join(' ')].filter(Boolean).join(': ')
+  return writes(command) && (verb === 'remove' || verb === 'delete') ? [verb, noun, ...operands].join(' ') : null
+}
+
+const standardOptions = (command: RoleCommand): OptionTable => ({
+  ...command.dryRun === true && { 'dry-run': checkOption },
+  ...writes(command) && command.terminal === undefined && { reason: reasonOption },
+  ...destructionOf(command, []) !== null && { yes: yesOption },
+  on: onOption
+})
+
+const operandOf = ({ name, about, required, kind }: Field, isLast: boolean): Operand => ({
+  name: name.toUpperCase(), about: about || name,
+  ...isLast && !required && { optional: true }, ...isLast && kind === 'list' && { many: true }
+})
+
+async function runCommand (
+  context: Context, role: string, command: RoleCommand, input: Readonly<Record<string, unknown>>, how: SendOptions
+): Promise<ExitCode> {
+  const { terminal } = command
+  const isAll = how.on === 'all'
+  if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
+  const request = async (): Promise<RoleReply> => await sendCommand(context, role, command, input, how)
+  const text = answerTextOf(command)
+  if (context.globals.watch) {
+    return await showOrWatch(context, async () => {
+      const reply = await request()
+      if (reply.type === 'reply') return answerResult(reply.reply, text)
+      throw usageError(`${isAll ? 'the answers of all nodes' : 'a streamed answer'} cannot be watched`, 'Remove -w.')
+    })
+  }
+  const reply = await request()
+  const code = await showAnswer(context, reply, how, text)
+  return reply.type === 'reply' && refusedIn(command, reply.reply.item.answer).length > 0 ? EXIT.partial : code
+}

@@ -1,0 +1,142 @@
+/**
+ * The fields of an ask's input as options: `rateBy` is `--rate-by`, and `idleSeconds` is `--idle 90s`. The name of the
+ * field works as well, unlisted.
+ */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { RoleCommands } from '@hivemind/api'
+import { parseDuration, parseSize } from '@hivemind/base'
+import type { OptionRow, OptionTable } from '../command.ts'
+import { jsonArgument, readText } from '../input.ts'
+import { globalOptions, parsedBy, usageError } from '../options.ts'
+import { parsePairs, splitWords } from '../resource-options.ts'
+
+export type Field = RoleCommands['commands'][number]['fields'][number]
+type Given = Readonly<Record<string, unknown>>
+
+/** The last word of a field's name, what it measures, and how much one of it is. */
+interface Unit { readonly word: string, readonly sign: string, readonly value: 'TIME' | 'SIZE', readonly one: number }
+const UNITS: readonly Unit[] = ([
+  ['ms', 'ms', 'TIME', 1], ['seconds', 's', 'TIME', 1e3], ['minutes', 'm', 'TIME', 6e4], ['hours', 'h', 'TIME', 36e5],
+  ['days', 'd', 'TIME', 864e5], ['bytes', 'B', 'SIZE', 1], ['kib', 'KiB', 'SIZE', 2 ** 10],
+  ['mib', 'MiB', 'SIZE', 2 ** 20], ['gib', 'GiB', 'SIZE', 2 ** 30]
+] as const).map(([word, sign, value, one]) => ({ word, sign, value, one }))
+
+const kebabCase = (name: string): string =>
+  name.replace(/([KMG])iB/g, '$1ib').replace(/([a-z0-9])([A-Z])/g, '$1-$2').toLowerCase()
+
+const unitOf = ({ name, kind }: Pick<Field, 'name' | 'kind'>): Unit | undefined =>
+  kind === 'number' ? UNITS.find(({ word }) => kebabCase(name).split('-').at(-1) === word) : undefined
+
+/** A field with the names of its option; the help lists the first. */
+export interface FieldOption { readonly field: Field, readonly names: readonly [string, ...string[]] }
+
+export function nameOptions (fields: readonly Field[]): readonly FieldOption[] {
+  const taken = new Set(['on', ...Object.keys(globalOptions), ...fields.map(({ name }) => name)])
+  return fields.map(field => {
+    const whole = kebabCase(field.name)
+    const short = unitOf(field) === undefined ? whole : whole.replace(/-[a-z]+$/, '')
+    const free = [field.option ?? short, whole].filter(name => name === field.name || !taken.has(name))
+    for (const name of free) taken.add(name)
+    return { field, names: [...new Set([...free, field.name])] as [string, ...string[]] }
+  })
+}
+
+const VALUES: Readonly<Partial<Record<Field['kind'], string>>> =
+  { number: 'N', json: 'JSON', file: 'FILE', path: 'FILE', list: 'LIST' }
+
+const repeats = ({ kind, pairs, join }: Field): boolean => kind === 'list' || pairs === true || join !== undefined
+
+function rowOf (field: Field): OptionRow {
+  const { name, about, kind, required, choices, pairs, split } = field
+  if (kind === 'flag') return { kind: 'flag', about: about || name }
+  const byDefault = defaultOf(field)
+  return {
+    kind: 'text', about: `${about || name}${required ? ' (required)' : ''}`,
+    value: unitOf(field)?.value ?? (pairs === true || split === false ? 'KEY=VALUE' : VALUES[kind] ?? 'TEXT'),
+    ...choices !== undefined && { choices }, ...byDefault !== undefined && { default: byDefault },
+    ...repeats(field) && { repeats: true }
+  }
+}
+
+/** As a user would type it; undefined for an empty one. */
+const defaultOf = (field: Field): string | undefined => ['', '[]', '{}', 'null'].includes(field.default ?? '')
+  ? undefined
+  : `${field.default}${unitOf(field)?.sign ?? ''}`
+
+export const listedOptions = (options: readonly FieldOption[]): OptionTable =>
+  Object.fromEntries(options.map(({ field, names: [name] }) => [name, rowOf(field)]))
+
+export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
+  Object.fromEntries(options.flatMap(({ field, names: [, ...others] }) => {
+    const { default: _default, ...row } = rowOf(field)
+    return others.map(name => [name, row])
+  }))
+
+/** The input of the ask. Defaults are left to the role, which may be of another release. */
+export function inputOf (
+  positional: readonly Field[], options: readonly FieldOption[], given: Given, operands: readonly string[]
+): Given {
+  const values = [
+    ...positional.map((field, at) => {
+      // A list at the end takes all words that are left.
+      const words = operands.slice(at, field.kind === 'list' && at === positional.length - 1 ? undefined : at + 1)
+      return [field.name, words.length === 0 ? undefined : readValue(field, field.name.toUpperCase(), words)] as const
+    }),
+    ...options.map(option => [option.field.name, readOption(option, given)] as const)
+  ]
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined))
+}
+
+function readOption ({ field, names }: FieldOption, given: Given): unknown {
+  // A flag that is not given is false, and the role may have another default.
+  if (field.kind === 'flag') return names.some(name => given[name] === true) || (field.required ? false : undefined)
+  const used = names.filter(name => given[name] !== undefined && given[name] !== defaultOf(field))
+  const [name, other] = used
+  if (name === undefined && field.required)
+    throw usageError(`--${names[0]} is missing: ${field.about || 'the role needs it'}`)
+  if (other !== undefined && !repeats(field))
+    throw usageError(`--${name} and --${other} are one option; give one of them`)
+  return name === undefined
+    ? undefined
+    : readValue(
+        field,
+        `--${name}`,
+        used.flatMap(one => given[one] as string)
+      )
+}
+
+/** @param words - one, or several for a field that repeats */
+function readValue (field: Field, what: string, words: readonly string[]): unknown {
+  const { kind, split, pairs, join } = field
+  const [word = ''] = words
+  switch (kind) {
+    // As curl has it: --user-data @file. A name can begin with @, too.
+    case 'file': return readText(existsSync(word) ? word : word.replace(/^@/, ''))
+    case 'path': return word === '' || /^https?:\/\//i.test(word) ? word : resolve(word)
+    case 'list': return words.flatMap(one => one.startsWith('[') && !/^\[[\da-f]*:/i.test(one)
+      ? jsonArgument(one, what, '["a"]')
+      : split === false ? [one].filter(Boolean) : splitWords(one))
+    case 'json': return pairs !== true
+      ? jsonArgument(word, what, '{"a":1}')
+      : Object.assign({}, ...words.filter(isObject).map(one => jsonArgument(one, what, '{"a":"b"}')),
+        parsePairs(what, words.filter(one => !isObject(one))))
+    case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what))
+    default: return words.join(join)
+  }
+}
+
+const isObject = (word: string): boolean => /^\s*[{@]/.test(word)
+
+/** The value of a setting: a number, or a duration or size if its name ends with a unit. */
+export const amountOf = (name: string, text: string): number => numberOf(text, unitOf({ name, kind: 'number' }), name)
+
+/** A plain number needs a name that tells its unit. */
+function numberOf (text: string, unit: Unit | undefined, name: string): number {
+  const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
+  if (unit === undefined && !isPlain) throw new SyntaxError(`a number; found "${text}"`)
+  if (unit === undefined || (isPlain && (Number(text) === 0 || name.toLowerCase().endsWith(unit.word))))
+    return Number(text)
+  if (isPlain) throw new SyntaxError(`a number with a unit, such as ${text}${unit.sign}`)
+  return (unit.value === 'TIME' ? parseDuration(text) : parseSize(text)) / unit.one
+}

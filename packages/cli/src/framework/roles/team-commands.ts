@@ -1,0 +1,90 @@
+/** The commands of a team's roles. Only the agent knows them, and it may be absent. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Client } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import { credentialsFor } from '../../agent/credentials.ts'
+import { findAgent } from '../../agent/discovery.ts'
+import type { AnyCommand } from '../command.ts'
+import { type CommandIo, dial } from '../context.ts'
+import type { GlobalValues } from '../options.ts'
+import { commandOf } from './commands.ts'
+
+/** An agent on this node connects at once, or there is none. */
+const CONNECT_MS = 3_000
+/** Time for the agent to list the commands of a role; it may have to load the role's code. */
+const LIST_MS = 5_000
+/** A role whose node has crashed works elsewhere after some five seconds. */
+const MOVE_MS = 8_000
+const RETRY_MS = 200
+
+export type Location = Pick<GlobalValues, 'data-dir' | 'addr' | 'context'>
+
+/** Names of the enabled roles. */
+export interface Enabled { readonly shipped: readonly string[], readonly team: readonly string[] }
+
+export interface TeamCommands {
+  readonly commands: readonly AnyCommand[]
+  /** Roles whose commands are unknown, and why. */
+  readonly silent: ReadonlyArray<{ readonly role: string, readonly problem: string }>
+}
+export const NO_COMMANDS: TeamCommands = { commands: [], silent: [] }
+
+/** @returns null when no agent tells which roles are enabled */
+export async function withEnabledRoles<Result> (
+  location: Location, io: CommandIo, use: (enabled: Enabled, client: Client) => Promise<Result>
+): Promise<Result | null> {
+  let client: Client | undefined
+  try {
+    const found = findAgent(location, io.env)
+    client = await dial(found.addr, CONNECT_MS, credentialsFor(found, io.env))
+    const { items } = await client.call('role-list', {}, { deadlineMs: LIST_MS })
+    const { shipped = [], team = [] } =
+      Object.groupBy(items, ({ source }) => shippedRoleAt(source) === undefined ? 'team' : 'shipped')
+    return await use({ shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name) }, client)
+  } catch (error) {
+    if (error instanceof HivemindError) return null
+    throw error
+  } finally { client?.close() }
+}
+
+/** Completion scripts contain these names as they are. */
+const isPlain = ({ name, options }: AnyCommand): boolean =>
+  [name, ...Object.keys(options)].every(word => /^[A-Za-z][\w -]*$/.test(word))
+
+async function commandsOf (client: Client, role: string): Promise<TeamCommands> {
+  try {
+    const { items } = await client.call('command-list', { query: { role } }, { deadlineMs: LIST_MS })
+    return {
+      commands: items.flatMap(item => item.commands.map(one => commandOf(role, one))).filter(isPlain),
+      silent: []
+    }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    // Agents of 0.1.0 know no commands of roles.
+    return error.code === 'HIVE_API_NO_ROUTE'
+      ? NO_COMMANDS
+      : { commands: [], silent: [{ role, problem: error.message }] }
+  }
+}
+
+/** @param isEnough - while it says no, wait for roles that start or move to another node */
+export async function listTeamCommands (
+  client: Client, roles: readonly string[], isEnough: (found: TeamCommands) => boolean = () => true
+): Promise<TeamCommands> {
+  const endMs = performance.now() + MOVE_MS
+  for (;;) {
+    const all = await Promise.all(roles.map(async role => await commandsOf(client, role)))
+    const found = { commands: all.flatMap(({ commands }) => commands), silent: all.flatMap(({ silent }) => silent) }
+    if (found.silent.length === 0 || isEnough(found) || performance.now() > endMs) return found
+    await delay(RETRY_MS)
+  }
+}
+
+/** For the help and for completion; none without an agent. */
+export const allTeamCommands = async (location: Location, io: CommandIo): Promise<readonly AnyCommand[]> =>
+  (await withEnabledRoles(
+    location,
+    io,
+    async ({ team }, client) => (await listTeamCommands(client, team)).commands
+  )) ?? []

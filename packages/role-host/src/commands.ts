@@ -1,0 +1,21 @@
+/** The asks behind `hivemind service`, whose commands run in the client. */
+import { type Ask, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { listInput, selectServices, service } from './service.ts'
+import type { RegistryHolder } from './service-registry.ts'
+
+export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask>> => ({
+  register: defineAsk(
+    service, async wanted => ({ service: wanted, replaced: await holder.registry.register(wanted) }),
+    // A script runs with the rights of the agent.
+    { local: true, needs: ({ check }) => check?.type === 'script' ? 'admin' : 'operator' }
+  ),
+  deregister: defineAsk(z.strictObject({ name: z.string() }), async ({ name }) => {
+    await holder.registry.deregister(name)
+    return { name }
+  }, { local: true, needs: 'operator' }),
+  list: defineAsk(
+    listInput, ({ selector }) => ({ services: selectServices(holder.registry.list(), selector) }),
+    { reads: true, local: true }
+  )
+})

@@ -1,0 +1,71 @@
+/** Asks: the requests that a role answers, and the errors with which it ends them. */
+import { EXIT, HivemindError } from '@hivemind/base'
+import type { z } from 'zod'
+import type { Context } from '../context/context.ts'
+import { errorOf } from '../errors.ts'
+
+/** What an ask works with. Its writes carry the caller's reason. */
+export interface AskContext<Config, View = unknown> extends Context<Config, View> {
+  /** Whether the caller gave `--dry-run`. Writes are then checked and not made, and broadcasts are not sent. */
+  readonly dryRun: boolean
+  /**
+   * False while an ask with `fromLog` is answered in place of a holder that is down. Then `reconcile` has not run in
+   * this process, and facts of nodes may be missing from the view.
+   */
+  readonly isHolder: boolean
+}
+
+/**
+ * Who may send an ask. Root on the node that answers always may.
+ *
+ * - `operator`: an operator or an admin.
+ * - `admin`: an admin. For asks that run a program.
+ * - `local`: nobody else. For asks that read a path, which means another file on each machine.
+ */
+export type AskRight = 'operator' | 'admin' | 'local'
+
+export interface AskOptions<Input = never> {
+  /** Whether it changes nothing, so that callers with read access may use it. */
+  readonly reads?: boolean
+  /** Whether it is about the node that answers, so that no agent sends it to a node that the caller did not name. */
+  readonly local?: boolean
+  /** Whether it can be answered from the view, `resources.find` and `history` alone, and so while no holder answers. */
+  readonly fromLog?: boolean
+  /** Whether it changes nothing if `context.dryRun` is set. Without it, `--dry-run` is refused. */
+  readonly dryRun?: boolean
+  /** Who may send it, or a function of the input that tells. By default every node and operator may. */
+  readonly needs?: AskRight | ((input: Input) => AskRight)
+}
+
+/** A request that the role answers on its node: `hivemind role ask`. */
+export interface Ask<Config = unknown, View = unknown> extends AskOptions {
+  readonly input: z.ZodType
+  readonly reads: boolean
+  readonly answer: (input: never, context: AskContext<Config, View>) => unknown
+}
+
+/** An ask is also its function. TypeScript then infers the role's settings and view before it checks the ask. */
+export interface CallableAsk<Config, View> extends Ask<Config, View> {
+  (input: never, context: AskContext<Config, View>): unknown
+}
+
+/**
+ * Define a request, typed by the schema of its input. An error that `answer` throws reaches the caller as
+ * HIVE_ROLE_DECLINED. If `answer` is an async generator, callers get each value as it comes.
+ */
+export const defineAsk = <Schema extends z.ZodType, Config = unknown, View = unknown>(
+  input: Schema,
+  answer: (input: z.output<Schema>, context: AskContext<Config, View>) => unknown,
+  { fromLog = false, reads = fromLog, local = false, ...options }: AskOptions<z.output<Schema>> = {}
+): CallableAsk<Config, View> => Object.assign(answer.bind(null), { ...options, input, reads, local, fromLog, answer })
+
+/** What an ask throws when the object that the caller names does not exist, so that its command exits with 5. */
+export const notFound = (message: string): HivemindError =>
+  new HivemindError({ ...errorOf('HIVE_ROLE_DECLINED', message), exit: EXIT.notFound })
+
+/**
+ * What an ask throws when it has begun something that did not come about, so that its command exits with 1. Any other
+ * error means that nothing has changed.
+ */
+export const incomplete = (message: string): HivemindError =>
+  new HivemindError(errorOf('HIVE_ROLE_INCOMPLETE', message))

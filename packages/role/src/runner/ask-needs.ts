@@ -1,0 +1,70 @@
+/** What the context of an ask gets from the agent: less than usual in a dry run, and in place of a holder. */
+import { HivemindError } from '@hivemind/base'
+import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from '../context/batch-writes.ts'
+import { roleError } from '../context/context.ts'
+import { EVENTS_REQUEST } from '../context/event-history.ts'
+import { REFRESH_REQUEST } from '../context/refresh.ts'
+import { SECRET_WRITE_REQUEST } from '../context/secret-writes.ts'
+import { SECRET_REQUEST } from '../context/secrets.ts'
+import { SILENCE_REQUEST } from '../context/silence.ts'
+import { errorFrom } from '../errors.ts'
+import type { AskTerms } from '../protocol.ts'
+import type { LogPosition } from '../state/state.ts'
+import type { RunnerNeeds } from './runner-needs.ts'
+
+/** Who sends a request to the role. */
+export interface AskCaller extends AskTerms {
+  /** Aborted when the caller does not wait any more. */
+  readonly signal: AbortSignal
+  /** Gets the position of each write that the ask makes. */
+  readonly wrote?: (position: LogPosition) => void
+}
+
+const READS: ReadonlySet<string> =
+  new Set(['resource', EVENTS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
+const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
+
+export const needsOfAsk = (needs: RunnerNeeds, caller: AskCaller): RunnerNeeds =>
+  caller.standby === true ? standbyNeeds(needs) : caller.dryRun === true ? dryNeeds(needs) : writingNeeds(needs, caller)
+
+const writingNeeds = (needs: RunnerNeeds, { reason, wrote }: AskCaller): RunnerNeeds => ({
+  ...needs,
+  async propose (fact, fence, cause) {
+    const position = await needs.propose(fact, fence, cause, reason)
+    wrote?.(position)
+    return position
+  },
+  async request (name, input, fence) {
+    if (name !== BATCH_REQUEST) return await needs.request(name, input, fence)
+    const answer = await needs.request(name, { ...input as BatchInput, reason }, fence) as BatchAnswer
+    const last = answer.findLast(result => 'index' in result)
+    if (last !== undefined) wrote?.(last)
+    return answer
+  }
+})
+
+const dryNeeds = (needs: RunnerNeeds): RunnerNeeds => ({
+  ...needs,
+  publish () {},
+  observe () {},
+  async propose (fact, fence, cause) {
+    const [result] = await needs.request(CHECK_REQUEST, { facts: [fact], cause }, fence) as BatchAnswer
+    if (result !== undefined && 'index' in result) return result
+    throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
+  },
+  async request (name, input, fence) {
+    if (name === BATCH_REQUEST) return await needs.request(CHECK_REQUEST, input, fence)
+    if (READS.has(name)) return await needs.request(name, input, fence)
+    if (SKIPPED.has(name)) return null
+    throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
+  }
+})
+
+function standbyNeeds (needs: RunnerNeeds): RunnerNeeds {
+  const refuse = (): never => { throw roleError('HIVE_ROLE_ELSEWHERE', 'this node does not hold the role') }
+  return {
+    ...needs, publish: refuse, observe: refuse, propose: refuse,
+    request: async (name, input, fence) =>
+      name === 'resource' || name === EVENTS_REQUEST ? await needs.request(name, input, fence) : refuse()
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Makes the files of packages/catalogue/src/generated. Loads every role that a package `role-*` exports: the main one
+ * as `.`, its companion as `./NAME`. Those named `./lab-*` belong to a demo, and are left out.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ShippedRole } from '@hivemind/catalogue'
+import * as contracts from '@hivemind/contracts'
+import type { Role } from '@hivemind/role'
+import { propertiesOf } from './schema-properties.ts'
+
+const CATALOGUE = 'packages/catalogue/src/generated'
+const HEADER = '// Made by `npm run docs -- --fix` from the code of the roles; edit there.\n' +
+  "import type { ShippedRole } from '../shipped-role.ts'\n"
+
+export async function readShippedRoles (root: string): Promise<readonly ShippedRole[]> {
+  const folders = readdirSync(join(root, 'packages')).filter(name => name.startsWith('role-')).sort()
+  return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages', folder))))).flat()
+}
+
+async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
+  const { name, exports } =
+    JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { name: string, exports: object }
+  const modules = Object.keys(exports).filter(path => !path.startsWith('./lab-')).map(path => name + path.slice(1))
+  const loaded = await Promise.all(modules.map(async module =>
+    ({ module, ...await import(module) as { readonly role?: Role } })))
+  const [main, companion] = loaded.flatMap(({ module, role }) => role === undefined ? [] : [entryOf(module, role)])
+  if (main === undefined) throw new Error(`${name} exports no "role"`)
+  return companion === undefined ? [main] : [{ ...main, companion: companion.name }, companion]
+}
+
+const jsonSchemaOf = (schema: Role['configSchema']): object | undefined =>
+  schema?.toJSONSchema({ io: 'input', unrepresentable: 'any' })
+
+/** The schemas in the log have no descriptions, those of the contracts do. */
+function describedSchema (kind: string): object | undefined {
+  const found = Object.values<unknown>(contracts).find(
+    (one): one is contracts.Kind =>
+      (one as contracts.Kind).name === kind &&
+      (one as contracts.Kind).schema !== undefined &&
+      !('encode' in (one as object))
+  )
+  return jsonSchemaOf(found?.schema)
+}
+
+function entryOf (module: string, { manifest, commands = [], systemPackages = {}, configSchema }: Role): ShippedRole {
+  const { name, about, holders, publishes: topics, secrets, kinds } = manifest
+  return {
+    name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
+    settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
+    kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: propertiesOf(describedSchema(kind) ?? schema) })),
+    commands: commands as ShippedRole['commands']
+  }
+}
+
+/** The text of each file by its path. Each command and setting has a line, so that a change is easy to see. */
+export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, string> {
+  const variable = ({ name }: ShippedRole): string => name.replace(/-(.)/g, (_, first: string) => first.toUpperCase())
+  const json = (value: unknown): string => Array.isArray(value) && typeof value[0] === 'object'
+    ? `[\n${value.map(item => `    ${JSON.stringify(item)}`).join(',\n')}\n  ]`
+    : JSON.stringify(value)
+  const fileOf = (role: ShippedRole): string => `${HEADER}\nexport const ${variable(role)}: ShippedRole = {\n` +
+    `${Object.entries(role).map(([name, value]) => `  ${name}: ${json(value)}`).join(',\n')}\n}\n`
+  const imports = roles.map(role => `import { ${variable(role)} } from './${role.name}.ts'\n`).join('')
+  const list = `export const SHIPPED_ROLES: readonly ShippedRole[] = [${roles.map(variable).join(', ')}]\n`
+  return new Map([
+    ...roles.map(role => [`${CATALOGUE}/${role.name}.ts`, fileOf(role)] as const),
+    [`${CATALOGUE}/roles.ts`, `${HEADER}${imports}\n${list}`]
+  ])
+}
