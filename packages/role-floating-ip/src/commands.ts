@@ -1,22 +1,26 @@
 /** `hivemind address`: commands that add, show, move and remove addresses. */
 
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { type Ask, type AskContext, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { ADDRESS, parseAddress, readAddress, storedCheck } from './address.ts'
+import { ADDRESS, parseAddress, storedCheck } from './address.ts'
+import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
-import type { AddressView, View } from './view.ts'
+import { type AddressView, type View, writeProblem } from './view.ts'
 
-type ViewContext = Context<unknown, View>
-const typed = (context: Context<unknown>): ViewContext => context as ViewContext
+type ViewContext = AskContext<Config, View>
 
 const name = z.string().min(1).max(128).describe('Name of the address, or the IP address itself.')
 const nodes = z.array(z.string().max(128)).max(64)
 
-function find (text: string, { view: { addresses } }: ViewContext): AddressView {
+const unknownAddress = (text: string): Error =>
+  notFound(`there is no address "${text.slice(0, 80)}"; hivemind address list shows all`)
+
+function find (text: string, { view: { addresses, invalid } }: ViewContext): AddressView {
   const found = addresses.find(({ address }) => address.name === text || address.ip === text.replace(/\/\d+$/, ''))
-  if (found === undefined) throw new Error(`there is no address "${text.slice(0, 80)}"; hivemind address list shows all`)
-  return found
+  if (found !== undefined) return found
+  const problem = invalid.find(({ name }) => name === text)?.problem
+  throw problem === undefined ? unknownAddress(text) : new Error(`address ${text} cannot be used: ${problem}`)
 }
 
 /** Longest time for which the holder may still have the address if it is lost now. */
@@ -34,7 +38,8 @@ function stateOf ({ address: { holder, former }, isHolderPresent }: AddressView)
 async function describe (one: AddressView, context: ViewContext) {
   const { address: { name, ip, prefix, reason, since }, holderName, candidates } = one
   const state = stateOf(one)
-  const problem = candidates.some(({ ready }) => ready)
+  // In place of a holder, the reports of the nodes may be missing.
+  const problem = !context.isHolder || candidates.some(({ ready }) => ready)
     ? ''
     : `no node is ready: ${candidates[0]?.problem ?? 'none of them runs the role'}`
   return {
@@ -43,27 +48,25 @@ async function describe (one: AddressView, context: ViewContext) {
   }
 }
 
-export const addressAsks: Readonly<Record<string, Ask>> = {
+export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'address-add': defineAsk(z.strictObject({
     address: z.string().min(2).max(64).describe('IPv4 or IPv6 address with the length of its prefix.'),
     name: z.string().min(1).max(128).optional().describe('Name; by default the address.'),
     interface: z.string().max(15).optional().describe('Network interface; by default the one in the same network.'),
     nodes: nodes.optional().describe('Nodes that may have it, the preferred one first; by default all that run the role.'),
     provider: z.enum(CLOUD_NAMES).optional().describe('Provider that has reserved the address.'),
-    check: z.string().max(1_024).optional().describe('What must answer on its node: http://127.0.0.1:80/ or tcp://HOST:PORT.')
-  }), async ({ address: text, name, ...rest }, given) => {
-    const context = typed(given)
+    check: z.string().max(1_024).optional().describe('What must answer on its node: http://127.0.0.1:80/ or tcp:HOST:PORT.')
+  }), async ({ address: text, name = '', ...rest }, context) => {
     const { ip, prefix } = parseAddress(text)
     const definition = { ip, prefix, ...rest, ...rest.check === undefined ? {} : { check: storedCheck(rest.check) } }
-    const read = readAddress({ id: '', name: '', version: 0, definition })
-    if (typeof read === 'string') throw new Error(read)
-    const row = await context.resources.create(ADDRESS.name, name ?? ip.replaceAll(':', '-'), { definition })
+    const problem = writeProblem({ id: '', name, version: 0, definition }, context.view)
+    if (problem !== null) throw new Error(problem)
+    const row = await context.resources.create(ADDRESS.name, name || ip.replaceAll(':', '-'), { definition })
     return { name: row.name, address: `${ip}/${prefix}`, state: 'added' }
-  }),
+  }, { dryRun: true }),
   'address-move': defineAsk(z.strictObject({
     name, to: z.string().min(1).max(128).describe('Node that gets it.')
-  }), async ({ name, to }, given) => {
-    const context = typed(given)
+  }), async ({ name, to }, context) => {
     await context.refresh() // This node may have been cut off, and know an earlier holder.
     const { address, candidates, row } = find(name, context)
     const target = candidates.find(node => node.name === to || node.id === to)
@@ -76,26 +79,25 @@ export const addressAsks: Readonly<Record<string, Ask>> = {
     if (address.holder !== moveTo)
       await context.resources.change({ id: row.id }, ({ definition }) => ({ definition: { ...definition, moveTo } }))
     return { name: address.name, node: target.name, state: address.holder === moveTo ? 'held' : 'moving' }
-  }),
-  'address-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
-    await given.refresh()
-    const { row } = find(name, typed(given))
-    const present = await given.resources.find(ADDRESS.name, row.name)
-    if (present !== null) await given.resources.remove(present)
-    return { name: row.name, state: 'removed' }
-  }),
-  'address-list': defineAsk(z.strictObject({}), async (_, given) => {
-    const context = typed(given)
+  }, { dryRun: true }),
+  'address-remove': defineAsk(z.strictObject({ name }), async ({ name: text }, context) => {
+    await context.refresh()
+    const { name } = context.view.invalid.find(({ name }) => name === text) ?? find(text, context).row
+    const present = await context.resources.find(ADDRESS.name, name)
+    if (present !== null) await context.resources.remove(present)
+    return { name, state: 'removed' }
+  }, { dryRun: true }),
+  'address-list': defineAsk(z.strictObject({}), async (_, context) => {
     const { addresses, invalid } = context.view
     return [
       ...await Promise.all(addresses.map(async one => await describe(one, context))),
       ...invalid.map(({ name, problem }) => ({ name, address: '', node: '', state: 'invalid', reason: problem }))
     ]
-  }, { reads: true }),
-  'address-show': defineAsk(z.strictObject({ name }), ({ name }, given) => {
-    const { address: { holder }, candidates } = find(name, typed(given))
+  }, { fromLog: true }),
+  'address-show': defineAsk(z.strictObject({ name }), ({ name }, context) => {
+    const { address: { holder }, candidates } = find(name, context)
     return candidates.map(({ id, name, ready, problem }) => ({ node: name, holds: id === holder, ready, problem }))
-  }, { reads: true })
+  }, { fromLog: true })
 }
 
 const EXAMPLE = '203.0.113.10'

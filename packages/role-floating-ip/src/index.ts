@@ -28,6 +28,7 @@ export const role = defineRole({
   proposes: { resources: [ADDRESS.name] },
   kinds: logSchemas(ADDRESS),
   secrets: [...TOKEN_SECRETS],
+  systemPackages: { 'iproute2': 'ip', 'perl-base': 'perl' },
   config,
   select: selectView,
   checkResource: writeProblem,

@@ -76,7 +76,7 @@ const ADDRESSES_MAX = 100
 const NEW = { holder: '', former: ANYBODY }
 
 /** Why an operator may not write an address so; null if nothing is wrong. */
-export function writeProblem (row: ResourceRow, { addresses }: View): string | null {
+export function writeProblem (row: Parameters<typeof readAddress>[0], { addresses }: View): string | null {
   const address = readAddress(row)
   if (typeof address === 'string') return address
   const present = addresses.find(({ row: { id } }) => id === row.id)?.address ?? { ...NEW, ip: address.ip }

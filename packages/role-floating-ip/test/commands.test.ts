@@ -50,6 +50,28 @@ t.test('errors say what can be done, and nothing is written', async t => {
   t.equal(cluster.written.length, length)
 })
 
+t.test('an address that does not exist is not found', async t => {
+  const cluster = await start()
+  for (const ask of ['address-show', 'address-remove'])
+    t.match(await cluster.ask(ask, { name: 'y' }).catch((error: unknown) => error), {
+      details: { code: 'HIVE_ROLE_DECLINED', exit: 5 }
+    })
+})
+
+t.test('a dry run writes nothing', async t => {
+  const cluster = await start()
+  const { length } = cluster.written
+  await cluster.ask('address-add', { address: '203.0.113.11/24', check: 'tcp:80' }, { dryRun: true })
+  await cluster.ask('address-move', { name: IP, to: 'node-b' }, { dryRun: true })
+  await cluster.ask('address-remove', { name: IP }, { dryRun: true })
+  t.equal(cluster.written.length, length)
+})
+
+t.test('addresses are listed from the log while no node runs the role', async t => {
+  const cluster = await start()
+  t.match(await cluster.ask('address-list', {}, { standby: true }), [{ name: IP, state: 'free', reason: /^$/ }])
+})
+
 t.test('only the role writes who has an address', async t => {
   const row = (definition: object): ResourceRow => ({
     id: 'R1', kind: 'address', name: 'web', definition: { ip: IP, prefix: 24, ...definition }, tags: {}, parent: '',
