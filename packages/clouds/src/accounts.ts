@@ -8,6 +8,9 @@ export type CloudName = keyof typeof list
 const clouds: Readonly<Record<CloudName, Cloud>> = list
 export const CLOUD_NAMES = Object.keys(clouds).sort() as [CloudName, ...CloudName[]]
 
+/** Base URL of the public API of a provider. */
+export const publicUrl = (name: CloudName): string => clouds[name].url
+
 /** Tokens are secrets: settings are in the log, where everybody reads them. */
 const tokenSecret = (name: CloudName): string => `${name}-token`
 export const TOKEN_SECRETS: readonly string[] = CLOUD_NAMES.map(tokenSecret)
@@ -23,7 +26,7 @@ function isSafe (text: string): boolean {
 
 const settingOf = (name: CloudName) => z.strictObject({
   url: z.url().refine(isSafe, { error: 'expected https://, or http:// on this machine, without user or query' })
-    .describe(`Base URL of the API: ${clouds[name].url}. The token is sent nowhere else.`)
+    .describe(`Base URL of the API: ${publicUrl(name)}. The token is sent nowhere else.`)
 }).optional().describe(`Account at ${clouds[name].title}. Its token is the secret ${tokenSecret(name)}.`)
 
 /** Fields of the setting `providers` of a role. */

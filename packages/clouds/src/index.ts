@@ -5,7 +5,7 @@
  * name of its secret and help texts follow from that list.
  */
 export {
-  accountSettings, assignAddress, CLOUD_NAMES, type CloudName, openServers, TOKEN_SECRETS
+  accountSettings, assignAddress, CLOUD_NAMES, type CloudName, openServers, publicUrl, TOKEN_SECRETS
 } from './accounts.ts'
 export type { Instance, Order, Provider } from './cloud.ts'
 export { ProviderError } from './http-client.ts'

@@ -10,7 +10,7 @@ import type { Config } from './config.ts'
 import { deletionStateOf, enterState } from './machines/machine-records.ts'
 import { PriceList } from './machines/price-list.ts'
 import { type FleetContext, Provisioner } from './machines/provisioner.ts'
-import { type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
+import { MACHINES, type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
 import { announcedAt, startMsOf } from './scaling/announcements.ts'
 import {
   DECISION_EVENT, DecisionFilter, decideOn, type Inputs, isChange, readDecision, recordOf
@@ -215,7 +215,7 @@ export class Fleet {
       pool: pool.name, provider: pool.provider, state: 'wanted', since: this.#needs.now(), reason, instance: '',
       price: this.priceOf(pool) ?? 0
     }
-    await resources.create('machine', name, { definition }, { cause })
+    await resources.create(MACHINES.name, name, { definition }, { cause })
     log('info', `machine ${name} is wanted: ${reason}`)
     return name
   }
@@ -226,7 +226,7 @@ function scaledMachine ({ name, state, since, retired }: MachineRow, nodes: Flee
 }
 
 function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config: { providers } }: FleetContext): string {
-  const { machines, pools, problems } = view
+  const { machines, pools, invalid } = view
   const groups = Map.groupBy(states, state => state)
   const counts = [...groups].map(([state, some]) => `${some.length} ${state}`).join(', ') || 'no machines'
   const missing = PROVIDERS.filter(name => providers[name] === undefined).flatMap(name => {
@@ -234,5 +234,5 @@ function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config: {
     return left === 0 && idle === 0 ? []
       : [`the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`]
   })
-  return [counts, ...missing, ...problems].join('; ')
+  return [counts, ...missing, ...invalid.map(({ name, problem }) => `pool ${name}: ${problem}`)].join('; ')
 }

@@ -1,19 +1,42 @@
 /**
  * The role `fleet`: provisioning and scaling. It creates machines at a provider when free connections run low, and
- * deletes them when nobody needs them. See README.md.
+ * deletes them when nobody needs them. See docs/fleet.md.
  */
-import { openServers } from '@hivemind/clouds'
-import { notify } from './budgets/notifier.ts'
-import { local } from './local/local.ts'
-import { fleetRole } from './role.ts'
+import { CONNECTIONS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
+import { defineRole } from '@hivemind/role'
+import { announceAsks, announceCommands } from './commands/announce.ts'
+import { fleetAsks, fleetCommands } from './commands/fleet.ts'
+import { poolAsks, poolCommands } from './commands/pool.ts'
+import { scaleAsks, scaleCommands } from './commands/scale.ts'
+import { config, SECRETS } from './config.ts'
+import { FleetHolder } from './holder.ts'
+import { MACHINES, POOLS, poolRowProblem } from './pool.ts'
+import { DECISION_EVENT } from './scaling/decision-log.ts'
+import { SPENDING_KIND, selectView } from './view.ts'
 
-export const role = fleetRole({
-  now: Date.now,
-  notify,
-  async openProvider (name, context) {
-    if (name !== 'local') return await openServers(name, context)
-    const settings = context.config.providers.local
-    if (settings === undefined) throw new Error('the settings of the role have no provider "local"')
-    return local(settings)
-  }
+/** Simulations give it a holder with their own clock and providers. */
+export const fleetRole = (holder: FleetHolder) => defineRole({
+  name: 'fleet',
+  version: '1.0.0',
+  about: 'Provisioning and scaling: creates machines at a provider, and deletes them when nobody needs them.',
+  holders: 'one',
+  degraded: 'stop', // No machine may be created that the log does not contain.
+  watches: {
+    members: true, resources: [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name],
+    feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name]
+  },
+  proposes: {
+    resources: [MACHINES.name, POOLS.name, SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']
+  },
+  secrets: SECRETS,
+  kinds: logSchemas(POOLS, MACHINES),
+  config,
+  select: selectView,
+  checkResource: (row, { pools }) => row.kind === POOLS.name ? poolRowProblem(row, pools) : null,
+  reconcile: async (_view, context) => await holder.reconcile(context),
+  asks: { ...fleetAsks(holder), ...poolAsks(holder), ...scaleAsks(holder), ...announceAsks(holder) },
+  commands: { ...fleetCommands, ...poolCommands, ...scaleCommands, ...announceCommands },
+  samples: [{ state: {} }]
 })
+
+export const role = fleetRole(new FleetHolder())

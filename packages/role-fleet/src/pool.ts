@@ -30,3 +30,16 @@ export function poolProblem ({ minimum, maximum, freeLow, freeHigh, service, ann
   } catch (error) { return `announcements: ${(error as Error).message}` }
   return null
 }
+
+/** Why a pool may not be written beside the others, or null. The log checks its schema. */
+export function poolRowProblem (
+  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>, pools: readonly PoolRow[]
+): string | null {
+  if (!/^[a-z][a-z0-9-]{0,39}$/.test(name))
+    return `pool "${name}": expected at most 40 lower-case letters, digits and dashes`
+  const { data } = POOLS.schema.safeParse(definition)
+  if (data === undefined) return null
+  const other = data.service === '' ? undefined
+    : pools.find(other => other.name !== name && other.service === data.service)
+  return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
+}

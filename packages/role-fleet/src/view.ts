@@ -38,6 +38,8 @@ export interface Report {
 /** A node of the cluster. That of a machine has its name. */
 export type NodeRow = Pick<MemberRow, 'id' | 'name' | 'reachable'>
 
+export interface InvalidPool { readonly name: string, readonly problem: string }
+
 export interface FleetView {
   /** Costs of machines that are gone. */
   readonly ledger: Ledger
@@ -54,7 +56,7 @@ export interface FleetView {
   /** Names of all pools, also of those that cannot be used. */
   readonly poolNames: readonly string[]
   /** Pools that cannot be used, and why. */
-  readonly problems: readonly string[]
+  readonly invalid: readonly InvalidPool[]
 }
 
 export const SPENDING_KIND = 'spending'
@@ -70,8 +72,8 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
   return {
     ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
     poolNames: poolRows.map(({ name }) => name),
-    pools: pools.flatMap(read => typeof read === 'string' ? [] : [read]),
-    problems: pools.filter(read => typeof read === 'string'),
+    pools: pools.flatMap(read => 'problem' in read ? [] : [read]),
+    invalid: pools.filter(read => 'problem' in read),
     machines: readRows(MACHINES, resources).map(({ row, definition }) => ({ ...definition, name: row.name, row })),
     nodes: members.map(({ id, name, reachable }) => ({ id, name, reachable })),
     balancers: balancersIn({ members, feeds }),
@@ -101,9 +103,9 @@ function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>):
   })
 }
 
-function readPool ({ id, name, definition, changedIndex }: ResourceRow): PoolRow | string {
+function readPool ({ id, name, definition, changedIndex }: ResourceRow): PoolRow | InvalidPool {
   const read = readDefinition(POOLS, definition)
-  if (typeof read === 'string') return `pool ${name}: ${read}`
+  if (typeof read === 'string') return { name, problem: read }
   const problem = poolProblem(read)
-  return problem === null ? { ...read, id, name, changedIndex } : `pool ${name}: ${problem}`
+  return problem === null ? { ...read, id, name, changedIndex } : { name, problem }
 }

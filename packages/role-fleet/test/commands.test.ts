@@ -1,10 +1,12 @@
 /** The commands of the role: decisions can be replayed, machines created and deleted, budgets watched and paused. */
+
 import { CONNECTIONS, MACHINE } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import type { BudgetNotice } from '../src/budgets/budget-notices.ts'
-import { fleetRole } from '../src/role.ts'
+import { FleetHolder } from '../src/holder.ts'
+import { fleetRole } from '../src/index.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 /** In the future, so that no timer of the harness fires. */
@@ -23,14 +25,14 @@ function makeFleet (active = 7) {
   const world = { now: START, reports: 0, fails: false, isSilent: false, boots: true, dead: '' }
   const notices: BudgetNotice[] = []
   const provider = Object.assign(new ProviderDouble(), { price: async () => price.cents })
-  const role = fleetRole({
+  const role = fleetRole(new FleetHolder({
     now: () => world.now, openProvider: async () => provider,
     async notify (channel, notice) {
       if (channel === 'mail') return false
       if (world.fails) throw new Error('no answer')
       return notices.push(notice) > 0
     }
-  })
+  }))
   const config = { providers: { hetzner: { url: 'http://127.0.0.1:1' } } }
   const cluster = harness(role, { config, secrets: { 'fleet-user-data': '{{token}}' } })
   t.teardown(() => cluster.stop())

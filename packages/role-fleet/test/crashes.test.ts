@@ -10,8 +10,9 @@ import { ProviderError } from '@hivemind/clouds'
 import { CONNECTIONS } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
+import { FleetHolder } from '../src/holder.ts'
+import { fleetRole } from '../src/index.ts'
 import { MACHINES, type MachineDefinition } from '../src/pool.ts'
-import { fleetRole } from '../src/role.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 const SEEDS = Number(process.env['FLEET_SEEDS'] ?? 10)
@@ -63,7 +64,7 @@ class World {
       return this.now
     }
     const needs = { now, openProvider: async () => provider, notify: async () => false }
-    this.cluster = harness(fleetRole(needs), {
+    this.cluster = harness(fleetRole(new FleetHolder(needs)), {
       config: { providers: { hetzner: { url: 'http://127.0.0.1:1' } } }, secrets: { 'fleet-user-data': USER_DATA }
     })
     provider.interrupt = step => this.#disturb(step)

@@ -2,11 +2,13 @@
  * Goal: a slow endpoint under rising load gets machines, with the reason, up to the budget, and loses them when the
  * load falls. Method: the role with reports of two balancers, and machines that answer 100 requests a second each.
  */
+
 import { CONNECTIONS, WAITS } from '@hivemind/contracts'
 import type { FeedRow, MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { fleetRole } from '../src/role.ts'
+import { FleetHolder } from '../src/holder.ts'
+import { fleetRole } from '../src/index.ts'
 import { ProviderDouble } from './provider-double.ts'
 
 /** In the future, so that no timer of the harness fires. */
@@ -36,7 +38,9 @@ function makeFleet () {
   const world = {
     now: START, reports: 0, lateBalancer: '', passes: true, stepMs: 5_000, sshUsers: null as number | null
   }
-  const role = fleetRole({ now: () => world.now, openProvider: async () => provider, notify: async () => false })
+  const role = fleetRole(
+    new FleetHolder({ now: () => world.now, openProvider: async () => provider, notify: async () => false })
+  )
   const cluster = harness(role, {
     config: { providers: { hetzner: { url: 'http://127.0.0.1:1' } } }, secrets: { 'fleet-user-data': '{{token}}' }
   })

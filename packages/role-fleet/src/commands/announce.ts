@@ -1,17 +1,17 @@
-/** Requests and commands about machines that are needed at a known time: `hivemind scale announce`. */
+/** `hivemind scale announce`: commands about machines that are needed at a known time. */
+
 import { type Announcement, announcement } from '@hivemind/contracts'
-import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import type { FleetContext } from '../machines/provisioner.ts'
+import type { FleetHolder } from '../holder.ts'
 import type { PoolRow } from '../pool.ts'
 import { nextStart, startMsOf } from '../scaling/announcements.ts'
 import type { FleetView } from '../view.ts'
-import { findPool } from './fleet.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
 const ANNOUNCEMENTS_MAX = 32
 const announcementList = z.array(announcement).default([])
 const { name, at, zone, machines, minutes } = announcement.shape
-const poolName = z.string().describe('Name of the pool.')
 const what = name.describe('What the machines are for.')
 
 const announceInput = z.strictObject({
@@ -22,19 +22,17 @@ const announceInput = z.strictObject({
   zone: zone.default('UTC').describe('Time zone of the schedule, such as Europe/Amsterdam.')
 })
 
-export const announcementQueries = (now: () => number): Readonly<Record<string, Ask>> => ({
-  'scale-announce': defineAsk(announceInput, async (input, context) =>
-    await announce(input, now(), context as FleetContext)),
+export const announceAsks = ({ needs: { now } }: FleetHolder): FleetAsks => ({
+  'scale-announce': defineAsk(announceInput, async (input, context) => await announce(input, now(), context),
+    { dryRun: true }),
   'scale-withdraw': defineAsk(z.strictObject({ pool: poolName, name: what }), async ({ pool, name }, context) =>
-    await withdraw(pool, name, context as FleetContext)),
-  'scale-announcements': defineAsk(z.strictObject({}), (_input, context) => {
-    const { view } = context as FleetContext
-    return view.pools.flatMap(pool => pool.announcements.map(one => rowOf(pool, one, view, now())))
-  }, { reads: true })
+    await withdraw(pool, name, context), { dryRun: true }),
+  'scale-announcements': defineAsk(z.strictObject({}), (_input, { view }) =>
+    view.pools.flatMap(pool => pool.announcements.map(one => rowOf(pool, one, view, now()))), { fromLog: true })
 })
 
 async function announce (
-  { pool: poolName, ...added }: z.output<typeof announceInput>, now: number, { view, resources }: FleetContext
+  { pool: poolName, ...added }: z.output<typeof announceInput>, now: number, { view, resources }: CommandContext
 ): Promise<object> {
   const pool = findPool(view, poolName)
   if (nextStart(added, now) === null) throw new Error(`${added.at} is over, also with its ${added.minutes} minutes`)
@@ -48,12 +46,12 @@ async function announce (
   return rowOf(pool, added, view, now)
 }
 
-async function withdraw (poolName: string, name: string, { view, resources }: FleetContext): Promise<object> {
+async function withdraw (poolName: string, name: string, { view, resources }: CommandContext): Promise<object> {
   const pool = findPool(view, poolName)
   await changeAnnouncements(pool, present => {
     const left = present.filter(one => one.name !== name)
     if (left.length < present.length) return left
-    throw new Error(`pool ${pool.name} has no announcement "${name}"; list them: hivemind scale announcements`)
+    throw notFound(`pool ${pool.name} has no announcement "${name}"; list them: hivemind scale announcements`)
   }, resources)
   return { pool: pool.name, name, state: 'withdrawn' }
 }
@@ -61,7 +59,7 @@ async function withdraw (poolName: string, name: string, { view, resources }: Fl
 /** Change those that the pool has now: the view may lack one that another command has just written. */
 async function changeAnnouncements (
   { id }: PoolRow, change: (present: readonly Announcement[]) => readonly Announcement[],
-  resources: FleetContext['resources']
+  resources: CommandContext['resources']
 ): Promise<void> {
   await resources.change({ id }, ({ definition }) => {
     const present = announcementList.parse(definition['announcements'])
@@ -82,22 +80,22 @@ function rowOf (pool: PoolRow, one: Announcement, { machines }: FleetView, now: 
 
 const columns = ['pool', 'name', 'machines', 'next', 'minutes', 'creates']
 
-export const announcementCommands: Readonly<Record<string, CommandInput>> = {
+export const announceCommands: Readonly<Record<string, CommandInput>> = {
   'scale announce': {
     about: 'Have machines ready at a known time, once or by a cron schedule.',
     details: 'They are created in advance, by the time that a machine of the pool needs to start. The same name ' +
       'replaces an announcement. The budget applies.',
     examples: [
-      'hivemind scale announce web "winter sale" --at 2027-01-05T08:00Z --minutes 240 --machines 8',
+      'hivemind scale announce web "winter sale" --at 2027-01-05T08:00Z --for 4h --machines 8',
       'hivemind scale announce web reports --at "0 6 * * 1-5" --zone Europe/Amsterdam --machines 4'
     ],
-    arguments: ['pool', 'name'], columns
+    arguments: ['pool', 'name'], options: { minutes: { name: 'for' } }, columns
   },
   'scale announcements': {
     about: 'List announced machines, and when they are created.', examples: ['hivemind scale announcements'], columns
   },
   'scale withdraw': {
     about: 'Withdraw announced machines.', examples: ['hivemind scale withdraw web "winter sale"'],
-    arguments: ['pool', 'name'], columns: ['pool', 'name', 'state']
+    arguments: ['pool', 'name'], columns: ['pool', 'name', 'state'], confirm: 'withdraw the announcement'
   }
 }

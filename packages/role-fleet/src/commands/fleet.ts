@@ -1,57 +1,52 @@
-/** Requests and commands of the role: `hivemind fleet`. */
-import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+/** `hivemind fleet`: commands that list, create and delete machines. */
+
+import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import type { Fleet, FleetNeeds } from '../fleet.ts'
+import type { Fleet } from '../fleet.ts'
+import type { FleetHolder } from '../holder.ts'
 import { deletionStateOf, enterState } from '../machines/machine-records.ts'
-import { type FleetContext, orphansOf } from '../machines/provisioner.ts'
-import { type PoolRow, PROVIDERS } from '../pool.ts'
+import { orphansOf } from '../machines/provisioner.ts'
+import { PROVIDERS } from '../pool.ts'
 import { changeText } from '../scaling/decision-log.ts'
 import { isLost, limitOf, roomOf } from '../scaling/policy.ts'
 import { simulate } from '../scaling/simulation.ts'
 import type { FleetView } from '../view.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
-const viewOf = (context: unknown): FleetView => (context as FleetContext).view
+const listInput = z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') })
+const simulateInput = z.strictObject({
+  pool: poolName,
+  connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(100)
+    .describe('Numbers of connections, one after another.')
+})
 
-export const queriesOf = (
-  requireFleet: () => Fleet, { openProvider, now }: Pick<FleetNeeds, 'openProvider' | 'now'>
-): Readonly<Record<string, Ask>> => ({
-  list: defineAsk(
-    z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') }),
-    ({ pool }, context) => listMachines(requireFleet(), viewOf(context), pool), { reads: true }
-  ),
-  pool: defineAsk(z.strictObject({}), (_input, context) => listPools(requireFleet(), viewOf(context)), { reads: true }),
-  orphans: defineAsk(z.strictObject({}), async (_input, context) => {
-    const { cluster, config: { providers } } = context as FleetContext
-    const used = PROVIDERS.filter(name => providers[name] !== undefined)
-    const found = await Promise.all(used.map(async provider => {
-      const instances = await (await openProvider(provider, context as FleetContext)).list(cluster.id)
-      return orphansOf(instances, viewOf(context).machines).map(({ id, machine }) => ({ provider, id, machine }))
-    }))
-    return found.flat()
-  }, { reads: true }),
+export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
+  list: defineAsk(listInput, ({ pool }, context) => listMachines(holder, context, pool), { fromLog: true }),
+  pool: defineAsk(z.strictObject({}), (_input, { view }) => listPools(holder.require(), view), { reads: true }),
+  orphans: defineAsk(z.strictObject({}), async (_input, context) => await listOrphans(holder, context), {
+    reads: true
+  }),
   simulate: defineAsk(
-    z.strictObject({
-      pool: z.string().describe('Name of the pool.'),
-      connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(100)
-        .describe('Numbers of connections, one after another.')
-    }),
-    ({ pool, connections }, context) => simulate(findPool(viewOf(context), pool), connections.map(Number)),
-    { reads: true }
+    simulateInput,
+    ({ pool, connections }, { view }) => simulate(findPool(view, pool), connections.map(Number)),
+    { fromLog: true }
   ),
   create: defineAsk(
-    z.strictObject({ pool: z.string().describe('Name of the pool.') }),
-    async ({ pool: name }, context) => {
-      const fleet = requireFleet()
-      return await fleet.inTurn(async () => await createMachine(fleet, name, context as FleetContext))
-    }
+    z.strictObject({ pool: poolName }),
+    async ({ pool }, context) => {
+      const fleet = holder.require()
+      return await fleet.inTurn(async () => await createMachine(fleet, pool, context))
+    },
+    { dryRun: true }
   ),
   delete: defineAsk(
     z.strictObject({ machine: z.string().describe('Name of the machine.') }),
-    async ({ machine }, context) => await retireMachine(machine, now(), context as FleetContext)
+    async ({ machine }, context) => await retireMachine(machine, holder.needs.now(), context),
+    { dryRun: true }
   )
 })
 
-export const commands: Readonly<Record<string, CommandInput>> = {
+export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   create: {
     about: 'Create a machine, beside those that the policy of its pool wants.',
     details: 'The maximum and the budget of the pool apply. If nobody needs it, it is drained like the others.',
@@ -60,7 +55,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   delete: {
     about: 'Drain a machine, and delete it when nobody is connected.',
     details: 'If its pool needs it, another one is created.',
-    examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason']
+    examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason'],
+    confirm: 'drain and delete the machine'
   },
   list: {
     about: 'List the machines of the fleet.', examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
@@ -83,11 +79,14 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   }
 }
 
-function listMachines (fleet: Fleet, view: FleetView, pool?: string): readonly object[] {
+/** Without the holder, connections are not known, nor which machines are unreachable. */
+export function listMachines (holder: FleetHolder, context: CommandContext, pool?: string) {
+  const { view } = context
+  const fleet = holder.find(context)
   return view.machines.filter(machine => pool === undefined || machine.pool === pool).map(machine => {
     const { name, provider, instance } = machine
-    const { state, since, reason } = fleet.conditionOf(machine, view)
-    const statistic = fleet.statistic(name)
+    const { state, since, reason } = fleet?.conditionOf(machine, view) ?? machine
+    const statistic = fleet?.statistic(name) ?? 'unknown'
     const { active = null, capacity = 0 } = typeof statistic === 'string' ? {} : statistic
     return {
       name, pool: machine.pool, provider, instance, state, connections: active,
@@ -104,7 +103,20 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.poo
   }
 })
 
-async function createMachine (fleet: Fleet, name: string, context: FleetContext): Promise<object> {
+async function listOrphans ({ needs }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
+  const used = PROVIDERS.filter(name => context.config.providers[name] !== undefined)
+  const found = await Promise.all(used.map(async provider => {
+    const instances = await (await needs.openProvider(provider, context)).list(context.cluster.id)
+    return orphansOf(instances, context.view.machines).map(({ id, machine }) => ({ provider, id, machine }))
+  }))
+  return found.flat()
+}
+
+/** A dry run leaves no line in the agent's log that says what has not happened. */
+const writerOf = ({ resources, log, dryRun }: CommandContext): Pick<CommandContext, 'resources' | 'log'> =>
+  ({ resources, log: dryRun ? () => {} : log })
+
+async function createMachine (fleet: Fleet, name: string, context: CommandContext): Promise<object> {
   const { view } = context
   const pool = findPool(view, name)
   const { inputs: { policy: { affordable = Infinity, maximum }, machines, at } } = fleet.decide(pool, view)
@@ -113,20 +125,17 @@ async function createMachine (fleet: Fleet, name: string, context: FleetContext)
     throw new Error(`pool ${name} has ${machines.length} machines, its maximum`)
   if (affordable < 1) throw new Error(`the budget allows no further machine in pool ${name}: hivemind scale budget`)
   const reason = 'an operator wants it'
-  return { name: await fleet.createMachine(pool, reason, context, pool.changedIndex), state: 'wanted', reason }
+  return {
+    name: await fleet.createMachine(pool, reason, writerOf(context), pool.changedIndex),
+    state: 'wanted',
+    reason
+  }
 }
 
-async function retireMachine (name: string, now: number, context: FleetContext): Promise<object> {
+async function retireMachine (name: string, now: number, context: CommandContext): Promise<object> {
   const machine = context.view.machines.find(machine => machine.name === name)
-  if (machine === undefined) throw new Error(`there is no machine "${name}"; list them: hivemind fleet list`)
+  if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
   const change = { state: deletionStateOf(machine), reason: 'an operator deletes it', retired: true }
-  if (!machine.retired) await enterState(machine, change, now, context)
+  if (!machine.retired) await enterState(machine, change, now, writerOf(context))
   return { name, ...machine.retired ? { state: machine.state, reason: machine.reason } : change }
-}
-
-export function findPool ({ pools, problems }: FleetView, name: string): PoolRow {
-  const pool = pools.find(pool => pool.name === name)
-  if (pool !== undefined) return pool
-  const known = pools.map(({ name }) => name).join(', ') || 'none'
-  throw new Error([`there is no usable pool "${name}"; the pools are: ${known}`, ...problems].join('; '))
 }

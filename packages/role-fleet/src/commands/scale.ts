@@ -1,10 +1,10 @@
-/** Requests and commands about decisions: `hivemind scale`. */
-import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+/** `hivemind scale`: commands about the decisions and budgets of pools. */
+
+import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { usesOf } from '../budgets/budget-watch.ts'
 import { spendingOf } from '../budgets/spending.ts'
-import type { Fleet } from '../fleet.ts'
-import type { FleetContext } from '../machines/provisioner.ts'
+import type { FleetHolder } from '../holder.ts'
 import { type PoolRow, poolProblem } from '../pool.ts'
 import {
   changeText, DECISION_EVENT, decideOn, growthIn, type Inputs, type RecordedDecision, readDecision
@@ -12,11 +12,9 @@ import {
 import type { Decision } from '../scaling/policy.ts'
 import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
 import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
-import { announcementCommands, announcementQueries } from './announce.ts'
-import { findPool } from './fleet.ts'
+import { amountText, type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
 const HISTORY_MAX = 1_000
-const poolName = z.string().describe('Name of the pool.')
 const limit = z.int().min(0).max(1_000_000)
 /** As many as a pool may have. */
 const machineLimit = z.int().min(0).max(1_000)
@@ -37,26 +35,21 @@ const simulationInput = z.strictObject({
   freeHigh: limit.optional().describe('Another number of free connections that must stay.')
 })
 
-export const scaleQueries = (requireFleet: () => Fleet, now: () => number): Readonly<Record<string, Ask>> => ({
-  'scale-status': defineAsk(z.strictObject({}), (_input, context) => {
-    const { view } = context as FleetContext
-    return view.pools.map(pool => {
-      const { inputs, decision } = requireFleet().decide(pool, view)
-      return { pool: pool.name, ...numbersOf(inputs), ...textOf(decision), inputs }
-    })
-  }, { reads: true }),
+export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
+  'scale-status': defineAsk(z.strictObject({}), (_input, { view }) => view.pools.map(pool => {
+    const { inputs, decision } = holder.require().decide(pool, view)
+    return { pool: pool.name, ...numbersOf(inputs), ...textOf(decision), inputs }
+  }), { reads: true }),
   'scale-history': defineAsk(historyInput, async ({ pool, count }, context) =>
-    (await readHistory(context as FleetContext, pool)).slice(-count).map(replay), { reads: true }),
-  'scale-simulate': defineAsk(simulationInput, async (input, context) =>
-    await simulateChanged(input, context as FleetContext), { reads: true }),
+    (await readHistory(context, pool)).slice(-count).map(replay), { fromLog: true }),
+  'scale-simulate': defineAsk(simulationInput, simulateChanged, { fromLog: true }),
   'scale-pause': defineAsk(z.strictObject({
     pool: poolName, reason: z.string().min(1).max(200).default('by an operator').describe('Shown in the status.')
-  }), async ({ pool, reason }, context) => await setPaused(pool, reason, context as FleetContext)),
+  }), async ({ pool, reason }, context) => await setPaused(pool, reason, context), { dryRun: true }),
   'scale-resume': defineAsk(z.strictObject({ pool: poolName }), async ({ pool }, context) =>
-    await setPaused(pool, '', context as FleetContext)),
-  'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context as FleetContext, now()),
-    { reads: true }),
-  ...announcementQueries(now)
+    await setPaused(pool, '', context), { dryRun: true }),
+  'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context, holder.needs.now()),
+    { fromLog: true })
 })
 
 export const scaleCommands: Readonly<Record<string, CommandInput>> = {
@@ -92,13 +85,12 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Show the budgets of this month, and what is spent.',
     details: 'The forecast has what the present machines cost until the end of the month.',
     examples: ['hivemind scale budget'], columns: ['pool', 'budget', 'spent', 'percent', 'forecast']
-  },
-  ...announcementCommands
+  }
 }
 
 type HistoryRow = RecordedDecision & { readonly index: number }
 
-async function readHistory ({ history }: FleetContext, pool?: string): Promise<readonly HistoryRow[]> {
+async function readHistory ({ history }: CommandContext, pool?: string): Promise<readonly HistoryRow[]> {
   return (await history(DECISION_EVENT, HISTORY_MAX)).flatMap(({ index, payload }) => {
     const record = readDecision(payload)
     return record === null || (pool !== undefined && record.pool !== pool) ? [] : [{ ...record, index }]
@@ -116,7 +108,7 @@ function replay ({ index, at, pool, policy, machines, waits, change, reasons }: 
 }
 
 async function simulateChanged (
-  { pool: name, connections, capacity, ...changes }: z.output<typeof simulationInput>, context: FleetContext
+  { pool: name, connections, capacity, ...changes }: z.output<typeof simulationInput>, context: CommandContext
 ): Promise<readonly SimulatedStep[]> {
   const pool = findPool(context.view, name)
   const history = await readHistory(context, name)
@@ -144,12 +136,18 @@ function simulatedService (
   return { route, baselineMs: baselineMs ?? 100, perMachine }
 }
 
-function listBudgets (context: FleetContext, now: number): readonly object[] {
+function listBudgets (context: CommandContext, now: number): readonly object[] {
   const { view: { machines, ledger } } = context
   return usesOf(context, new Set(), now).map(({ pool, budget }) => {
     const { spent, committed } = spendingOf(pool, machines, ledger, now)
-    const percent = Math.floor(spent * 100 / budget)
-    return { pool: pool ?? 'all', budget: amount(budget), spent: amount(spent), percent, forecast: amount(committed) }
+    const percent = Math.floor((spent * 100) / budget)
+    return {
+      pool: pool ?? 'all',
+      budget: amountText(budget),
+      spent: amountText(spent),
+      percent,
+      forecast: amountText(committed)
+    }
   })
 }
 
@@ -169,7 +167,7 @@ function numbersOf ({ machines }: Pick<Inputs, 'machines'>): object {
 const textOf = ({ change, reasons }: Pick<Decision, 'change' | 'reasons'>) =>
   ({ change: changeText(change) || 'nothing', reason: reasons.join('; ') })
 
-async function setPaused (name: string, paused: string, { view, resources }: FleetContext): Promise<object> {
+async function setPaused (name: string, paused: string, { view, resources }: CommandContext): Promise<object> {
   const { id } = findPool(view, name)
   await resources.change({ id }, ({ definition }) => ({ definition: { ...definition, paused } }))
   return { pool: name, paused }
@@ -179,5 +177,3 @@ const defined = <Fields extends object> (fields: Fields) =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as {
     [Key in keyof Fields]?: NonNullable<Fields[Key]>
   }
-
-const amount = (cents: number): string => (cents / 100).toFixed(2)

@@ -55,7 +55,7 @@ const freeOf = ({ active, capacity }: Load): number => Math.max(0, capacity - ac
 const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => sum + freeOf(load), 0)
 
 /** The most machines that the maximum and the budget allow. */
-export const limitOf = ({ maximum, price, budget }: Policy): number =>
+export const limitOf = ({ maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>): number =>
   budget > 0 && price > 0 ? Math.min(maximum, Math.floor(budget / price)) : maximum
 
 /**

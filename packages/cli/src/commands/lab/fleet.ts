@@ -46,7 +46,7 @@ export const labFleet = defineCommand({
     const plan = { clients, capacity, waveMs: endMs ?? WAVE_MS }
     if (clients > CLIENTS_MAX) throw usageError(`--clients must be 1 to ${CLIENTS_MAX}; found ${clients}`)
     if (voters > LIMITS.votersMax) throw usageError(`--voters must be 1 to ${LIMITS.votersMax}; found ${voters}`)
-    if (Number(poolFor(plan)['maximum']) > MACHINES_MAX)
+    if (poolFor(plan).maximum > MACHINES_MAX)
       throw usageError(`${clients} clients need more than ${MACHINES_MAX} machines with --capacity ${capacity}`)
     requirePrograms(PROGRAMS)
     const network = enterNetwork(options.isolation as IsolationOption, context.io.env) // One of the choices.

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { HOST_KEY_SECRET, type InputOf, USER } from '@hivemind/contracts'
 import { runSync } from '@hivemind/system'
 import type { Context } from '../../../framework/context.ts'
+import { poolOptions } from '../demo/pool-options.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'
 import { choosePorts, planLab } from '../lab-file.ts'
@@ -55,7 +56,7 @@ export async function startDemoCluster (
   const user: InputOf<typeof USER> = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
   await run('resource', 'create', USER.name, LOGIN, '-d', JSON.stringify(user))
   await enable('fleet', ['--on', names.join()], { providers: { local: machines } })
-  await run('resource', 'create', 'pool', POOL, '-d', JSON.stringify(poolFor(plan)))
+  await run('pool', 'add', POOL, ...poolOptions(poolFor(plan)))
   const { uid, username } = userInfo()
   return {
     dataDir, isolation, dnsServers: Object.values(dns),

@@ -3,7 +3,7 @@
  *
  * Pure.
  */
-import type { InputOf, POOL } from '@hivemind/contracts'
+import type { LocalPool } from '../demo/pool-options.ts'
 
 export interface DemoPlan {
   readonly clients: number
@@ -36,11 +36,11 @@ export function clientsAt (
 }
 
 /** The definition of the pool. So many connections stay free that all who come while a machine starts find one. */
-export function poolFor ({ clients, capacity, waveMs }: DemoPlan): InputOf<typeof POOL> {
+export function poolFor ({ clients, capacity, waveMs }: DemoPlan): LocalPool {
   const perMs = clients / (waveMs * ARRIVED)
   const free = Math.min(clients, Math.max(Math.ceil(capacity / 2), Math.ceil(perMs * MACHINE_READY_MS)))
   return {
-    provider: 'local', region: 'here', size: 'process', image: 'installed', connections: capacity,
+    connections: capacity,
     minimum: 1, maximum: Math.ceil((clients + free) / capacity) + 1, freeLow: free, freeHigh: free, idleSeconds: 2
   }
 }

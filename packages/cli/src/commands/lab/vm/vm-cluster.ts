@@ -1,5 +1,7 @@
 /** The cluster of the demo: a voter and two machines, which are all hypervisors, and two guests. */
+
 import type { Context } from '../../../framework/context.ts'
+import { poolOptions } from '../demo/pool-options.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'
 import { choosePorts, planLab } from '../lab-file.ts'
@@ -47,7 +49,5 @@ async function addHosts (
   }
   await run('role', 'enable', 'hypervisor', '--config', JSON.stringify({ reservedMiB: 0 }))
   await run('role', 'enable', 'fleet', '--on', voter, '--config', JSON.stringify({ providers: { local } }))
-  await run('resource', 'create', 'pool', POOL, '-d', JSON.stringify({
-    provider: 'local', region: 'here', size: 'process', image: 'installed', minimum: MACHINES, maximum: MACHINES
-  }))
+  await run('pool', 'add', POOL, ...poolOptions({ minimum: MACHINES, maximum: MACHINES }))
 }

@@ -3,7 +3,7 @@
  *
  * Pure.
  */
-import type { InputOf, POOL } from '@hivemind/contracts'
+import type { LocalPool } from '../demo/pool-options.ts'
 
 export interface LoadPlan {
   /** Requests a second at the top of a wave. */
@@ -33,7 +33,7 @@ export function requestsAt ({ most, waveMs }: LoadPlan, ms: number): number {
 }
 
 /** The definition of the pool. */
-export const poolFor = ({ most }: LoadPlan): InputOf<typeof POOL> => ({
-  provider: 'local', region: 'here', size: 'process', image: 'installed', service: 'shop',
+export const poolFor = ({ most }: LoadPlan): LocalPool => ({
+  service: 'shop',
   minimum: 1, maximum: Math.ceil(most / PER_MACHINE) + 1, slowSeconds: 3, idleSeconds: 5, drainSeconds: 3
 })

@@ -1,5 +1,7 @@
 /** The cluster of the demo: voters with nginx, and a pool of machines with a web service. */
+
 import type { Context } from '../../../framework/context.ts'
+import { poolOptions } from '../demo/pool-options.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'
 import { choosePorts, planLab } from '../lab-file.ts'
@@ -43,6 +45,6 @@ export async function startWebCluster (
   })
   await enable('fleet', ['--on', names.join()], { providers: { local } })
   await run('route', 'add', HOST, '--to', 'service:shop', '--test', 'GET /')
-  await run('resource', 'create', 'pool', POOL, '-d', JSON.stringify(poolFor(plan)))
+  await run('pool', 'add', POOL, ...poolOptions(poolFor(plan)))
   return { dataDir, urls: Object.values(addresses).map(address => `http://${address}:${webPort}/`) }
 }

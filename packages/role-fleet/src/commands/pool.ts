@@ -1,0 +1,206 @@
+/** `hivemind pool`: commands that add, change, show and remove pools. */
+
+import { publicUrl } from '@hivemind/clouds'
+import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
+import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import type { FleetHolder } from '../holder.ts'
+import { type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem } from '../pool.ts'
+import { limitOf } from '../scaling/policy.ts'
+import { listMachines } from './fleet.ts'
+import { amountText, type CommandContext, type FleetAsks, poolName, unknownPool } from './shared.ts'
+
+/** People type amounts as the provider lists them; the log has cents. */
+const amount = (mostCents: number, about: string) => z.number().min(0).max(mostCents / 100)
+  .multipleOf(0.01, 'expected an amount with at most two decimals, such as 4.51')
+  .describe(about).transform(value => Math.round(value * 100)).optional()
+
+const { announcements: _announcements, paused: _paused, ...fields } = POOLS.schema.shape
+const options = {
+  ...fields,
+  region: fields.region.optional(), size: fields.size.optional(), image: fields.image.optional(),
+  price: amount(fields.price.unwrap().maxValue ?? 0, 'Price of a machine a month, such as 4.51; 0 for the list price.'),
+  budget: amount(fields.budget.unwrap().maxValue ?? 0, 'Limit for the pool a month, such as 200.00; 0 for none.')
+}
+const addInput = z.strictObject({ name: poolName, ...options })
+const changeInput = z.strictObject({ name: poolName, ...z.object(withoutDefaults(options)).partial().shape })
+const nameInput = z.strictObject({ name: poolName })
+
+/** The provider `local` has no regions, sizes or images, but the kind requires them. */
+const LOCAL = { region: 'here', size: 'process', image: 'installed' }
+/** Fields that say what to order. */
+const ORDERED = ['provider', 'region', 'size', 'image'] as const
+
+export const poolAsks = (holder: FleetHolder): FleetAsks => ({
+  'pool-add': defineAsk(addInput, addPool, { dryRun: true }),
+  'pool-change': defineAsk(changeInput, changePool, { dryRun: true }),
+  'pool-remove': defineAsk(nameInput, removePool, { dryRun: true }),
+  'pool-list': defineAsk(z.strictObject({}), (_input, context: CommandContext) => [
+    ...context.view.pools.map(pool => describe(pool, context)),
+    ...context.view.invalid.map(({ name, problem }) => ({ name, state: `invalid: ${problem}` }))
+  ].sort((one, other) => one.name < other.name ? -1 : 1), { fromLog: true }),
+  'pool-show': defineAsk(nameInput, async ({ name }, context: CommandContext) => {
+    const pool = readDefinition(POOLS, (await findRow(name, context)).definition)
+    if (typeof pool === 'string') throw new Error(`pool ${name} cannot be read: ${pool}`)
+    const machines = listMachines(holder, context, name)
+      .map(({ name, state, connections, since, reason }) => ({ name, state, connections, since, reason }))
+    return { ...describe({ ...pool, name }, context), machines }
+  }, { fromLog: true })
+})
+
+const columns = ['name', 'provider', 'region', 'size', 'machines', 'minimum', 'maximum', 'budget', 'state']
+
+export const poolCommands: Readonly<Record<string, CommandInput>> = {
+  'pool add': {
+    about: 'Add a pool: machines of one size that are created and deleted with their load.',
+    details: 'Its machines get the tag pool=NAME, and run the roles that are enabled for it. A cloud provider needs ' +
+      '--region, --size and --image. Amounts are in the currency of the provider.',
+    examples: [
+      'hivemind pool add px --provider local --minimum 1 --maximum 5',
+      'hivemind pool add web --provider local --service shop --minimum 2 --maximum 10 --idle 10m --dry-run'
+    ],
+    arguments: ['name'], columns
+  },
+  'pool change': {
+    about: 'Change the given settings of a pool.',
+    details: 'It prints each value that it replaces. Existing machines keep their provider, region, size and image.',
+    examples: ['hivemind pool change px --maximum 8 --budget 200', 'hivemind pool change web --service ""'],
+    arguments: ['name'], columns, notes: 'notes'
+  },
+  'pool list': { about: 'List the pools.', examples: ['hivemind pool list'], columns },
+  'pool show': {
+    about: 'Show the settings and the machines of a pool.', examples: ['hivemind pool show px'], arguments: ['name']
+  },
+  'pool remove': {
+    about: 'Remove a pool, and drain and delete its machines.',
+    details: 'A machine is deleted when nobody is connected to it. hivemind fleet list shows it until then.',
+    examples: ['hivemind pool remove px --dry-run', 'hivemind pool remove px'],
+    arguments: ['name'], columns: ['name', 'machines', 'state'], notes: 'notes',
+    confirm: 'remove the pool, and drain and delete its machines'
+  }
+}
+
+const machinesOf = (name: string, { view }: CommandContext): readonly MachineRow[] =>
+  view.machines.filter(({ pool }) => pool === name)
+
+function stateOf (pool: Pool, { config: { providers } }: CommandContext): string {
+  const problem = poolProblem(pool)
+  if (problem !== null) return `invalid: ${problem}`
+  if (providers[pool.provider] === undefined) return 'its provider is not in the settings of the role'
+  return pool.paused === '' ? 'active' : `paused: ${pool.paused}`
+}
+
+function describe (pool: Pool & Pick<PoolRow, 'name'>, context: CommandContext) {
+  const { name } = pool
+  const { paused: _paused, ...settings } = POOLS.schema.parse(pool)
+  return {
+    name, state: stateOf(pool, context), ...settings, machines: machinesOf(name, context).length,
+    price: pool.price === 0 ? null : amountText(pool.price), budget: pool.budget === 0 ? null : amountText(pool.budget)
+  }
+}
+
+async function findRow (name: string, { resources, view }: CommandContext): Promise<ResourceRow> {
+  const row = await resources.find(POOLS.name, name)
+  if (row === null) throw unknownPool(view, name)
+  return row
+}
+
+const given = (input: object): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined))
+
+/** `freeLow` is `--free-low`, and `idleSeconds` is `--idle`. */
+const optionOf = (field: string): string =>
+  `--${field.replace(/Seconds$/, '').replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+
+/** What a role writes passes no `checkResource`, so the commands check it. @throws when the pool cannot be used */
+function checkPool (name: string, definition: ResourceRow['definition'], { view }: CommandContext): Pool {
+  const pool = readDefinition(POOLS, definition)
+  const problem = typeof pool === 'string' ? pool : poolRowProblem({ name, definition }, view.pools)
+  if (problem === null) return pool as Pool
+  throw new Error(problem.replace(/\b(minimum|maximum|freeLow|freeHigh)\b/g, optionOf))
+}
+
+/** What to order at a provider, where the options do not say. @throws when the role or the options lack something */
+function orderAt (
+  provider: Pool['provider'],
+  input: Readonly<Record<string, unknown>>,
+  context: CommandContext
+): object {
+  if (context.config.providers[provider] === undefined) {
+    const setting = provider === 'local' ? 'directory=/srv/machines' : `url=${publicUrl(provider)}`
+    throw new Error(`the settings of the role have no provider ${provider}; ` +
+      `add it: hivemind role update fleet --set providers.${provider}.${setting}`)
+  }
+  if (provider === 'local') return LOCAL
+  const missing = Object.keys(LOCAL).filter(field => input[field] === undefined)
+  if (missing.length === 0) return {}
+  throw new Error(`machines at ${provider} need ${missing.map(optionOf).join(', ')}, in the words of that provider`)
+}
+
+async function addPool ({ name, ...input }: z.output<typeof addInput>, context: CommandContext): Promise<object> {
+  const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
+  const present = context.view.pools.find(pool => pool.name === name)
+  if (present !== undefined && differences(present, pool).length > 0)
+    throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
+  if (present === undefined) await context.resources.create(POOLS.name, name, { definition: pool })
+  return describe({ ...present ?? pool, name }, context)
+}
+
+async function changePool ({ name, ...input }: z.output<typeof changeInput>, context: CommandContext): Promise<object> {
+  const changes = given(input)
+  if (Object.keys(changes).length === 0) throw new Error('expected a setting to change, such as --maximum 8')
+  const row = await findRow(name, context)
+  let before: ResourceRow['definition'] = {}
+  const { definition } = await context.resources.change({ id: row.id }, present => {
+    before = POOLS.schema.safeParse(present.definition).data ?? present.definition
+    const { provider } = input
+    const order = provider === undefined || provider === before['provider'] ? {} : orderAt(provider, input, context)
+    return { definition: checkPool(name, { ...before, ...order, ...changes }, context) }
+  })
+  const pool = POOLS.schema.parse(definition)
+  const changed = differences(before, pool)
+  const notes = [
+    ...changed.map(
+      field => `${optionOf(field)} was ${valueText(field, before[field])}, and is ${valueText(field, pool[field])}`
+    ),
+    ...(changed.length === 0
+      ? ['the pool has these settings already']
+      : effectsOf(pool, changed, machinesOf(name, context)))
+  ]
+  return { ...describe({ ...pool, name }, context), notes }
+}
+
+type Field = keyof typeof options
+
+const differences = (one: Partial<Record<Field, unknown>>, other: Pool): readonly Field[] =>
+  (Object.keys(options) as Field[]).filter(field => one[field] !== other[field])
+
+function valueText (field: Field, value: unknown): string {
+  if (field === 'price') return value === 0 ? 'the list price' : amountText(Number(value))
+  if (field === 'budget') return value === 0 ? 'none' : amountText(Number(value))
+  return value === '' ? 'none' : `${String(value)}${field.endsWith('Seconds') ? 's' : ''}`
+}
+
+/** What follows from a change for the machines that exist, and for those that are announced. */
+function effectsOf (pool: Pool, changed: readonly Field[], all: readonly MachineRow[]): readonly string[] {
+  const machines = all.filter(machine => !isLeaving(machine))
+  const limit = limitOf({ ...pool, price: pool.price || (machines.at(-1)?.price ?? 0) })
+  const isOtherOrder = machines.length > 0 && ORDERED.some(field => changed.includes(field))
+  return [
+    ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
+    ...isOtherOrder ? ['existing machines stay as they are; replace one with hivemind fleet delete NAME'] : [],
+    ...pool.announcements.filter(({ machines }) => machines > pool.maximum).map(({ name, machines }) =>
+      `the announcement "${name}" gets only ${pool.maximum} of its ${machines} machines`)
+  ]
+}
+
+async function removePool ({ name }: z.output<typeof nameInput>, context: CommandContext): Promise<object> {
+  const row = await findRow(name, context)
+  const machines = machinesOf(name, context)
+  await context.resources.remove(row)
+  const groups = Map.groupBy(machines, ({ provider, state }) =>
+    context.config.providers[provider] === undefined ? `are left alone, as the settings have no provider ${provider}`
+      : state === 'wanted' ? 'are not created' : 'are drained, and deleted when nobody is connected')
+  const notes = [...groups].map(([fate, some]) => `these machines ${fate}: ${some.map(({ name }) => name).join(', ')}`)
+  return { name, machines: machines.length, state: 'removed', notes }
+}

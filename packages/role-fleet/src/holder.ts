@@ -1,0 +1,40 @@
+/** The state of the role's process: the fleet while this node holds the role, and the real clock and providers. */
+import { openServers } from '@hivemind/clouds'
+import { notify } from './budgets/notifier.ts'
+import { Fleet, type FleetNeeds } from './fleet.ts'
+import { local } from './local/local.ts'
+import type { FleetContext } from './machines/provisioner.ts'
+
+const REAL: FleetNeeds = {
+  now: Date.now,
+  notify,
+  async openProvider (name, context) {
+    if (name !== 'local') return await openServers(name, context)
+    const settings = context.config.providers.local
+    if (settings === undefined) throw new Error('the settings of the role have no provider "local"')
+    return local(settings)
+  }
+}
+
+export class FleetHolder {
+  readonly needs: FleetNeeds
+  #fleet: Fleet | null = null
+  #fence = 0
+
+  constructor (needs = REAL) { this.needs = needs }
+
+  async reconcile (context: FleetContext): Promise<void> {
+    // A new holder knows no reports yet, and so decides nothing before each node has reported.
+    if (this.#fleet === null || this.#fence !== context.fence) this.#fleet = await Fleet.start(this.needs, context)
+    this.#fence = context.fence
+    await this.#fleet.reconcile(context)
+  }
+
+  /** @returns null when only the log is known: this process answers in place of the holder, or is starting */
+  find ({ isHolder }: { readonly isHolder: boolean }): Fleet | null { return isHolder ? this.#fleet : null }
+
+  require (): Fleet {
+    if (this.#fleet === null) throw new Error('the fleet is starting; try again in a moment')
+    return this.#fleet
+  }
+}
