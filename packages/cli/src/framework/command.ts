@@ -17,6 +17,8 @@ export interface OptionRow {
   readonly value?: string
   /** The default value, as a user would type it. */
   readonly default?: string
+  /** Whether the default is only shown, because a role applies it. */
+  readonly isDefaultRemote?: true
   readonly choices?: readonly string[]
   /** The minimum of a count, or of a duration in ms. The default is 0. */
   readonly minimum?: number

@@ -142,8 +142,13 @@ export async function reference (): Promise<unknown[]> {
   return (await loadAll()).map(({ run: _run, unlisted: _unlisted, options, ...command }) => ({
     ...command,
     usage: usageOf(command),
-    options: Object.fromEntries(Object.entries(options).map(([name, { default: standard, minimum: least, ...row }]) => [
-      name, { ...row, ...standard === undefined ? {} : { standard }, ...least === undefined ? {} : { least } }
-    ]))
+    options: Object.fromEntries(
+      Object.entries(options).map(
+        ([name, { default: standard, minimum: least, isDefaultRemote: _remote, ...row }]) => [
+          name,
+          { ...row, ...(standard === undefined ? {} : { standard }), ...(least === undefined ? {} : { least }) }
+        ]
+      )
+    )
   }))
 }

@@ -101,7 +101,8 @@ function parsed (table: OptionTable, words: readonly string[], options: ParseArg
 
 function valueFor (name: string, row: OptionRow, given: readonly string[]): unknown {
   if (row.kind === 'flag') return given.length > 0
-  if (row.repeats === true) return given.length === 0 ? undefined : given
+  if (given.length === 0 && (row.repeats === true || row.isDefaultRemote === true)) return undefined
+  if (row.repeats === true) return given
   const text = row.repeats === ',' && given.length > 0 ? given.join() : given.at(-1) ?? row.default
   if (text === undefined) return undefined
   if (row.choices !== undefined) return chosen(`--${name}`, text, row.choices)

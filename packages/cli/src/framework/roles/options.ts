@@ -52,10 +52,12 @@ function rowOf (field: Field): OptionRow {
   if (kind === 'flag') return { kind: 'flag', about: about || name }
   const byDefault = defaultOf(field)
   return {
-    kind: 'text', about: `${about || name}${required ? ' (required)' : ''}`,
-    value: unitOf(field)?.value ?? (pairs === true || split === false ? 'KEY=VALUE' : VALUES[kind] ?? 'TEXT'),
-    ...choices !== undefined && { choices }, ...byDefault !== undefined && { default: byDefault },
-    ...repeats(field) && { repeats: true }
+    kind: 'text',
+    about: `${about || name}${required ? ' (required)' : ''}`,
+    value: unitOf(field)?.value ?? (pairs === true || split === false ? 'KEY=VALUE' : (VALUES[kind] ?? 'TEXT')),
+    ...(choices !== undefined && { choices }),
+    ...(byDefault !== undefined && { default: byDefault, isDefaultRemote: true }),
+    ...(repeats(field) && { repeats: true })
   }
 }
 
@@ -68,10 +70,7 @@ export const listedOptions = (options: readonly FieldOption[]): OptionTable =>
   Object.fromEntries(options.map(({ field, names: [name] }) => [name, rowOf(field)]))
 
 export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
-  Object.fromEntries(options.flatMap(({ field, names: [, ...others] }) => {
-    const { default: _default, ...row } = rowOf(field)
-    return others.map(name => [name, row])
-  }))
+  Object.fromEntries(options.flatMap(({ field, names: [, ...others] }) => others.map(name => [name, rowOf(field)])))
 
 /** The input of the ask. Defaults are left to the role, which may be of another release. */
 export function inputOf (
@@ -91,7 +90,7 @@ export function inputOf (
 function readOption ({ field, names }: FieldOption, given: Given): unknown {
   // A flag that is not given is false, and the role may have another default.
   if (field.kind === 'flag') return names.some(name => given[name] === true) || (field.required ? false : undefined)
-  const used = names.filter(name => given[name] !== undefined && given[name] !== defaultOf(field))
+  const used = names.filter(name => given[name] !== undefined)
   const [name, other] = used
   if (name === undefined && field.required)
     throw usageError(`--${names[0]} is missing: ${field.about || 'the role needs it'}`)
@@ -117,16 +116,17 @@ function readValue (field: Field, what: string, words: readonly string[]): unkno
     case 'list': return words.flatMap(one => one.startsWith('[') && !/^\[[\da-f]*:/i.test(one)
       ? jsonArgument(one, what, '["a"]')
       : split === false ? [one].filter(Boolean) : splitWords(one))
-    case 'json': return pairs !== true
+    case 'json': return pairs !== true || (words.length === 1 && isJson(word))
       ? jsonArgument(word, what, '{"a":1}')
-      : Object.assign({}, ...words.filter(isObject).map(one => jsonArgument(one, what, '{"a":"b"}')),
-        parsePairs(what, words.filter(one => !isObject(one))))
+      : parsePairs(what, words.flatMap(one => isJson(one) ? pairsIn(one, what) : [one]))
     case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what))
     default: return words.join(join)
   }
 }
 
-const isObject = (word: string): boolean => /^\s*[{@]/.test(word)
+const isJson = (word: string): boolean => /^\s*[{@]/.test(word)
+const pairsIn = (json: string, what: string): string[] =>
+  Object.entries(jsonArgument(json, what, '{"a":"b"}') as object).map(pair => pair.join('='))
 
 /** The value of a setting: a number, or a duration or size if its name ends with a unit. */
 export const amountOf = (name: string, text: string): number => numberOf(text, unitOf({ name, kind: 'number' }), name)

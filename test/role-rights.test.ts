@@ -1,0 +1,120 @@
+/**
+ * Goal: a request to a role gives nobody a program or a file of another node.
+ * Method: a voter `a` and a member `b` with the roles host and package-server; root, an operator and an admin on `b`.
+ */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { type CommandResult, expectOk, Fleet, run, until } from './fleet.ts'
+import { freePort } from './ports.ts'
+
+const fleet = new Fleet()
+const directory = mkdtempSync(join(tmpdir(), 'hm-rights-'))
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(directory, { recursive: true })
+})
+
+const onVoter = async (...words: readonly string[]): Promise<string> =>
+  expectOk(await fleet.run('a', words)).stdout.trim()
+/** `root` has no token; the others are signed in on `b`, or with `@laptop` reach `a` by HTTPS. */
+async function as (who: string, words: readonly string[], input = ''): Promise<CommandResult> {
+  const where = who.endsWith('@laptop') ? [] : ['--data-dir', fleet.agent('b').dataDir]
+  return await run([...words, ...where], undefined, { env: { HOME: join(directory, who) }, input })
+}
+
+t.before(async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`)
+  for (const permission of ['operator', 'admin']) {
+    for (const who of [permission, `${permission}@laptop`]) mkdirSync(join(directory, who))
+    const {
+      item: { link }
+    } = JSON.parse(await onVoter('person', 'add', permission, '--permission', permission, '--json'))
+    expectOk(await as(`${permission}@laptop`, ['context', 'add', 'prod', link]))
+    const token = await onVoter('access-token', 'create', `${permission}-b`, '--permission', permission)
+    expectOk(await as(permission, ['auth', 'login'], `${token}\n`))
+  }
+  await onVoter('role', 'enable', 'host')
+})
+
+const register = (name: string, on: string, check: object | null): string[] => [
+  'role',
+  'ask',
+  'host',
+  'register',
+  JSON.stringify({ name, port: 1, check }),
+  '--on',
+  on
+]
+const touching = (name: string): object => ({
+  type: 'script',
+  argv: ['/usr/bin/touch', join(directory, `ran-${name}`)]
+})
+const namesOn = async (node: string): Promise<string[]> =>
+  JSON.parse(await onVoter('service', 'list', '--on', node, '--json')).items
+    .map((row: { service: { name: string } }) => row.service.name)
+
+t.test('only an admin, or root on that very node, has a check run a program', async t => {
+  t.match(await as('root', register('x', 'a', touching('x'))), {
+    code: 9,
+    stderr: /HIVE_WRITE_DENIED: b does not vote/
+  })
+  for (const who of ['operator', 'operator@laptop'])
+    t.match(await as(who, register('x', 'a', touching('x'))), {
+      code: 4,
+      stderr: /HIVE_ROLE_FORBIDDEN: .* needs an admin/
+    })
+  t.match(await as('operator@laptop', register('x', 'b', touching('x'))), { code: 4 }, 'nor through a voter')
+  t.match(await as('operator@laptop', ['service', 'register', 'x', '--port', '1', '--check', '["/bin/true"]']), {
+    code: 4
+  })
+  t.same([...(await namesOn('a')), ...(await namesOn('b'))], [])
+
+  for (const [who, on] of [['admin', 'a'], ['admin@laptop', 'b'], ['root', 'b']] as const) {
+    const name = who.replace('@', '-')
+    expectOk(await as(who, register(name, on, touching(name))))
+    await until(`the check of ${who}`, async () => existsSync(join(directory, `ran-${name}`)))
+  }
+  t.notOk(existsSync(join(directory, 'ran-x')))
+})
+
+t.test('a node without a token changes only its own services', async t => {
+  expectOk(await as('operator', register('web', 'a', null)))
+  const deregister = ['role', 'ask', 'host', 'deregister', '{"name":"web"}', '--on', 'a']
+  for (const words of [deregister, register('web', 'a', null)])
+    t.match(await as('root', words), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  t.match((await as('root', ['service', 'list', '--on', 'all'])).stdout, /^NODE +SERVICE.*\na +web .*\nb +root /s)
+  expectOk(await as('operator', deregister))
+  t.match(await as('operator', deregister), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no service "web"/ })
+})
+
+t.test('only root on a voter adds the package that new machines install', async t => {
+  const file = join(directory, 'only-for-root')
+  writeFileSync(file, 'secret', { mode: 0o600 })
+  const enable = async (on: string): Promise<string> =>
+    await onVoter(
+      'role',
+      'enable',
+      'package-server',
+      '--on',
+      on,
+      '--set',
+      `port=${await freePort()}`,
+      '--set',
+      'address=127.0.0.1'
+    )
+  await enable('b')
+  t.match(await as('root', ['package', 'add', file]), { code: 9, stderr: /HIVE_WRITE_DENIED/ }, 'not on its own node')
+  await enable('a')
+  t.match(await as('root', ['package', 'add', file, '--on', 'a']), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  for (const who of ['operator', 'admin', 'operator@laptop', 'admin@laptop'])
+    t.match(await as(who, ['package', 'add', file, '--on', 'a']), { code: 4, stderr: /reads a file of the node/ }, who)
+  const definition = JSON.stringify({ sha256: 'a'.repeat(64), bytes: 1 })
+  t.match(await as('operator', ['resource', 'create', 'package', 'hivemind', '-d', definition]),
+    { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
+  t.match(await onVoter('resource', 'list', 'package'), /no resources/)
+  t.match(await onVoter('package', 'add', file), /only-for-root.*\nindex \d+/)
+})
