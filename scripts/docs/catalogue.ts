@@ -43,12 +43,19 @@ function describedSchema (kind: string): object | undefined {
   return jsonSchemaOf(found?.schema)
 }
 
+/** The values that the log accepts, with the descriptions of the contract. */
+function fieldsOf (kind: string, schema: object): ReturnType<typeof propertiesOf> {
+  const described = propertiesOf(describedSchema(kind) ?? {})
+  return propertiesOf(schema).map(field =>
+    ({ ...field, about: described.find(({ name }) => name === field.name)?.about ?? field.about }))
+}
+
 function entryOf (module: string, { manifest, commands = [], systemPackages = {}, configSchema }: Role): ShippedRole {
   const { name, about, holders, publishes: topics, secrets, kinds } = manifest
   return {
     name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
     settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
-    kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: propertiesOf(describedSchema(kind) ?? schema) })),
+    kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema) })),
     commands: commands as ShippedRole['commands']
   }
 }

@@ -10,7 +10,8 @@ const PACKAGES = join(import.meta.dirname, '..', '..')
 const VENDOR_NAMES = 'agent/src/facts/host-and-os.ts'
 
 t.test('only its own file and the list name a provider', async t => {
-  const sources = globSync('*/src/**/*.ts', { cwd: PACKAGES, exclude: ['**/generated/**'] }).filter(path => path !== VENDOR_NAMES)
+  const sources = globSync('*/src/**/*.ts', { cwd: PACKAGES, exclude: ['**/generated/**'] })
+    .filter(path => path !== VENDOR_NAMES)
     .map(path => ({ path, text: readFileSync(join(PACKAGES, path), 'utf8').toLowerCase() }))
   for (const name of CLOUD_NAMES) {
     const naming = sources.filter(({ text }) => new RegExp(`(?<![a-z])${name}`).test(text)).map(({ path }) => path)

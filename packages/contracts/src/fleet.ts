@@ -9,6 +9,8 @@ import { defineTopic } from './topic.ts'
 /** Any name, so that readers need no list of providers. The role `fleet` narrows it for the log. */
 const provider = z.string().describe('Provider of the machines.')
 const count = (least: number, most: number, about: string): z.ZodInt => z.int().min(least).max(most).describe(about)
+const seconds = (least: number, hours: number, about: string): z.ZodInt =>
+  z.int().min(least).max(hours * 3_600, `expected at most ${hours}h`).describe(about)
 
 /** Machines that are needed at a known time. */
 export const announcement = z.object({
@@ -31,15 +33,15 @@ export const POOL = defineKind('pool', {
   connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
   freeLow: count(1, 1_000_000, 'With fewer free connections, the pool grows.').default(25),
   freeHigh: count(0, 1_000_000, 'A machine is drained only if so many connections stay free.').default(50),
-  idleSeconds: count(0, 86_400, 'Time without a change in the pool before a machine is drained.').default(300),
-  drainSeconds: count(0, 86_400, 'Shortest drain: clients may still use an old DNS answer.').default(15),
+  idleSeconds: seconds(0, 24, 'Time without a change in the pool before a machine is drained.').default(300),
+  drainSeconds: seconds(0, 24, 'Shortest drain: clients may still use an old DNS answer.').default(15),
   price: count(0, 100_000_000, 'Price of a machine a month, in cents; 0 for the list price.').default(0),
   budget: count(0, 1_000_000_000, 'Limit for its machines a month, in cents; 0 for none.').default(0),
   service: z.string().max(63).describe('Scale by response times of this service; "" to scale by connections.')
     .default(''),
   waitMultiplier: z.number().min(1.1).max(100)
     .describe('Grow while the median response time of a route is above so many baselines.').default(2),
-  slowSeconds: count(1, 3_600, 'Time that a route must be slow before the pool grows.').default(30),
+  slowSeconds: seconds(1, 1, 'Time that a route must be slow before the pool grows.').default(30),
   announcements: z.array(announcement).max(32).describe('Machines that are needed at known times.').default([]),
   paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default('')
 })

@@ -19,6 +19,10 @@ export type InputOf<Of extends Kind> = z.input<Of['schema']>
 export const defineKind = <Shape extends Fields>(name: string, fields: Shape): Kind<Shape> =>
   ({ name, schema: z.object(fields) })
 
+/** A field with a text of limited length, empty by default. */
+export const textField = (length: number, about: string, value = ''): z.ZodDefault<z.ZodString> =>
+  z.string().max(length).describe(about).default(value)
+
 /** The kind for a reader that needs only some fields, so that the others cannot make a resource unreadable. */
 export const pickFields = <Shape extends Fields, Name extends keyof Shape & string>(
   { name, schema: { shape } }: Kind<Shape>, ...names: readonly Name[]

@@ -1,16 +1,17 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import * as z from 'zod'
-import {
+import { ADDRESS,
   CERTIFICATE, CONNECTIONS, defineKind, type Kind, logSchemas, MACHINE, PACKAGE, POOL, pickFields, publishFacts, ROUTE,
-  readDefinition, readFacts, readRows, USER, WAITS, withoutDefaults
-} from '../src/index.ts'
+  readDefinition, readFacts, readRows, USER, WAITS, withoutDefaults} from '../src/index.ts'
 
 t.test('the schemas for the log are equal to those of release 0.1.1', async t => {
   const released: unknown = JSON.parse(readFileSync(new URL('kinds-0.1.1.json', import.meta.url), 'utf8'))
-  const provider = z.enum(['digitalocean', 'hetzner', 'vultr', 'local'])
+  const clouds = ['digitalocean', 'hetzner', 'vultr']
+  const provider = z.enum([...clouds, 'local'])
   const narrowed = [POOL, MACHINE].map(({ name, schema }): Kind => defineKind(name, { ...schema.shape, provider }))
-  t.strictSame(logSchemas(CERTIFICATE, ROUTE, PACKAGE, USER, ...narrowed), released)
+  const address = defineKind(ADDRESS.name, { ...ADDRESS.schema.shape, provider: z.enum(['', ...clouds]).default('') })
+  t.strictSame(logSchemas(CERTIFICATE, ROUTE, PACKAGE, USER, address, ...narrowed), released)
 })
 
 t.test('a reader gets defaults, and skips other kinds, invalid rows and fields of later releases', async t => {

@@ -1,7 +1,9 @@
 /** Makes the interfaces of this node match the log: takes, renews, hands over and removes addresses. */
+
 import { uptime } from 'node:os'
+import { ANYBODY } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
-import { type Address, type AddressDefinition, ANYBODY } from './address.ts'
+import type { Address, AddressDefinition } from './address.ts'
 import { Assignments } from './assignments.ts'
 import type { Config } from './config.ts'
 import {

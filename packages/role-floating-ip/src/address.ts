@@ -1,37 +1,19 @@
 /** The resource `address`: an IP address that one node has at a time, and which node that is. Pure. */
 
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { type DefinitionOf, defineKind, readDefinition } from '@hivemind/contracts'
-import { ipFamily, NAMES, type ResourceRow, withPort } from '@hivemind/role'
+import { ADDRESS, type DefinitionOf, defineKind, readDefinition } from '@hivemind/contracts'
+import { ipFamily, type ResourceRow, withPort } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import * as z from 'zod'
 
-/** Value of `former` when any node may still have the address. */
-export const ANYBODY = '*'
-
-const text = (length: number, about: string, value = ''): z.ZodDefault<z.ZodString> =>
-  z.string().max(length).describe(about).default(value)
-
-export const ADDRESS = defineKind('address', {
-  ip: z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address').min(2).max(45)
-    .meta({ key: 'ip', description: 'IPv4 or IPv6 address.' }),
-  prefix: z.int().min(1).max(128).describe('Length of the prefix of its network.'),
-  interface: z.string().max(15).regex(/^[\w.-]*$/, 'expected the name of an interface')
-    .describe('Network interface; empty for the one in the network of the address.').default(''),
-  nodes: z.array(z.string().max(128).regex(NAMES.reference.pattern, `expected ${NAMES.reference.expected}`)).max(64)
-    .describe('Nodes that may have it, the preferred one first; empty for all that run the role.').default([]),
-  check: text(1_024, 'What must answer on its node: a URL, or tcp://HOST:PORT; empty for nothing.'),
-  provider: z.enum(['', ...CLOUD_NAMES]).describe('Provider that has reserved it; empty for none.').default(''),
-  holder: text(128, 'ID of the node that has it, or is about to get it; empty for none.'),
-  former: text(128, 'ID of another node that may still have it, * for any, or empty for none.', ANYBODY),
-  moveTo: text(128, 'ID of the node that an operator moves it to; empty for none.'),
-  reason: text(256, 'Why the holder has it.'),
-  since: z.int().min(0).describe('Since when the holder has it, in milliseconds since 1970.').default(0)
+/** The kind as the log checks it: with the providers of this release. */
+export const ADDRESSES = defineKind(ADDRESS.name, {
+  ...ADDRESS.schema.shape, provider: z.enum(['', ...CLOUD_NAMES]).default('')
 })
-export type AddressDefinition = DefinitionOf<typeof ADDRESS>
+export type AddressDefinition = DefinitionOf<typeof ADDRESSES>
 
 /** An address with a field that this release does not know is left alone. */
-const KNOWN_FIELDS = { schema: ADDRESS.schema.strict() }
+const KNOWN_FIELDS = { schema: ADDRESSES.schema.strict() }
 
 export interface Address extends Readonly<AddressDefinition> {
   readonly id: string

@@ -3,7 +3,7 @@
 import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type Ask, type AskContext, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { ADDRESS, parseAddress, storedCheck } from './address.ts'
+import { ADDRESSES, parseAddress, storedCheck } from './address.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
 import { type AddressView, type View, writeProblem } from './view.ts'
@@ -61,7 +61,7 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
     const definition = { ip, prefix, ...rest, ...rest.check === undefined ? {} : { check: storedCheck(rest.check) } }
     const problem = writeProblem({ id: '', name, version: 0, definition }, context.view)
     if (problem !== null) throw new Error(problem)
-    const row = await context.resources.create(ADDRESS.name, name || ip.replaceAll(':', '-'), { definition })
+    const row = await context.resources.create(ADDRESSES.name, name || ip.replaceAll(':', '-'), { definition })
     return { name: row.name, address: `${ip}/${prefix}`, state: 'added' }
   }, { dryRun: true }),
   'address-move': defineAsk(z.strictObject({
@@ -83,7 +83,7 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'address-remove': defineAsk(z.strictObject({ name }), async ({ name: text }, context) => {
     await context.refresh()
     const { name } = context.view.invalid.find(({ name }) => name === text) ?? find(text, context).row
-    const present = await context.resources.find(ADDRESS.name, name)
+    const present = await context.resources.find(ADDRESSES.name, name)
     if (present !== null) await context.resources.remove(present)
     return { name, state: 'removed' }
   }, { dryRun: true }),

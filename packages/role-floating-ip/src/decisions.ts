@@ -7,7 +7,8 @@
  *
  * All times are milliseconds since the system started, suspension included, so no clock that is set matters.
  */
-import { type Address, ANYBODY } from './address.ts'
+import { ANYBODY } from '@hivemind/contracts'
+import type { Address } from './address.ts'
 
 /** After the start of the last read that confirmed a holder, no node has the address on account of it. */
 export const LEASE_MS = 4_100

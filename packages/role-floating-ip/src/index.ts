@@ -6,7 +6,7 @@
 import { TOKEN_SECRETS } from '@hivemind/clouds'
 import { logSchemas } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
-import { ADDRESS } from './address.ts'
+import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { addressAsks, commands } from './commands.ts'
 import { config } from './config.ts'
@@ -23,10 +23,10 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // The leases of the addresses end by themselves, and a short loss of the quorum ends none.
   nice: 0,
-  watches: { members: true, resources: [ADDRESS.name], feeds: [READINESS] },
+  watches: { members: true, resources: [ADDRESSES.name], feeds: [READINESS] },
   publishes: [READINESS],
-  proposes: { resources: [ADDRESS.name] },
-  kinds: logSchemas(ADDRESS),
+  proposes: { resources: [ADDRESSES.name] },
+  kinds: logSchemas(ADDRESSES),
   secrets: [...TOKEN_SECRETS],
   systemPackages: { 'iproute2': 'ip', 'perl-base': 'perl' },
   config,

@@ -1,8 +1,9 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
 
 import { hash } from 'node:crypto'
+import { ANYBODY } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
-import { ADDRESS, type Address, ANYBODY, readAddress } from './address.ts'
+import { ADDRESSES, type Address, readAddress } from './address.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
@@ -31,7 +32,7 @@ export interface View {
 export function selectView ({ self, members, resources, feeds }: RoleState): View {
   const running = members.filter(({ reachable, publishes }) => reachable && publishes?.includes(READINESS) === true)
   const facts = new Map(feeds.filter(({ topic }) => topic === READINESS).map(({ origin, facts }) => [origin, facts]))
-  const read = resources.filter(({ kind }) => kind === ADDRESS.name)
+  const read = resources.filter(({ kind }) => kind === ADDRESSES.name)
     .sort((one, other) => one.name < other.name ? -1 : 1)
     .map(row => ({ row, address: readAddress(row) }))
   return {

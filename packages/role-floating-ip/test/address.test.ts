@@ -1,7 +1,8 @@
 /** What operators write about an address, and what is refused. */
 
+import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
-import { ANYBODY, parseAddress, readAddress, storedCheck } from '../src/address.ts'
+import { parseAddress, readAddress, storedCheck } from '../src/address.ts'
 
 t.test('an address is read with the length of its prefix', async t => {
   t.same(parseAddress('203.0.113.10/24'), { ip: '203.0.113.10', prefix: 24 })

@@ -2,10 +2,10 @@
  * `hivemind address`: what operators get, and what is refused. No address here may be on this node, so nothing is
  * changed on its interfaces.
  */
+import { ANYBODY } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { ANYBODY } from '../src/address.ts'
 import { role } from '../src/index.ts'
 import { READINESS, selectView } from '../src/view.ts'
 

@@ -1,6 +1,6 @@
 /** When an address is taken, renewed and handed over, as a table; and that leases of two holders never overlap. */
+import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
-import { ANYBODY } from '../src/address.ts'
 import {
   type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, renewableUntil, type Situation
 } from '../src/decisions.ts'
