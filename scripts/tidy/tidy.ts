@@ -4,6 +4,7 @@
  * Pure.
  */
 
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { importCycles } from './import-cycles.ts'
 import { layoutProblems } from './layout.ts'
 import { leakProblems } from './leaks.ts'
@@ -11,6 +12,7 @@ import { oldNameProblems } from './old-names.ts'
 import { importProblems, manifestProblems } from './package-imports.ts'
 import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
+import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
 import { type Ratchet, sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
@@ -31,6 +33,7 @@ export function tidy ({ sources, manifests, started }: Repository, ratchet: Ratc
     ]),
     ...manifests.flatMap(manifest => manifestProblems(manifest, sources)),
     ...importCycles(sources),
+    ...roleLayoutProblems(sources, SHIPPED_ROLES),
     ...sizeProblems(sources, ratchet),
     ...unreachableFiles(sources, manifests, started)
   ]
