@@ -39,13 +39,15 @@ export const config = z.strictObject({
   reverse: z.array(zoneName).max(64).default([])
     .describe('Zones under in-addr.arpa and ip6.arpa, with PTR records for the addresses of all nodes.'),
   listen: z.union([address, z.record(z.string(), address)]).default('0.0.0.0:7453')
-    .describe('Address for UDP and TCP; or one for each node by name, with * for the others.'),
+    .describe('Address for UDP and TCP; or one for each node by name, with * for the others. On 0.0.0.0 and [::], ' +
+      'answers come from the address that was asked.'),
   clients: z.array(z.union([z.literal(LOCAL), range])).min(1).max(64).optional().describe(
-    'Who may query: addresses, ranges, and local. Without it everybody may; a new role on all addresses gets local.'),
+    'Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of ' +
+      'the cluster. Others get REFUSED. Without it everybody may; a new role that listens on all addresses gets local.'),
   ttlSeconds: z.strictObject({
     service: ttl(5, 'services'), node: ttl(30, 'nodes'), negative: ttl(5, 'answers that a name does not exist'),
     record: ttl(300, 'static records without their own')
-  }).prefault({}).describe('How long clients may keep answers.'),
+  }).prefault({}).describe('How long clients may keep answers. With short times, resolvers forget a failed node quickly.'),
   transfer: z.strictObject({
     allow: z.array(range).max(64).default([]).describe('Addresses and ranges of secondary servers.'),
     notify: z.array(address).max(16).default([]).describe('Servers that are told of each change, as ADDRESS:PORT.'),

@@ -4,7 +4,7 @@
  * `checkServers` sends DNS queries to the other name servers of the cluster.
  */
 import { Resolver } from 'node:dns/promises'
-import { withPort } from '@hivemind/role'
+import { notFound, withPort } from '@hivemind/role'
 import type { NameServer } from './name-server.ts'
 import { answer } from './queries/answer.ts'
 import { statusRecord } from './queries/status-records.ts'
@@ -74,7 +74,7 @@ const sorted = (zone: Zone): ReadonlyArray<readonly [NameKey, Node]> => {
 function selectZones (server: NameServer, name: string | undefined): readonly Zone[] {
   if (name === undefined) return [...server.directory.zones.values()].map(({ zone }) => zone)
   const zone = server.directory.zones.get(keyOf(requireName(name, 'zone')))?.zone
-  if (zone === undefined) throw new Error(`the zone ${name} is not served here`)
+  if (zone === undefined) throw notFound(`the zone ${name} is not served here`)
   return [zone]
 }
 

@@ -26,7 +26,7 @@ export const dnsRecords = defineCommand({
       const { records, total } = reply.item
       const hidden = total - records.length
       const more = hidden > 0 ? `\n(${hidden} more; filter by NAME, or use: hivemind dns export)` : ''
-      return resultOf(reply, style => recordTable(records, style) + more)
+      return { ...resultOf(reply, style => recordTable(records, style) + more), items: records }
     })
   }
 })

@@ -20,7 +20,7 @@ export const dnsZones = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await queryRole<DnsZones>(client, 'dns', 'zones')
-      return resultOf(reply, style => zonesText(reply.item, style))
+      return { ...resultOf(reply, style => zonesText(reply.item, style)), items: reply.item.zones }
     })
   }
 })
