@@ -19,7 +19,7 @@ export const routeSettings = {
   sticky: z.enum(['none', 'cookie', 'address'])
     .describe('Send requests of a client to the same instance, by a cookie or by address.').default('none'),
   slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
-  timeoutSeconds: z.int().min(1).max(86_400).describe('Seconds to wait for an instance.').default(60),
+  timeoutSeconds: z.int().min(1).max(86_400).describe('Longest time without data from an instance.').default(60),
   streaming: z.boolean().describe('Pass on data as it comes, and keep connections open for an hour without any.')
     .default(false),
   bodyMiB: z.int().min(1).max(1_048_576).describe('Largest body of a request.').default(100),

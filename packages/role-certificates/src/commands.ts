@@ -1,6 +1,6 @@
 /** `hivemind certificate`: commands that read and change certificates. */
 import { CERTIFICATE, CERTIFICATE_NAMES_MAX } from '@hivemind/contracts'
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { type Ask, type CommandInput, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import {
   type Certificate,
@@ -10,15 +10,18 @@ import {
   NEW,
   nameProblem,
   parseHost,
+  readCertificate,
   stateOf
 } from './certificate.ts'
+import type { Config } from './config.ts'
 import { type CertificatesContext, change, create, remove } from './orders.ts'
 import { readCertificateFile } from './pem.ts'
+import type { View } from './view.ts'
 
 const certificate = z.string().min(1).max(253).describe('Name of the certificate, or a host that it is for.')
 const file = z.string().min(1).max(262_144)
 
-const typed = (context: Context<unknown>): CertificatesContext => context as CertificatesContext
+type Asks = Readonly<Record<string, Ask<Config, View>>>
 
 function describe (one: Certificate, { config }: CertificatesContext) {
   const { name, names, source, issuer, issuedAt, expiresAt, nextAt, problem, failures, fingerprint, automatic } = one
@@ -30,7 +33,14 @@ function describe (one: Certificate, { config }: CertificatesContext) {
   }
 }
 
-const NOT_AGREED = 'agree to the terms of the CA first: hivemind role enable certificates --config \'{"agreed":true}\''
+/** After a dry run, the view does not have what was written. */
+function describeWritten (row: ResourceRow, context: CertificatesContext) {
+  const written = readCertificate(row)
+  if (typeof written === 'string') throw new Error(written)
+  return describe(written, context)
+}
+
+const NOT_AGREED = 'agree to the terms of the CA first: hivemind role update certificates --set agreed=true'
 
 function find (text: string, { view: { certificates } }: CertificatesContext): Certificate {
   const host = text.toLowerCase()
@@ -38,7 +48,7 @@ function find (text: string, { view: { certificates } }: CertificatesContext): C
     certificates.find(({ names }) => names.includes(host)) ??
     certificates.find(({ names }) => names.some(name => covers(name, host)))
   if (found === undefined)
-    throw new Error(`there is no certificate for "${text.slice(0, 80)}"; hivemind certificate list shows all`)
+    throw notFound(`there is no certificate for "${text.slice(0, 80)}"; hivemind certificate list shows all`)
   return found
 }
 
@@ -48,42 +58,37 @@ const listed = (context: CertificatesContext) => [
     ({ name, names: [], state: 'invalid', issuer: '', expires: '', next: '', problem }))
 ]
 
-const reads: Readonly<Record<string, Ask>> = {
-  'certificate-list': defineAsk(z.strictObject({}), (_, given) => listed(typed(given)), { reads: true }),
-  'certificate-show': defineAsk(z.strictObject({ certificate }), ({ certificate: text }, given) =>
-    describe(find(text, typed(given)), typed(given)), { reads: true })
+const reads: Asks = {
+  'certificate-list': defineAsk(z.strictObject({}), (_, context) => listed(context), { fromLog: true }),
+  'certificate-show': defineAsk(z.strictObject({ certificate }), ({ certificate: text }, context) =>
+    describe(find(text, context), context), { fromLog: true })
 }
 
-const writes: Readonly<Record<string, Ask>> = {
+const writes: Asks = {
   'certificate-add': defineAsk(z.strictObject({
     names: z.array(z.string().max(253)).min(1).max(CERTIFICATE_NAMES_MAX).describe('Host names, separated by commas.')
-  }), async ({ names }, given) => {
-    const context = typed(given)
+  }), async ({ names }, context) => {
     const hosts = [...new Set(names.map(parseHost))]
-    await create(hosts, {}, context)
-    return describe(find(certificateNameFor(hosts[0] ?? ''), context), context)
-  }),
-  'certificate-renew': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, given) => {
-    const context = typed(given)
+    return describeWritten(await create(hosts, {}, context), context)
+  }, { dryRun: true }),
+  'certificate-renew': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, context) => {
     const found = find(text, context)
     if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
     if (!context.config.agreed) throw new Error(NOT_AGREED)
-    await change(found, context, { nextAt: '', failures: 0, problem: '' })
-    return describe(find(found.name, context), context)
-  }),
+    return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
+  }, { dryRun: true }),
   'certificate-import': defineAsk(z.strictObject({
     file: file.describe('Certificate and chain in PEM, with or without the key.'),
     key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
-  }), async ({ file, key = '' }, given) => await importFile(`${file}\n${key}`, typed(given))),
-  'certificate-remove': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, given) => {
-    const context = typed(given)
+  }), async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context), { dryRun: true }),
+  'certificate-remove': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, context) => {
     const found = find(text, context)
     const host = context.view.hosts.find(host => found.names.some(name => covers(name, host)))
     if (found.automatic && host !== undefined && context.config.automatic)
       throw new Error(`a route for ${host} needs it, so it would be ordered again; change that with --https off`)
     await remove(found, context)
     return { name: found.name, state: 'removed' }
-  })
+  }, { dryRun: true })
 }
 
 /** An imported certificate replaces the one for the same name. */
@@ -94,13 +99,14 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   if (hosts.length === 0 || hosts.length > CERTIFICATE_NAMES_MAX)
     throw new Error(nameProblem(first) ?? `expected at most ${CERTIFICATE_NAMES_MAX} names, found ${hosts.length}`)
   const name = certificateNameFor(first)
+  const replaced = context.view.certificates.find(one => one.name === name)?.names ?? []
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // First: nobody sees a certificate without its key.
   const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const
   const present = await context.resources.find(CERTIFICATE.name, name)
-  if (present === null) await create(hosts, fields, context)
-  else await change(present, context, fields)
-  return { ...describe(find(name, context), context), problem: warning ?? '' }
+  const row = present === null ? await create(hosts, fields, context) : await change(present, context, fields)
+  const removed = replaced.filter(one => !hosts.includes(one)).map(one => `removes the name: ${one}`)
+  return { ...describeWritten(row, context), problem: warning ?? '', removed }
 }
 
 export const asks = { ...reads, ...writes }
@@ -109,7 +115,10 @@ const row = ['name', 'state', 'issuer', 'expires', 'next', 'problem']
 const EXAMPLE = 'shop.example.com'
 
 export const commands: Readonly<Record<string, CommandInput>> = {
-  'certificate list': { about: 'List certificates, when they expire, and why an order has failed.', columns: row },
+  'certificate list': {
+    about: 'List certificates, when they expire, and why an order has failed.', columns: row,
+    examples: ['hivemind certificate list']
+  },
   'certificate show': {
     about: 'Show a certificate.', arguments: ['certificate'], examples: [`hivemind certificate show ${EXAMPLE}`]
   },
@@ -125,6 +134,7 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   },
   'certificate import': {
     about: 'Store a certificate of your own, or replace it.', arguments: ['file'], files: ['file', 'key'], columns: row,
+    notes: 'removed',
     details: 'The files are in PEM. Key, certificate and chain can be in any order, in one file or two.',
     examples: ['hivemind certificate import shop.pem', 'hivemind certificate import fullchain.pem --key privkey.pem']
   },

@@ -7,10 +7,10 @@ export const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory'
 
 export const config = z.strictObject({
   agreed: z.boolean().default(false)
-    .describe('Whether you agree to the terms of service of the CA. Without it, no certificate is ordered.'),
+    .describe('Whether you agree to the terms of service of the CA. Without it, only imported certificates are used.'),
   contact: z.email().max(254).optional().describe('E-mail address for the CA.'),
   directory: z.url({ protocol: /^https$/, error: 'expected https://' }).max(512).default(LETS_ENCRYPT)
-    .describe('Directory of an ACME server (RFC 8555).'),
+    .describe('Directory of an ACME server (RFC 8555). Certificates of a former one stay until they are renewed.'),
   caFile: z.string().max(512).refine(isAbsolute, 'expected an absolute path').optional()
     .describe('File on each node with the root certificate of a private CA.'),
   externalAccount: z.string().min(1).max(256).optional()

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { CERTIFICATE, type CertificateDefinition } from '@hivemind/contracts'
-import type { Context } from '@hivemind/role'
+import type { Context, ResourceRow } from '@hivemind/role'
 import type { Client } from 'acme-client'
 import { AuthorityError, newKey, openAccount, thumbprintOf, UNREACHABLE } from './authority.ts'
 import {
@@ -178,8 +178,8 @@ type Change = Partial<CertificateDefinition>
 export async function change (
   { id }: Pick<Certificate, 'id'>, { resources }: Pick<CertificatesContext, 'resources'>,
   revise: Change | ((present: CertificateDefinition) => Change)
-): Promise<void> {
-  await resources.change({ id }, ({ definition }) => {
+): Promise<ResourceRow> {
+  return await resources.change({ id }, ({ definition }) => {
     const present = { ...NEW, ...definition }
     return { definition: { ...definition, ...typeof revise === 'function' ? revise(present) : revise } }
   })
@@ -204,8 +204,8 @@ export async function create (
   more: Change,
   { resources }: CertificatesContext,
   name = certificateNameFor(names[0] ?? '')
-): Promise<void> {
-  await resources.create(CERTIFICATE.name, name, { definition: { ...NEW, names, ...more } })
+): Promise<ResourceRow> {
+  return await resources.create(CERTIFICATE.name, name, { definition: { ...NEW, names, ...more } })
 }
 
 export async function remove (

@@ -39,6 +39,17 @@ t.test('a certificate is ordered in time for a host whose imported one was not r
   ])
 })
 
+t.test('writes can be tried, and certificates are read without a holder', async t => {
+  const imported = { ...NEW, names: ['old.test'], source: 'imported' }
+  const cluster = await start(resource('certificate', 'old.test', imported))
+  const dryRun = { dryRun: true }
+  t.match(await cluster.ask('certificate-add', { names: ['new.test'] }, dryRun), { name: 'new.test', state: 'waiting' })
+  await cluster.ask('certificate-remove', { certificate: 'old.test' }, dryRun)
+  t.match(await cluster.ask('certificate-list', {}, { standby: true }), { length: 1, 0: { name: 'old.test' } })
+  const failure = await cluster.ask('certificate-show', { certificate: 'new.test' }).catch((error: unknown) => error)
+  t.has(failure, { details: { exit: 5 } })
+})
+
 t.test('an order that is under way leaves an imported certificate alone', { skip }, async t => {
   const files = mkdtempSync(join(tmpdir(), 'hm-orders-'))
   t.teardown(() => rmSync(files, { recursive: true }))
@@ -50,7 +61,10 @@ t.test('an order that is under way leaves an imported certificate alone', { skip
   const asked = new Promise<Socket>(resolve => { onRequest = resolve })
   const cluster = await start(route)
   const socket = await asked
-  await cluster.ask('certificate-import', { file: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') })
+  const input = { file: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
+  t.match(await cluster.ask('certificate-import', input, { dryRun: true }), { source: 'imported', state: 'valid' })
+  t.match(await cluster.ask('certificate-list'), [{ source: 'acme' }], 'a dry run imports nothing')
+  await cluster.ask('certificate-import', input)
   await cluster.settled()
   const { reconciled } = cluster
   socket.destroy()

@@ -2,20 +2,21 @@
 import { existsSync } from 'node:fs'
 import { type ConfigCheck, portProblem } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
-import { MODULES, NGINX } from './nginx/files.ts'
+import { CERTIFICATES, MODULES, NGINX } from './nginx/files.ts'
 
-/** Files of Debian's packages. */
-const PROGRAMS: ReadonlyArray<readonly [path: string, name: string]> = [
-  [NGINX, 'nginx'], [`${MODULES}/ngx_http_lua_module.so`, 'libnginx-mod-http-lua'],
-  ['/usr/share/lua/5.1/cjson', 'lua-cjson']
-]
+/** Debian's packages without which nginx does not start, with a file of each. */
+const REQUIRED = {
+  nginx: NGINX, 'libnginx-mod-http-lua': `${MODULES}/ngx_http_lua_module.so`, 'lua-cjson': '/usr/share/lua/5.1/cjson'
+}
+/** The others are for HTTPS, to clients and to servers. */
+export const systemPackages = { ...REQUIRED, openssl: 'openssl', 'ca-certificates': CERTIFICATES }
 
 export async function checkConfig (
   config: Config, { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
   if (!runsHere) return null
-  const missing = PROGRAMS.find(([path]) => !existsSync(path))
-  if (missing !== undefined) return `${missing[0]} is missing on this node; install the package ${missing[1]}`
+  const missing = Object.values(REQUIRED).find(path => !existsSync(path))
+  if (missing !== undefined) return `${missing} is missing`
   const isOurs = present !== null && portOf(present) === portOf(config)
   return await portProblem(portOf(config), addressOf(config, self.name), isOurs)
 }

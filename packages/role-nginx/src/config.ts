@@ -17,8 +17,8 @@ export const config = z.strictObject({
   directories: z.array(directory).max(32).default(['/srv', '/var/www'])
     .describe('Directories from which routes may serve files.'),
   accessLogMiB: z.int().min(1).max(102_400).default(100)
-    .describe('A larger access log is renamed, and replaces the one that was renamed before.'),
-  cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Largest cache of a node.'),
+    .describe('A larger access log is renamed to `access.log.1`.'),
+  cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Largest size of the cache on each node.'),
   service: z.string().regex(NAMES.label.pattern, 'expected a name such as web').default('web')
     .describe('Name of the service in DNS.')
 })

@@ -19,7 +19,7 @@ import { BUCKET_KEYS } from './buckets/bucket-keys.ts'
 import { purgeTopics } from './cache/purge.ts'
 import { commands, routeAsks } from './commands/routes.ts'
 import { config } from './config.ts'
-import { checkConfig } from './config-check.ts'
+import { checkConfig, systemPackages } from './config-check.ts'
 import { ADMITTED, admittedElsewhere, reportAdmitted } from './limits/shared-limits.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
@@ -52,6 +52,7 @@ export const role = defineRole({
   kinds: logSchemas(ROUTE),
   config,
   checkConfig,
+  systemPackages,
   select: selectView,
   checkResource (row, _view, { directories }) {
     if (row.kind !== ROUTE.name) return null

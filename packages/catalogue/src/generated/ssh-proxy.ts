@@ -6,13 +6,13 @@ export const sshProxy: ShippedRole = {
   about: "SSH proxy: users of the cluster forward connections to permitted targets.",
   module: "@hivemind/role-ssh-proxy",
   holders: "every",
-  systemPackages: [],
+  systemPackages: ["openssh-server","openssh-client","grep","iproute2","perl-base"],
   topics: ["services","ssh-users","ssh-sessions","connections","ssh-usage"],
   secrets: ["ssh-proxy-host-key"],
   settings: [
     {"name":"port","type":"whole number, 1 to 65535","about":"Port to listen on.","required":false,"default":"2222"},
     {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node. With `node`, it is the first one that the node advertises.","required":false},
-    {"name":"targets","type":"list of text","about":"Where every user may connect to.","required":false,"default":"[]"},
+    {"name":"targets","type":"list of text","about":"`HOST:PORT` that every user may connect to. `*` stands for any host or port.","required":false,"default":"[]"},
     {"name":"groups","type":"object","about":"Where the users of a group may connect to as well.","required":false,"default":"{}"},
     {"name":"admitUnconfirmed","type":"true or false","about":"Whether a node that starts without a quorum admits the users that it knew, until the quorum is back.","required":false,"default":"false"},
     {"name":"login","type":"text","about":"System account with which all users log in; by default that of the role, or `nobody` instead of root.","required":false},
@@ -27,10 +27,10 @@ export const sshProxy: ShippedRole = {
   ],
   kinds: [],
   commands: [
-    {"name":"user list","ask":"user-list","reads":true,"fields":[],"about":"List users, and whether they may log in.","examples":[],"arguments":[],"columns":["name","access","groups","keys","expires","quota"]},
-    {"name":"user show","ask":"user-show","reads":true,"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Show the keys and targets of a user.","examples":["hivemind user show ada"],"arguments":["name"],"columns":[]},
+    {"name":"user list","ask":"user-list","reads":true,"fields":[],"about":"List users, and whether they may log in.","examples":["hivemind user list"],"arguments":[],"columns":["name","access","groups","keys","expires","quota"],"fromLog":true},
+    {"name":"user show","ask":"user-show","reads":true,"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Show the keys and targets of a user.","examples":["hivemind user show ada"],"arguments":["name"],"columns":[],"fromLog":true},
     {"name":"user sessions","ask":"user-sessions","reads":true,"fields":[],"about":"List the sessions on a node.","examples":["hivemind user sessions --on all"],"arguments":[],"columns":["user","from","since"]},
-    {"name":"user sync","ask":"user-sync","reads":true,"fields":[],"about":"Show which nodes have applied all users.","examples":[],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
+    {"name":"user sync","ask":"user-sync","reads":true,"fields":[],"about":"Show which nodes have applied all users.","examples":["hivemind user sync"],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
   ],
   companion: "accounts"
 }

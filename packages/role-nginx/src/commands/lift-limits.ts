@@ -1,8 +1,7 @@
 /** `hivemind route lift-limits`: no rate limit until a given time, such as for a load test. It ends by itself. */
-import { type Ask, type CommandInput, type Context, defineAsk, parseDuration } from '@hivemind/role'
+import { type CommandInput, defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
-import type { View } from '../view.ts'
-import { findRow, readInput, routeOption } from './lookup.ts'
+import { findRow, type RouteAsks, readInput, routeOption } from './lookup.ts'
 
 const LONGEST_MS = 7 * 86_400_000
 /** A time without a zone is in UTC. */
@@ -32,20 +31,19 @@ function durationOf (text: string): number {
   }
 }
 
-export const liftAsks: Readonly<Record<string, Ask>> = {
+export const liftAsks: RouteAsks = {
   'route-lift-limits': defineAsk(z.strictObject({
     route: routeOption,
     until: z.string().max(80).describe('When limits apply again, such as 1h or 2030-01-31 18:00; or now.'),
     reason: z.string().max(200).describe('Shown in route show.')
-  }), async ({ route, until, reason }, given) => {
-    const { resources, view } = given as Context<unknown, View>
+  }), async ({ route, until, reason }, { resources, view }) => {
     const limitsLiftedUntil = new Date(readInput(() => parseUntil(until, Date.now()))).toISOString()
     const { id, name, definition: { rate } } = await findRow(route, { resources, view })
     if (!rate) throw new Error(`route ${name} has no rate limit; nothing was changed`)
     await resources.change({ id }, ({ definition }) =>
       ({ definition: { ...definition, limitsLiftedUntil, limitsLiftedFor: reason } }))
     return { name, rate, until: limitsLiftedUntil, reason }
-  })
+  }, { dryRun: true })
 }
 
 export const liftCommands: Readonly<Record<string, CommandInput>> = {

@@ -1,9 +1,12 @@
 /** Finds a route as people name it. */
 import { ROUTE } from '@hivemind/contracts'
-import type { Context, ResourceRow } from '@hivemind/role'
+import { type Ask, type Context, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import type { Config } from '../config.ts'
 import { matchText, nameFor, parseMatch } from '../routes/match.ts'
 import type { View } from '../view.ts'
+
+export type RouteAsks = Readonly<Record<string, Ask<Config, View>>>
 
 export const routeOption = z.string().min(1).max(1_024).describe('Name of the route, or its host and path.')
 
@@ -19,7 +22,7 @@ export async function findRow (
   text: string, { resources, view }: Pick<Context<unknown, View>, 'resources' | 'view'>
 ): Promise<ResourceRow> {
   const found = await resources.find(ROUTE.name, nameIn(text, view))
-  if (found === null) throw new Error(`there is no route "${text.slice(0, 80)}"; hivemind route list shows all`)
+  if (found === null) throw notFound(`there is no route "${text.slice(0, 80)}"; hivemind route list shows all`)
   return found
 }
 

@@ -1,32 +1,33 @@
 /** `hivemind route purge`: what is in the caches of all balancers is not used any more. */
 
 import type { Purge } from '@hivemind/contracts'
-import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { addPurge, overlap } from '../cache/purge-list.ts'
 import { readInput } from '../commands/lookup.ts'
 import type { WebProxy } from '../proxy.ts'
 import { hostsOverlap, parseMatch } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
-import type { ProxyContext } from '../view.ts'
+import type { RouteAsks } from './lookup.ts'
 
-export const purgeAsks = (proxy: WebProxy): Readonly<Record<string, Ask>> => ({
+export const purgeAsks = (proxy: WebProxy): RouteAsks => ({
   'route-purge': defineAsk(z.strictObject({
     match: z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/img, with all below it.')
-  }), async ({ match: text }, given) => {
-    const context = given as ProxyContext
+  }), async ({ match: text }, context) => {
     const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
     const routes = context.view.routes.filter(route => hasPath(route, host, path))
-    if (routes.length === 0) throw new Error(`no route with a cache has ${host}${path}; nothing was purged`)
+    if (routes.length === 0) throw notFound(`no route with a cache has ${host}${path}; nothing was purged`)
     for (const { id } of routes) await context.resources.change({ id }, ({ definition }) =>
       ({ definition: { ...definition, purges: addPurge((definition['purges'] ?? []) as Purge[], path) } }))
+    const purged = { purged: `${host}${path}`, routes: routes.map(({ name }) => name) }
+    if (context.dryRun) return { ...purged, balancers: [], missing: [] }
     const answered = await proxy.purges.askAll(context)
     const missing = context.view.balancers.filter(({ name }) => !answered.has(name)).map(({ name }) => name)
     return {
-      purged: `${host}${path}`, routes: routes.map(({ name }) => name), balancers: [...answered].sort(),
+      ...purged, balancers: [...answered].sort(),
       missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
     }
-  })
+  }, { dryRun: true })
 })
 
 const hasPath = (route: Route, host: string, path: string): boolean =>

@@ -1,16 +1,17 @@
 /** `hivemind route`: commands that read and change routes. */
 import { ROUTE } from '@hivemind/contracts'
-import { type Ask, type CommandInput, type Context, defineAsk, type ResourceRow } from '@hivemind/role'
+import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import type { Config } from '../config.ts'
 import type { WebProxy } from '../proxy.ts'
 import { splitDirectives } from '../routes/directive.ts'
 import { explainRequest, readStatistics } from '../routes/inspection.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from '../routes/match.ts'
 import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
-import { directoryProblem, type Instance, type Pools, type ProxyContext } from '../view.ts'
+import { directoryProblem, type Instance, type Pools, type ProxyContext, type View } from '../view.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
-import { findRow, readInput, routeOption as route } from './lookup.ts'
+import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
 import { purgeAsks, purgeCommands } from './purge.ts'
 
 const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api.')
@@ -19,11 +20,12 @@ const match = z.string().min(1).max(1_024).describe('Host and path, such as shop
 const options = z.strictObject({
   ...settings.omit({ to: true }).partial().shape,
   streaming: z.enum(['on', 'off']).optional().describe(settings.shape.streaming.description ?? ''),
-  directives: z.string().max(32_768).optional().describe('Directives of nginx, separated by semicolons.')
+  directives: z.string().max(32_768).optional()
+    .describe('Directives of nginx, separated by semicolons. They replace all that the route has; "" for none.')
 })
 const to = settings.shape.to
 
-const typed = (context: Context<unknown>): ProxyContext => context as ProxyContext
+type RouteContext = AskContext<Config, View>
 
 function fieldsFrom ({ streaming, directives, ...rest }: z.output<typeof options>): ResourceRow['definition'] {
   return {
@@ -42,21 +44,29 @@ async function checkRoute (
   if (problem !== null) throw new Error(problem)
 }
 
-/** What the commands answer about one route. */
+/** What a list of a route had before a change, and has no more, as sentences. */
+function removedBy (fields: ResourceRow['definition'], before: ResourceRow['definition']): readonly string[] {
+  const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
+  return ([['to', 'target'], ['directives', 'directive']] as const).flatMap(([name, noun]) => listOf(before[name])
+    .filter(item => name in fields && !listOf(fields[name]).includes(item))
+    .map(item => `removes the ${noun}: ${item}`))
+}
+
+/** What the commands answer about one route. Only a balancer knows its instances. */
 function describe (
-  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>, proxy: WebProxy, context: ProxyContext
+  { name, definition }: Pick<ResourceRow, 'name' | 'definition'>, proxy: WebProxy, { view, isHolder }: RouteContext
 ) {
-  const { view } = context
   const route = readRoute({ id: '', name, definition })
   const problem = proxy.invalidRoutes(view).find(one => one.name === name)?.reason ?? ''
-  const instances = typeof route === 'string' ? [] : instancesOf(route, proxy.poolsOf(view))
+  const instances = !isHolder ? null : typeof route === 'string' ? [] : instancesOf(route, proxy.poolsOf(view))
   return { name, ...definitionText(definition), problem, instances }
 }
 
 /** The baseline of a route in milliseconds, and the tests of its instances. */
-function testsOf (name: string, proxy: WebProxy, view: ProxyContext['view']): object {
+function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContext): object {
   const route = view.routes.find(route => route.name === name)
   if (route === undefined || route.test === '') return {}
+  if (!isHolder) return { baseline: null, tests: null }
   const candidates = proxy.candidatesOf(view)
   return { baseline: proxy.tests.baselineOf(route, candidates), tests: proxy.tests.resultsOf(route, candidates) }
 }
@@ -66,76 +76,79 @@ function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools): readon
   return proxied.length === 0 ? [] : pools[poolOf(proxied)] ?? []
 }
 
-function listRoutes (proxy: WebProxy, { view }: ProxyContext) {
+function listRoutes (proxy: WebProxy, { view, isHolder }: RouteContext) {
   const [pools, candidates, invalid] = [proxy.poolsOf(view), proxy.candidatesOf(view), proxy.invalidRoutes(view)]
   const leftOut = new Set(invalid.map(({ id }) => id))
   const served = view.routes.filter(({ id }) => !leftOut.has(id)).map(route => ({
-    name: route.name, ...definitionText({ ...route }), instances: instancesOf(route, pools).length,
-    problem: proxy.tests.problemOf(route, candidates)
+    name: route.name, ...definitionText({ ...route }), instances: isHolder ? instancesOf(route, pools).length : null,
+    problem: isHolder ? proxy.tests.problemOf(route, candidates) : ''
   }))
   const others = invalid.map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
   return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)
 }
 
-type Asks = Readonly<Record<string, Ask>>
-export const routeAsks = (proxy: WebProxy): Asks => ({
+export const routeAsks = (proxy: WebProxy): RouteAsks => ({
   ...writes(proxy),
   ...reads(proxy),
   ...purgeAsks(proxy),
   ...liftAsks
 })
 
-function writes (proxy: WebProxy): Asks {
+function writes (proxy: WebProxy): RouteAsks {
   return {
     'route-add': defineAsk(z.strictObject({
       match, to, ...options.shape
-    }), async ({ match: text, to, ...rest }, given) => {
-      const context = typed(given)
+    }), async ({ match: text, to, ...rest }, context) => {
       const match = readInput(() => parseMatch(text))
       const name = nameFor(match)
       const definition = { ...match, to, ...fieldsFrom(rest) }
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
-    }),
+    }, { dryRun: true }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
-    }), async ({ route: text, to, ...rest }, given) => {
-      const context = typed(given)
+    }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
       const fields = { ...fieldsFrom(rest), ...to === undefined ? {} : { to } }
       await checkRoute({ ...row, definition: { ...row.definition, ...fields } }, proxy, context)
-      const changed = await context.resources.change({ id: row.id }, ({ definition }) =>
-        ({ definition: { ...definition, ...fields } }))
-      return describe(changed, proxy, context)
-    }),
-    'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, given) => {
-      const row = await findRow(text, typed(given))
-      await given.resources.remove(row)
+      let removed: readonly string[] = []
+      const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
+        removed = removedBy(fields, definition)
+        return { definition: { ...definition, ...fields } }
+      })
+      return { ...describe(changed, proxy, context), removed }
+    }, { dryRun: true }),
+    'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
+      const row = await findRow(text, context)
+      await context.resources.remove(row)
       return { name: row.name, state: 'removed' }
-    })
+    }, { dryRun: true })
   }
 }
 
-function reads (proxy: WebProxy): Asks {
+function reads (proxy: WebProxy): RouteAsks {
   return {
-    'route-list': defineAsk(z.strictObject({}), (_, given) => listRoutes(proxy, typed(given)), { reads: true }),
-    'route-show': defineAsk(z.strictObject({ route }), async ({ route: text }, given) => {
-      const context = typed(given)
+    'route-list': defineAsk(z.strictObject({}), (_, context) => listRoutes(proxy, context), { fromLog: true }),
+    'route-show': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
       const { host: _host, path: _path, to: _to, ...rest } = row.definition
       const key = row.keys.find(key => key.startsWith(KEY_PREFIX)) ?? ''
-      return { ...describe(row, proxy, context), ...rest, key, ...testsOf(row.name, proxy, context.view) }
-    }, { reads: true }),
+      return { ...describe(row, proxy, context), ...rest, key, ...testsOf(row.name, proxy, context) }
+    }, { fromLog: true }),
     'route-test': defineAsk(z.strictObject({
       url: z.string().min(1).max(8_192).describe('An address, such as http://shop.example.com/api/orders.')
-    }), async ({ url }, given) => await explainRequest(url, typed(given)), { reads: true, local: true }),
+    }), async ({ url }, context) => await explainRequest(url, context), { reads: true, local: true }),
     'route-stats': defineAsk(z.strictObject({}), async () => await readStatistics(), { reads: true, local: true })
   }
 }
 
 const EXAMPLE = 'shop.example.com/api'
 const row = ['name', 'match', 'to', 'problem']
+/** `--timeout` is an option of every command. */
+const SPELLING = {
+  timeoutSeconds: { name: 'response-timeout' }, bodyMiB: { name: 'max-body' }, directives: { join: ';' }
+} as const
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   ...liftCommands,
@@ -144,20 +157,24 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, or to files.',
     details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
       'specific one is used. The host can be *.example.com, or * for all others.',
-    arguments: ['match'], columns: row,
+    arguments: ['match'], columns: row, options: SPELLING,
     examples: [
       `hivemind route add ${EXAMPLE} --to service:api --sticky cookie`,
       'hivemind route add shop.example.com --to http://10.0.0.5:8080,http://10.0.0.6:8080',
       'hivemind route add shop.example.com/assets --to bucket:https://assets.s3.eu-central-1.amazonaws.com/shop',
       'hivemind route add docs.example.com --to files:/srv/docs --directives "expires 1h"',
-      'hivemind route add api.example.com --to service:api --rate 100/s --rateBy address',
+      'hivemind route add api.example.com --to service:api --rate 100/s --rate-by address',
       'hivemind route add shop.example.com/img --to service:images --cache 10m'
     ]
   },
   'route change': {
-    about: 'Change a route.', arguments: ['route'], columns: row,
+    about: 'Change a route.', arguments: ['route'], columns: row, options: SPELLING, notes: 'removed',
+    details: 'Settings that no option names stay. --to and --directives replace the whole list; what they remove is ' +
+      'printed, also with --dry-run.',
     examples: [
       `hivemind route change ${EXAMPLE} --to service:api-next`,
+      `hivemind route change ${EXAMPLE} --response-timeout 5m --max-body 1GiB`,
+      `hivemind route change ${EXAMPLE} --directives "allow 10.0.0.0/8" --directives "deny all"`,
       `hivemind route change ${EXAMPLE} --maintenance "We are back at noon."`,
       `hivemind route change ${EXAMPLE} --maintenance ""`
     ]
@@ -167,13 +184,14 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: [`hivemind route remove ${EXAMPLE}`]
   },
   'route list': {
-    about: 'List routes, and why some are left out.', columns: ['name', 'match', 'to', 'instances', 'problem']
+    about: 'List routes, and why some are left out.', columns: ['name', 'match', 'to', 'instances', 'problem'],
+    examples: ['hivemind route list']
   },
   'route show': {
     about: 'Show a route and its instances.', arguments: ['route'], examples: [`hivemind route show ${EXAMPLE}`]
   },
   'route test': {
-    about: 'Show which route and instance a request would get, and why.', arguments: ['url'],
+    about: 'Show which route and instance a request would get, and why.', arguments: ['url'], format: 'fields',
     examples: [`hivemind route test http://${EXAMPLE}/orders`, `hivemind route test http://${EXAMPLE} --on px-1`]
   },
   'route stats': {

@@ -1,13 +1,11 @@
 /** Suspends users beyond their quota or expiry, and keeps what they have moved in the log. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { Context, RoleFact } from '@hivemind/role'
+import type { RoleFact } from '@hivemind/role'
 import type { DailyBytes } from '../shared/quota.ts'
 import { type User, userOf } from '../shared/user.ts'
 import { announceWithdrawn } from '../shared/withdrawals.ts'
 import { suspensionChange } from './suspension.ts'
-import type { AccountsView } from './view.ts'
-
-export type AccountsContext = Context<unknown, AccountsView>
+import type { AccountsContext, AccountsView } from './view.ts'
 
 /** Writes at the same time. */
 const WRITES_MAX = 16

@@ -1,7 +1,14 @@
 /** What the role `accounts` needs from the state of the cluster: users, and what they have moved on all nodes. Pure. */
 import { USER } from '@hivemind/contracts'
 import {
-  type FeedRow, type MemberRow, type MissingFacts, missing, type ResourceRow, type RoleFact, type StateChanges,
+  type Context,
+  type FeedRow,
+  type MemberRow,
+  type MissingFacts,
+  missing,
+  type ResourceRow,
+  type RoleFact,
+  type StateChanges,
   type StateTracker
 } from '@hivemind/role'
 import * as z from 'zod'
@@ -21,7 +28,6 @@ import {
   type UserBytes
 } from './usage-log.ts'
 
-
 export interface AccountsView {
   readonly users: readonly User[]
   /** The present resources of the users by id, to change them. */
@@ -29,6 +35,8 @@ export interface AccountsView {
   /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
   readonly present: PresentUsage
 }
+
+export type AccountsContext = Context<unknown, AccountsView>
 
 export interface PresentUsage {
   /** Settings in which the same users have targets as in those of the proxies. */

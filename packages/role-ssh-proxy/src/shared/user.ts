@@ -1,6 +1,6 @@
 /** Users as the log has them: resources of the kind `user`. Pure. */
 import { USER, type UserDefinition } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import { notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 
 /** Topic on which proxies publish what they have applied. */
@@ -8,6 +8,7 @@ export const USERS = 'ssh-users'
 
 /** Input of the commands. */
 export const userName = z.string().min(1).max(63).describe('Name of the user.')
+export const unknownUser = (name: string): Error => notFound(`there is no user "${name}"; hivemind user list shows all`)
 /** What commands show of users in a table. */
 export const USER_COLUMNS = ['name', 'access', 'groups', 'keys', 'expires', 'quota']
 

@@ -4,25 +4,19 @@
 import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { type Access, decideAccess, describeUser } from '../shared/access.ts'
-import { USER_COLUMNS, userName } from '../shared/user.ts'
+import { USER_COLUMNS, unknownUser, userName } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import { digestOfAccess } from './proxy.ts'
 import { readState } from './sessions.ts'
 import type { View } from './view.ts'
 
-/** Requests are typed by their input only. */
-const settingsOf = ({ config, view }: Context<unknown>): { readonly config: Config, readonly view: View } =>
-  ({ config: config as Config, view: view as View })
-
-const accessIn = (context: Context<unknown>): readonly Access[] => {
-  const { config, view } = settingsOf(context)
-  return decideAccess(view.users, config, Date.now())
-}
+const accessIn = ({ config, view }: Context<Config, View>): readonly Access[] =>
+  decideAccess(view.users, config, Date.now())
 
 /** State of one node compared with what this one knows. */
-function syncRows (context: Context<unknown>) {
+function syncRows (context: Context<Config, View>) {
   const digest = digestOfAccess(accessIn(context))
-  return settingsOf(context).view.nodes().map(({ name, reachable, facts }) => ({
+  return context.view.nodes().map(({ name, reachable, facts }) => ({
     node: name,
     state: !reachable ? 'unreachable' : facts === null ? 'unknown' : facts.problem !== '' ? 'failed'
       : facts.digest === digest ? 'synced' : 'behind',
@@ -31,21 +25,19 @@ function syncRows (context: Context<unknown>) {
   }))
 }
 
-export const reportAsks: Readonly<Record<string, Ask>> = {
+export const reportAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'user-list': defineAsk(z.strictObject({}), (_, context) => {
-    const { view } = settingsOf(context)
-    const users = new Map(view.users.map(user => [user.id, user]))
+    const users = new Map(context.view.users.map(user => [user.id, user]))
     return accessIn(context).map(({ id, name, refusal, keys }) => ({
       name, access: refusal ?? 'allowed', groups: users.get(id)?.groups ?? [], keys: keys.length,
       expires: users.get(id)?.expires ?? '', quota: users.get(id)?.quota ?? ''
     }))
-  }, { reads: true }),
-  'user-show': defineAsk(z.strictObject({ name: userName }), ({ name }, context) => {
-    const { config, view: { users } } = settingsOf(context)
+  }, { fromLog: true }),
+  'user-show': defineAsk(z.strictObject({ name: userName }), ({ name }, { config, view: { users } }) => {
     const user = users.find(user => user.name === name)
-    if (user === undefined) throw new Error(`there is no user "${name}"; hivemind user list shows all`)
+    if (user === undefined) throw unknownUser(name)
     return describeUser(user, users, config, Date.now())
-  }, { reads: true }),
+  }, { fromLog: true }),
   'user-sessions': defineAsk(z.strictObject({}), () => (readState()?.connections ?? [])
     .filter(({ user }) => user !== '')
     .map(({ user, from, since }) => ({ user, from, since: new Date(since).toISOString() })), {
@@ -55,7 +47,9 @@ export const reportAsks: Readonly<Record<string, Ask>> = {
 }
 
 export const reportCommands: Readonly<Record<string, CommandInput>> = {
-  'user list': { about: 'List users, and whether they may log in.', columns: USER_COLUMNS },
+  'user list': {
+    about: 'List users, and whether they may log in.', columns: USER_COLUMNS, examples: ['hivemind user list']
+  },
   'user show': {
     about: 'Show the keys and targets of a user.', arguments: ['name'], examples: ['hivemind user show ada']
   },
@@ -64,7 +58,7 @@ export const reportCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind user sessions --on all']
   },
   'user sync': {
-    about: 'Show which nodes have applied all users.',
+    about: 'Show which nodes have applied all users.', examples: ['hivemind user sync'],
     columns: ['node', 'state', 'index', 'users', 'allowed', 'problem']
   }
 }

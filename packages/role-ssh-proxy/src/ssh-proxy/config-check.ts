@@ -11,10 +11,10 @@ export const SSHD = '/usr/sbin/sshd'
 export const SSH_KEYGEN = '/usr/bin/ssh-keygen'
 export const GREP = '/usr/bin/grep'
 
-const PROGRAMS: ReadonlyArray<readonly [path: string, name: string]> = [
-  [SSHD, 'openssh-server'], [SSH_KEYGEN, 'openssh-client'], [GREP, 'grep'],
-  [SS, 'iproute2'], [PERL, 'perl-base']
-]
+/** Debian's packages, with a program of each. */
+export const systemPackages = {
+  'openssh-server': SSHD, 'openssh-client': SSH_KEYGEN, grep: GREP, iproute2: SS, 'perl-base': PERL
+}
 
 /** The account that everybody logs in as. Only root can let users log in as another one. */
 export const loginOf = ({ login }: Pick<Config, 'login'>): string => {
@@ -26,8 +26,8 @@ export async function checkConfig (
   config: Config, { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
   if (!runsHere) return null
-  const missing = PROGRAMS.find(([path]) => !isExecutable(path))
-  if (missing !== undefined) return `${missing[0]} is missing on this node; install the package ${missing[1]}`
+  const missing = Object.values(systemPackages).find(path => !isExecutable(path))
+  if (missing !== undefined) return `${missing} is missing`
   const isOurs = present?.port === config.port
   const address = addressOf(config, self.name, null) // The address of the node may still change.
   return await loginProblem(config) ?? (address === null ? null : await portProblem(config.port, address, isOurs))

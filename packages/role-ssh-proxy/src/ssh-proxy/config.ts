@@ -28,7 +28,7 @@ export const config = z.strictObject({
   address: z.union([address, z.record(z.string(), address)]).optional()
     .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
       'of a node. With `node`, it is the first one that the node advertises.'),
-  targets: targets.describe('Where every user may connect to.'),
+  targets: targets.describe('`HOST:PORT` that every user may connect to. `*` stands for any host or port.'),
   groups: z.record(z.string().regex(GROUP, 'expected a name such as dba'), targets).default({})
     .describe('Where the users of a group may connect to as well.'),
   admitUnconfirmed: z.boolean().default(false)

@@ -12,7 +12,7 @@ import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { SESSIONS } from './candidates.ts'
 import { reportAsks, reportCommands } from './commands.ts'
 import { config } from './config.ts'
-import { checkConfig } from './config-check.ts'
+import { checkConfig, systemPackages } from './config-check.ts'
 import { SshProxy } from './proxy.ts'
 import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 import { readState } from './sessions.ts'
@@ -33,6 +33,7 @@ export const role = defineRole({
   secrets: [HOST_KEY_SECRET],
   config,
   checkConfig,
+  systemPackages,
   track: trackView,
   checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
   processes: {

@@ -12,12 +12,13 @@ import type { AccountsView } from '../view.ts'
 /** Refused lines that the answer lists. */
 const REFUSED_MAX = 1_000
 
-export const importAsk: Ask = defineAsk(z.strictObject({
+export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   file: z.string().max(4_000_000).describe('A table (CSV) or authorized_keys; - for stdin.'),
   'name': z.string().max(63).optional().describe('User of all keys in authorized_keys; by default their comments tell it.'),
   'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
-}), async ({ file, name, 'dry-run': dryRun }, context) => {
-  const { users, rows } = context.view as AccountsView
+}), async ({ file, name, 'dry-run': isTrial }, context) => {
+  const dryRun = isTrial || context.dryRun
+  const { users, rows } = context.view
   const read = readUserFile(file, name)
   await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
   const plan = planImport(read, users)
@@ -33,7 +34,7 @@ export const importAsk: Ask = defineAsk(z.strictObject({
     ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
     problems: refused.sort((one, other) => one.line - other.line).slice(0, REFUSED_MAX)
   }
-})
+}, { dryRun: true })
 
 /** A user that somebody else changes at the same time is refused, and taken by the next import. */
 function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {

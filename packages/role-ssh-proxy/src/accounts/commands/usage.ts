@@ -1,10 +1,10 @@
 /** `hivemind user usage`: what users have moved. */
 
-import { type CommandInput, defineAsk } from '@hivemind/role'
+import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
-import type { User } from '../../shared/user.ts'
+import { type User, unknownUser } from '../../shared/user.ts'
 import type { AccountsView } from '../view.ts'
 
 /** What a user has moved, and how much is left. */
@@ -21,16 +21,15 @@ function usageRow (user: User, { present }: AccountsView, now: number) {
   }
 }
 
-export const usageAsk = defineAsk(z.strictObject({
+export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   name: z.string().max(63).optional().describe('Name of the user; by default all who have a quota or moved anything.')
-}), ({ name }, context) => {
-  const view = context.view as AccountsView
+}), ({ name }, { view }) => {
   const users = view.users.toSorted((one, other) => one.name < other.name ? -1 : 1)
   const now = Date.now()
   if (name === undefined) return users.map(user => ({ ...usageRow(user, view, now), days: undefined }))
     .filter(({ quota, bytes }) => quota !== '' || bytes > 0)
   const user = users.find(user => user.name === name)
-  if (user === undefined) throw new Error(`there is no user "${name}"; hivemind user list shows all`)
+  if (user === undefined) throw unknownUser(name)
   return usageRow(user, view, now)
 }, { reads: true })
 

@@ -1,16 +1,16 @@
 /** Commands of `hivemind user` that change the users of the proxies. Only the role `accounts` may do that. */
 import { USER, type UserDefinition } from '@hivemind/contracts'
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { type Ask, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
 import { parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
 import { parseQuota, quotaText } from '../../shared/quota.ts'
-import { NEW_USER, userName as name, USER_COLUMNS, type User, userOf } from '../../shared/user.ts'
+import { NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { changeOf } from '../import-plan.ts'
 import { expected, linesOf } from '../user-file.ts'
-import type { AccountsView } from '../view.ts'
+import type { AccountsContext, AccountsView } from '../view.ts'
 import { importAsk, importCommand } from './import.ts'
 import { usageAsk, usageCommand } from './usage.ts'
 
@@ -18,87 +18,138 @@ const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub fi
 const groups = z.array(z.string().max(63)).max(64)
 const expires = z.string().max(40).describe('Date or time at which access ends, such as 2030-01-31.')
 
-const viewOf = ({ view }: Context<unknown>): AccountsView => view as AccountsView
-
-async function findUser (name: string, { resources }: Context<unknown>) {
+async function findUser (name: string, { resources }: AccountsContext) {
   const row = await resources.find(USER.name, name)
-  if (row === null) throw new Error(`there is no user "${name}"; hivemind user list shows all`)
+  if (row === null) throw unknownUser(name)
   return row
 }
 
 /** The proxies have the targets in their settings; here it is only known who has any. */
-function answerFor (user: User, context: Context<unknown>) {
-  const { users, present } = viewOf(context)
+function answerFor (user: User, context: AccountsContext) {
+  const { users, present } = context.view
   const { targets: _targets, ...answer } = describeUser(user, users, present.targets(), Date.now())
   return answer
 }
 
-async function change (name: string, context: Context<unknown>, revise: (user: User) => Partial<UserDefinition>) {
+async function change (name: string, context: AccountsContext, revise: (user: User) => Partial<UserDefinition>) {
+  let removed: readonly string[] = []
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
     const fields = revise(user)
-    const problem = userProblem({ ...user, ...fields }, viewOf(context).users)
+    const problem = userProblem({ ...user, ...fields }, context.view.users)
     if (problem !== null) throw new Error(problem)
+    removed = removedBy(fields, user)
     return { definition: { ...present.definition, ...fields } }
   })
   const user = userOf(row)
   if (!user.enabled) await announceWithdrawn([row], context)
-  return answerFor(user, context)
+  return { ...answerFor(user, context), removed }
 }
 
-export const userAsks: Readonly<Record<string, Ask>> = {
+/** The groups and keys that a change takes from a user, as sentences. */
+function removedBy ({ groups, keys }: Partial<UserDefinition>, user: User): readonly string[] {
+  const left = new Set(keys?.flatMap(fingerprintsOf))
+  return [
+    ...user.groups.filter(group => groups?.includes(group) === false).map(group => `removes the group: ${group}`),
+    ...user.keys.flatMap(line => keys === undefined ? [] : fingerprintsOf(line)).filter(one => !left.has(one))
+      .map(one => `removes the key: ${one}`)
+  ]
+}
+
+const WRITE = { dryRun: true } as const
+
+export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-import': importAsk,
   'user-usage': usageAsk,
-  'user-add': defineAsk(z.strictObject({
-    name, key: key.optional(), groups: groups.default([]).describe('Groups of the user.'),
-    expires: expires.default(''), quota: z.string().max(40).default('').describe('Such as 50GB/month.')
-  }), async ({ name, key, groups, expires, quota }, context) => {
-    const definition = {
-      keys: key === undefined ? [] : linesOf(key), groups, expires: expected(() => parseExpiry(expires)),
-      quota: expected(() => quotaText(parseQuota(quota)))
-    }
-    const { users } = viewOf(context)
-    const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
-    if (problem !== null) throw new Error(problem)
-    return answerFor(userOf(await context.resources.create(USER.name, name, { definition })), context)
-  }),
-  'user-enable': defineAsk(z.strictObject({ name, expires: expires.optional() }), async ({ name, expires }, context) =>
-    await change(name, context, user => {
-      if (expires === undefined && user.enabled && isSuspended(user, Date.now()))
-        throw new Error(`${name} is enabled, but suspended: ${user.suspended}; ` +
-          'change the limit with "hivemind user quota", or with --expires')
-      const limit = expires === undefined ? {} : { expires: expected(() => parseExpiry(expires)) }
-      return changeOf({ enabled: true, ...limit }, user)
-    })),
-  'user-quota': defineAsk(z.strictObject({
-    name, quota: z.string().max(40).describe('Such as 50GB/month, 2GB/day, or none.')
-  }), async ({ name, quota }, context) =>
-    await change(name, context, user => changeOf({ quota: expected(() => quotaText(parseQuota(quota))) }, user))),
-  'user-disable': defineAsk(z.strictObject({
-    name, reason: z.string().max(256).default('').describe('Why, for those who look at the user later.')
-  }), async ({ name, reason }, context) => await change(name, context, () => ({ enabled: false, reason }))),
-  'user-key': defineAsk(z.strictObject({
-    name, key: key.optional(), remove: z.string().max(128).optional().describe('Fingerprint of a key to remove.')
-  }), async ({ name, key, remove }, context) => await change(name, context, ({ keys }) => {
-    const left = remove === undefined ? keys : keys.filter(line => !hasFingerprint(line, remove))
-    if (remove !== undefined && left.length === keys.length) throw new Error(`${name} has no key ${remove}`)
-    const added = key === undefined ? [] : linesOf(key)
-    return { keys: [...new Set([...left, ...added])] }
-  })),
-  'user-group': defineAsk(z.strictObject({ name, groups: groups.describe('All groups, with commas.') }),
-    async ({ name, groups }, context) => await change(name, context, () => ({ groups }))),
-  'user-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
-    const row = await findUser(name, context)
-    await context.resources.remove(row)
-    await announceWithdrawn([{ id: row.id, version: row.version + 1 }], context)
-    return { name, access: 'removed' }
-  })
+  'user-add': defineAsk(
+    z.strictObject({
+      name,
+      key: key.optional(),
+      groups: groups.default([]).describe('Groups of the user.'),
+      expires: expires.default(''),
+      quota: z.string().max(40).default('').describe('Traffic that the user may cause, such as 50GB/month.')
+    }),
+    async ({ name, key, groups, expires, quota }, context) => {
+      const definition = {
+        keys: key === undefined ? [] : linesOf(key),
+        groups,
+        expires: expected(() => parseExpiry(expires)),
+        quota: expected(() => quotaText(parseQuota(quota)))
+      }
+      const { users } = context.view
+      const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
+      if (problem !== null) throw new Error(problem)
+      return answerFor(userOf(await context.resources.create(USER.name, name, { definition })), context)
+    },
+    WRITE
+  ),
+  'user-enable': defineAsk(
+    z.strictObject({ name, expires: expires.optional() }),
+    async ({ name, expires }, context) =>
+      await change(name, context, user => {
+        if (expires === undefined && user.enabled && isSuspended(user, Date.now()))
+          throw new Error(
+            `${name} is enabled, but suspended: ${user.suspended}; ` +
+              'change the limit with "hivemind user quota", or with --expires'
+          )
+        const limit = expires === undefined ? {} : { expires: expected(() => parseExpiry(expires)) }
+        return changeOf({ enabled: true, ...limit }, user)
+      }),
+    WRITE
+  ),
+  'user-quota': defineAsk(
+    z.strictObject({
+      name,
+      quota: z.string().max(40).describe('Such as 50GB/month, 2GB/day, or none.')
+    }),
+    async ({ name, quota }, context) =>
+      await change(name, context, user => changeOf({ quota: expected(() => quotaText(parseQuota(quota))) }, user)),
+    WRITE
+  ),
+  'user-disable': defineAsk(
+    z.strictObject({
+      name,
+      reason: z.string().max(256).default('').describe('Why, for those who look at the user later.')
+    }),
+    async ({ name, reason }, context) => await change(name, context, () => ({ enabled: false, reason })),
+    WRITE
+  ),
+  'user-key': defineAsk(
+    z.strictObject({
+      name,
+      key: key.optional(),
+      remove: z.string().max(128).optional().describe('Fingerprint of a key to remove.')
+    }),
+    async ({ name, key, remove }, context) =>
+      await change(name, context, ({ keys }) => {
+        const left = remove === undefined ? keys : keys.filter(line => !fingerprintsOf(line).includes(remove))
+        if (remove !== undefined && left.length === keys.length) throw notFound(`${name} has no key ${remove}`)
+        const added = key === undefined ? [] : linesOf(key)
+        return { keys: [...new Set([...left, ...added])] }
+      }),
+    WRITE
+  ),
+  'user-group': defineAsk(
+    z.strictObject({ name, groups: groups.describe('All groups, with commas.') }),
+    async ({ name, groups }, context) => await change(name, context, () => ({ groups })),
+    WRITE
+  ),
+  'user-remove': defineAsk(
+    z.strictObject({ name }),
+    async ({ name }, context) => {
+      const row = await findUser(name, context)
+      await context.resources.remove(row)
+      await announceWithdrawn([{ id: row.id, version: row.version + 1 }], context)
+      return { name, access: 'removed' }
+    },
+    WRITE
+  )
 }
 
-function hasFingerprint (line: string, fingerprint: string): boolean {
+function fingerprintsOf (line: string): readonly string[] {
   try {
-    return parsePublicKeys(line).some(one => one.fingerprint === fingerprint)
-  } catch { return false }
+    return parsePublicKeys(line).map(({ fingerprint }) => fingerprint)
+  } catch { return [] }
 }
 
 const KEY = '"$(cat ada.pub)"'
@@ -111,19 +162,19 @@ export const userCommands: Readonly<Record<string, CommandInput>> = {
   'user import': importCommand,
   'user usage': usageCommand,
   'user enable': {
-    about: 'Let a user log in again.', arguments: ['name'], columns: USER_COLUMNS,
+    about: 'Enable a user again.', arguments: ['name'], columns: USER_COLUMNS,
     examples: ['hivemind user enable ada', 'hivemind user enable ada --expires 2031-01-31']
   },
   'user disable': {
-    about: 'Let a user log in no more, and end the sessions.', arguments: ['name'], columns: USER_COLUMNS,
+    about: 'Disable a user, and end the sessions.', arguments: ['name'], columns: USER_COLUMNS,
     examples: ['hivemind user disable ada --reason "left the team"']
   },
   'user key': {
-    about: 'Add or remove a key of a user.', arguments: ['name', 'key'], columns: USER_COLUMNS,
+    about: 'Add or remove a key of a user.', arguments: ['name', 'key'], columns: USER_COLUMNS, notes: 'removed',
     examples: [`hivemind user key ada ${KEY}`, 'hivemind user key ada --remove SHA256:...']
   },
   'user group': {
-    about: 'Set the groups of a user.', arguments: ['name', 'groups'], columns: USER_COLUMNS,
+    about: 'Set the groups of a user.', arguments: ['name', 'groups'], columns: USER_COLUMNS, notes: 'removed',
     examples: ['hivemind user group ada dba,ops']
   },
   'user quota': {
