@@ -60,15 +60,24 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   t.equal((await cluster.guest('web')).node, next)
   t.match(await cluster.ask('a', address), /"boots":2,"writes":1/, 'it has not restarted, and has its disk')
 
+  t.match(await cluster.hivemind('vm', 'stop', 'web', '--dry-run'), /web: would stop/)
+  t.match(await cluster.hivemind('vm', 'snapshot', 'web', 'one', '--dry-run'), /would create the snapshot one/)
+  t.match(await fleet.run('a', ['vm', 'snapshot-remove', 'web', 'one']), { code: 5, stderr: /no snapshot "one"/ })
+  t.match(await cluster.ask('a', address), /"boots":2/, 'dry runs have changed nothing')
+
   await cluster.hivemind('vm', 'shutdown', 'web')
   t.equal((await cluster.guest('web')).state, 'stopped')
   await cluster.hivemind('vm', 'undefine', 'web')
   await t.rejects(cluster.guest('web'))
+  t.equal((await fleet.run('a', ['vm', 'show', 'web'])).code, 5)
 })
 
 t.test('a container starts, answers, moves and ends', async t => {
   const define = ['vm', 'define', 'box', '--driver', 'container', '--image', 'box', '--memory', '64M']
-  await cluster.hivemind(...define, '--network', 'lan')
+  const variables = ['--environment', 'OPTS=a=1,b=2', '--environment', 'LIST=one,two']
+  await cluster.hivemind(...define, '--network', 'lan', ...variables)
+  t.match(await cluster.hivemind('vm', 'show', 'box'), /OPTS +a=1,b=2\n +LIST +one,two|LIST +one,two\n +OPTS +a=1,b=2/)
+  t.match(await cluster.hivemind(...define, '--environment', 'LIST=one'), /removed the environment variable OPTS/)
   await cluster.hivemind('vm', 'start', 'box')
   const { node, address } = await cluster.guest('box')
   for (const host of HOSTS) await cluster.answer(host, address, /hello from a container/)
@@ -79,4 +88,13 @@ t.test('a container starts, answers, moves and ends', async t => {
   t.equal((await cluster.guest('box')).state, 'stopped')
   await cluster.hivemind('vm', 'undefine', 'box')
   t.same(cluster.processes(), [])
+})
+
+t.test('settings of both roles change one at a time, as the manual shows', async t => {
+  const settingsOf = async (role: string): Promise<unknown> =>
+    JSON.parse(await cluster.hivemind('role', 'show', role, '-o', 'json')).item.config
+  await cluster.hivemind('role', 'update', 'hypervisor', '--set', 'keepRemovedDays=30')
+  await cluster.hivemind('role', 'update', 'placement', '--set', 'fence.command=["true","{name}"]')
+  t.match(await settingsOf('hypervisor'), { keepRemovedDays: 30, reservedMiB: 0 })
+  t.match(await settingsOf('placement'), { fence: { command: ['true', '{name}'] } })
 })

@@ -6,22 +6,22 @@ export const hypervisor: ShippedRole = {
   about: "Runs virtual machines and containers. They go on when the agent or the role stops.",
   module: "@hivemind/role-hypervisor",
   holders: "every",
-  systemPackages: [],
+  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","runc","conmon","iproute2","nftables"],
   topics: ["guests","hypervisors","guest-moves"],
   secrets: ["placement.transfer"],
   settings: [
-    {"name":"directory","type":"text","about":"","required":false},
-    {"name":"storages","type":"object","about":"","required":false,"default":"{}"},
-    {"name":"drivers","type":"object","about":"","required":false,"default":"{}"},
-    {"name":"unknownGuests","type":"\"adopt\", \"warn\", \"ignore\"","about":"","required":false,"default":"\"warn\""},
-    {"name":"shutdownSeconds","type":"whole number, 1 to 3600","about":"","required":false,"default":"60"},
-    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"","required":false,"default":"7"},
-    {"name":"reservedMiB","type":"whole number, from 0","about":"","required":false,"default":"1024"},
-    {"name":"port","type":"whole number, 0 to 65535","about":"","required":false,"default":"7456"}
+    {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},
+    {"name":"storages","type":"object","about":"More places for disks, by name, for `vm define --storage`.","required":false,"default":"{}"},
+    {"name":"drivers","type":"object","about":"Modules with drivers of your own, by name. Each node with such guests needs the file.","required":false,"default":"{}"},
+    {"name":"unknownGuests","type":"\"adopt\", \"warn\", \"ignore\"","about":"What happens to a running guest whose resource was removed; `adopt` defines it again.","required":false,"default":"\"warn\""},
+    {"name":"shutdownSeconds","type":"whole number, 1 to 3600","about":"Time for a guest that restarts or moves to shut down, before it is stopped.","required":false,"default":"60"},
+    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long the disks of a removed guest are kept.","required":false,"default":"7"},
+    {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get.","required":false,"default":"1024"},
+    {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
   ],
   kinds: [],
   commands: [
-    {"name":"image import","ask":"image-import","reads":false,"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File on this node, or a URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file of this node, or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
+    {"name":"image import","ask":"image-import","reads":false,"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File on this node, or a URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file of this node, or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it. Only root on this node may import a file.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
   ],
   companion: "placement"
 }

@@ -5,22 +5,24 @@ import * as z from 'zod'
 const path = z.string().refine(isAbsolute, 'expected an absolute path')
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case letters, digits and dashes')
 
+const storage = z.strictObject({
+  path: path.describe('Its directory.'),
+  shared: z.boolean().default(false).describe('Whether all nodes have the same files there, as with NFS.')
+})
+
 export const config = z.strictObject({
-  /** Where guests, their disks and images are. By default in the data directory of the agent. */
-  directory: path.optional(),
-  /** More places for disks. Every node that uses a shared one has the same files there. */
-  storages: z.record(name, z.strictObject({ path, shared: z.boolean().default(false) })).default({}),
-  /** Modules with drivers of your own, by name. */
-  drivers: z.record(name, path).default({}),
-  /** What happens with a running guest of ours that no resource describes. */
-  unknownGuests: z.enum(['adopt', 'warn', 'ignore']).default('warn'),
-  /** Time to shut down before a guest that restarts or moves is stopped. */
-  shutdownSeconds: z.int().min(1).max(3_600).default(60),
-  /** How long the disks of a removed guest are kept. */
-  keepRemovedDays: z.number().min(0).max(3_650).default(7),
-  /** Memory that guests do not get. */
-  reservedMiB: z.int().min(0).default(1_024),
-  /** Where other hypervisors fetch images and disks; 0 for any free port. */
+  directory: path.optional().describe('Directory of guests, disks and images; by default in the data directory. ' +
+    'A node keeps its present one until it has no guests.'),
+  storages: z.record(name, storage).default({}).describe('More places for disks, by name, for `vm define --storage`.'),
+  drivers: z.record(name, path).default({})
+    .describe('Modules with drivers of your own, by name. Each node with such guests needs the file.'),
+  unknownGuests: z.enum(['adopt', 'warn', 'ignore']).default('warn')
+    .describe('What happens to a running guest whose resource was removed; `adopt` defines it again.'),
+  shutdownSeconds: z.int().min(1).max(3_600).default(60)
+    .describe('Time for a guest that restarts or moves to shut down, before it is stopped.'),
+  keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long the disks of a removed guest are kept.'),
+  reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
   port: z.int().min(0).max(65_535).default(7_456)
+    .describe('TCP port at which other hypervisors fetch images and disks; 0 for any free one.')
 })
 export type Config = z.output<typeof config>

@@ -1,4 +1,5 @@
 /** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
+
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
@@ -11,6 +12,7 @@ import { imageImportAsk, imageImportCommand } from './commands/image-import.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
 import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
+import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { trackView } from './view.ts'
 
 const hypervisor = new Hypervisor()
@@ -28,6 +30,7 @@ export const role = defineRole({
   publishes: { [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 } },
   secrets: [TRANSFER_SECRET],
   config,
+  systemPackages: SYSTEM_PACKAGES,
   track: trackView,
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },

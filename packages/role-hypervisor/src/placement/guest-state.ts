@@ -46,6 +46,16 @@ export function guestState (vm: Vm, view: PlacementView): GuestState {
   }
 }
 
+const NO_HOLDER = 'the role placement does not answer'
+
+/** For a process that has the log, but may lack what the nodes report. */
+export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
+  if (vm.parent === '' && vm.installed) return { state: 'placing', node: '', problem: NO_HOLDER, isSettled: false }
+  if (vm.parent === '' || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
+  const node = view.members.get(vm.parent)?.name ?? ''
+  return { state: 'unknown', node, problem: `${NO_HOLDER}; it should be ${vm.wanted}`, isSettled: false }
+}
+
 /** A node learns of an order a moment after it was given. */
 function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
   if (vm.moveTo !== '') return 'migrating'

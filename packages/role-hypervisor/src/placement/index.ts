@@ -4,10 +4,10 @@
  */
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
-import { FENCE_KIND, fenceSchema } from '../shared/fence.ts'
-import { IMAGE_KIND, imageSchema } from '../shared/image.ts'
-import { NETWORK_KIND, NODE_ADDRESS_KIND, networkSchema, nodeAddressSchema } from '../shared/network.ts'
-import { VM_KIND, vmSchema } from '../shared/vm.ts'
+import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
+import { IMAGE, IMAGE_KIND, imageSchema } from '../shared/image.ts'
+import { NETWORK, NETWORK_KIND, NODE_ADDRESS, NODE_ADDRESS_KIND, networkSchema, nodeAddressSchema } from '../shared/network.ts'
+import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'
 import { resourceProblem } from './checks/resources.ts'
 import { consoleAsks, consoleCommands } from './commands/console.ts'
@@ -22,7 +22,9 @@ import { config } from './config.ts'
 import { Placement } from './placement.ts'
 import { trackPlacement } from './view.ts'
 
-const KINDS = [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND]
+/** With descriptions of their fields, for the reference. */
+export const kinds = [VM, NETWORK, NODE_ADDRESS, IMAGE, FENCE]
+const KINDS = kinds.map(({ name }) => name)
 
 const placement = new Placement()
 

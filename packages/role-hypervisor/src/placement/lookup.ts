@@ -1,10 +1,8 @@
 /** Finds guests by the names that users type. Pure. */
-import { type Context, didYouMean, type ResourceRow } from '@hivemind/role'
+import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import type { Vm } from '../shared/vm.ts'
+import { readVm, type Vm } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
-
-export const viewOf = ({ view }: Context<unknown>): PlacementView => view as PlacementView
 
 export const guestName = z.string().min(1).max(128)
 export const guestNames = z.array(guestName).min(1).max(10_000)
@@ -27,12 +25,18 @@ export function matcherOf (pattern: string): (name: string) => boolean {
   }
 }
 
-export const invalidVm = (name: string, problem: string): Error => new Error(
+const invalidVm = (name: string, problem: string): Error => new Error(
   `the definition of ${name} cannot be used: ${problem}. Correct it with: hivemind resource change vm/${name}, ` +
   `or remove it: hivemind resource remove vm/${name}. Nothing was changed`
 )
 
-/** @throws {Error} for a name that no guest has, with the closest one */
+export function expectVm (row: ResourceRow): Vm {
+  const vm = readVm(row)
+  if (typeof vm === 'string') throw invalidVm(row.name, vm)
+  return vm
+}
+
+/** @throws for a name that no guest has, with the closest one */
 export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {
   const byName = new Map([...vms.values()].map(vm => [vm.name, vm]))
   const found = new Map<string, Vm>()
@@ -45,7 +49,7 @@ export function findVms (names: readonly string[], { vms, invalid }: PlacementVi
       const unusable = invalid.find(vm => vm.name === name || vm.id === name)
       if (unusable !== undefined) throw invalidVm(unusable.name, unusable.problem)
       const hint = didYouMean(name, [...byName.keys()]) || '; hivemind vm list shows all'
-      throw new Error(`there is no guest "${name}"${hint.replace(/\?$/, '? Nothing was changed')}`)
+      throw notFound(`there is no guest "${name}"${hint.replace(/\?$/, '? Nothing was changed')}`)
     }
     for (const vm of matches) found.set(vm.id, vm)
   }

@@ -11,14 +11,14 @@ import type { Vm } from './vm.ts'
 export const FENCE_KIND = 'fence'
 
 const fields = z.object({
-  /** Id of the node. */
-  node: z.string().min(1),
-  /** Whether the node is certainly off. */
-  isOff: z.boolean().default(false),
-  reason: z.string().max(500).default('')
+  node: z.string().min(1).describe('Id of the node.'),
+  isOff: z.boolean().default(false).describe('Whether the node is certainly off.'),
+  reason: z.string().max(500).default('').describe('Why it is switched off, or how somebody knows that it is.')
 })
 
 export interface Fence extends z.output<typeof fields> { readonly id: string }
+
+export const FENCE = { name: FENCE_KIND, schema: fields }
 
 /** What the log checks. */
 export const fenceSchema = {

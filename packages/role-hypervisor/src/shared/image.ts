@@ -5,17 +5,17 @@ import * as z from 'zod'
 export const IMAGE_KIND = 'image'
 
 export const imageFields = {
-  sha256: z.string().regex(/^[0-9a-f]{64}$/),
-  bytes: z.int().min(1),
-  format: z.enum(['qcow2', 'raw', 'rootfs', 'kernel']),
-  /** Size of the disk that it becomes. */
-  sizeMiB: z.int().min(0).default(0),
-  /** Kernel parameters, for the format `kernel`. */
-  parameters: z.string().max(1_024).default('')
+  sha256: z.string().regex(/^[0-9a-f]{64}$/).describe('SHA-256 of its file.'),
+  bytes: z.int().min(1).describe('Size of its file.'),
+  format: z.enum(['qcow2', 'raw', 'rootfs', 'kernel']).describe('`rootfs` is an archive of files for containers.'),
+  sizeMiB: z.int().min(0).default(0).describe('Size of the disk that it becomes.'),
+  parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the format `kernel`.')
 } as const
 const fields = z.object(imageFields)
 
 export interface Image extends z.output<typeof fields> { readonly id: string, readonly name: string }
+
+export const IMAGE = { name: IMAGE_KIND, schema: fields }
 
 /** What the log checks. */
 export const imageSchema = {

@@ -16,16 +16,15 @@ const fields = z.object({
     if (subnet !== null) return subnet
     context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
     return z.NEVER
-  }),
-  /** Number of the VXLAN between the hypervisors. */
-  vxlan: z.int().min(1).max(16_777_215).default(1),
-  /** An existing bridge of each node that is used instead of a VXLAN; empty for none. */
-  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge').default(''),
-  /** Empty for none. In a VXLAN, each hypervisor has it, for its own guests. */
-  gateway: address.or(z.literal('')).default(''),
-  nameServers: z.array(address).max(4).default([]),
-  /** Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all. */
+  }).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
+  vxlan: z.int().min(1).max(16_777_215).default(1).describe('Number of the VXLAN between the hypervisors.'),
+  bridge: z.string().regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge').default('')
+    .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
+  gateway: address.or(z.literal('')).default('')
+    .describe('Address of its gateway; empty for none. In a VXLAN, each hypervisor has it, for its own guests.'),
+  nameServers: z.array(address).max(4).default([]).describe('Name servers of its guests.'),
   range: z.string().default('')
+    .describe('Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all.')
 })
 
 export interface Network extends Omit<z.output<typeof fields>, 'range'> {
@@ -34,6 +33,8 @@ export interface Network extends Omit<z.output<typeof fields>, 'range'> {
   /** Numbers of the first and last address that guests get by themselves. */
   readonly range: readonly [first: number, last: number]
 }
+
+export const NETWORK = { name: NETWORK_KIND, schema: fields }
 
 /** What the log checks. Nobody else can have the address of a gateway. */
 export const networkSchema = {
@@ -84,12 +85,13 @@ export function addressProblem ({ name, subnet, gateway }: Network, address: str
 export const NODE_ADDRESS_KIND = 'network-address'
 
 const nodeAddress = z.object({
-  /** Ids of the network and the node. */
-  network: z.string(),
-  node: z.string(),
-  address
+  network: z.string().describe('Id of the network.'),
+  node: z.string().describe('Id of the node.'),
+  address: address.describe('Address of the node in the network.')
 })
 export interface NodeAddress extends z.output<typeof nodeAddress> { readonly id: string }
+
+export const NODE_ADDRESS = { name: NODE_ADDRESS_KIND, schema: nodeAddress }
 
 export const nodeAddressSchema = {
   type: 'object', required: ['network', 'node', 'address'],

@@ -15,65 +15,57 @@ function isSelector (text: string): boolean {
 }
 
 const disk = z.object({
-  name: word,
-  /** 0 for the size of the image. The first disk begins as a copy of the image, all others are empty. */
+  name: word.describe('Name of the disk.'),
   sizeMiB: z.int().min(0).max(67_108_864).default(0)
+    .describe('0 for the size of the image. The first disk begins as a copy of the image, all others are empty.')
 })
 export type Disk = z.output<typeof disk>
 
 const networkCard = z.object({
-  /** Name of a `network` resource. */
-  network: z.string().min(1).max(63),
-  /** Empty until `placement` has assigned them. Both are unique keys. */
-  address: z.ipv4().or(z.literal('')).default(''),
+  network: z.string().min(1).max(63).describe('Name of a `network` resource.'),
+  address: z.ipv4().or(z.literal('')).default('')
+    .describe('Empty until `placement` has assigned it. It is a unique key.'),
   mac: z.string().regex(/^([0-9a-f]{2}(:[0-9a-f]{2}){5})?$/i, 'expected a MAC such as 02:00:0a:14:00:05').default('')
+    .describe('Empty until `placement` has assigned it. It is a unique key.')
 })
 export type NetworkCard = z.output<typeof networkCard>
 
 const fields = z.object({
-  driver: word.default('qemu'),
-  /** Name of an `image` resource. */
-  image: z.string().max(63).default(''),
-  cpus: z.int().min(1).max(1_024).default(1),
-  memoryMiB: z.int().min(8).max(67_108_864).default(512),
-  disks: z.array(disk).max(16).default([{ name: 'root', sizeMiB: 0 }]),
-  networks: z.array(networkCard).max(8).default([]),
-  /** For cloud-init. */
-  userData: z.string().max(12_000).default(''),
-  /** For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`. */
-  command: z.array(argument).max(256).default([]),
-  /** For containers, beside that of the image. */
-  environment: z.record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument).default({}),
-  storage: word.default('local'),
-  /** Name or id of the node that `placement` prefers. */
-  hint: z.string().max(63).default(''),
-  /** Selector: only nodes with these tags can have it. */
-  nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default(''),
-  /** What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off. */
-  whenLost: z.enum(['wait', 'restart']).default('wait'),
+  driver: word.default('qemu').describe('`qemu`, `container`, or a driver of your own.'),
+  image: z.string().max(63).default('').describe('Name of an `image` resource.'),
+  cpus: z.int().min(1).max(1_024).default(1).describe('Number of CPUs.'),
+  memoryMiB: z.int().min(8).max(67_108_864).default(512).describe('Its memory.'),
+  disks: z.array(disk).max(16).default([{ name: 'root', sizeMiB: 0 }]).describe('Its disks.'),
+  networks: z.array(networkCard).max(8).default([]).describe('Its network cards.'),
+  userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
+  command: z.array(argument).max(256).default([])
+    .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
+  environment: z.record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument).default({})
+    .describe('For containers: variables besides those of the image.'),
+  storage: word.default('local').describe('Storage of its disks.'),
+  hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
+  nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
+    .describe('Selector: only nodes with these tags can have it.'),
+  whenLost: z.enum(['wait', 'restart']).default('wait')
+    .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.'),
 
   // What was ordered. Numbers instead of commands: an order that is carried out twice has no further effect.
-  wanted: z.enum(['running', 'stopped']).default('stopped'),
-  /** Number of the wanted start. A guest that runs for an earlier one is restarted. */
-  run: z.int().min(0).default(0),
-  /** Whether it is stopped without asking it to shut down. */
-  force: z.boolean().default(false),
-  /** Number of the wanted installation, whose disks are made afresh from the image. */
-  install: z.int().min(0).default(0),
-  /** Whether it has disks. With `false` they are wiped. */
-  installed: z.boolean().default(false),
-  /** Number of the last installation that a node was given: its disks exist somewhere, also if that node has left. */
-  placed: z.int().min(0).default(0),
-  /** Id of the node that it moves to; empty for none. */
-  moveTo: z.string().default(''),
-  /** Number of the last move. */
-  move: z.int().min(0).default(0),
-  /** Number of the last move that is complete: the node before it deletes its copy. */
-  moved: z.int().min(0).default(0),
-  /** Why `placement` could not do what was ordered. */
-  problem: z.string().default(''),
-  /** Id of the task that gave the last order, so that a second attempt does not repeat it. */
+  wanted: z.enum(['running', 'stopped']).default('stopped').describe('Whether it should run.'),
+  run: z.int().min(0).default(0)
+    .describe('Number of the wanted start. A guest that runs for an earlier one is restarted.'),
+  force: z.boolean().default(false).describe('Whether it is stopped without asking it to shut down.'),
+  install: z.int().min(0).default(0)
+    .describe('Number of the wanted installation, whose disks are made afresh from the image.'),
+  installed: z.boolean().default(false).describe('Whether it has disks. With `false` they are wiped.'),
+  placed: z.int().min(0).default(0)
+    .describe('Number of the last installation that a node was given: its disks exist somewhere, also if that node has left.'),
+  moveTo: z.string().default('').describe('Id of the node that it moves to; empty for none.'),
+  move: z.int().min(0).default(0).describe('Number of the last move.'),
+  moved: z.int().min(0).default(0)
+    .describe('Number of the last move that is complete: the node before it deletes its copy.'),
+  problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
+    .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.')
 })
 export type VmFields = z.output<typeof fields>
 /** As in the log: fields with a default may be absent. */
@@ -89,6 +81,8 @@ export interface Vm extends VmFields {
 
 const text = { type: 'string' } as const
 const count = { type: 'integer', minimum: 0 } as const
+
+export const VM = { name: VM_KIND, schema: fields }
 
 /**
  * What the log checks. Other fields are allowed and no field claims a key, so that a kind `vm` that somebody used

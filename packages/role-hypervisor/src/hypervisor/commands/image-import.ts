@@ -1,8 +1,10 @@
 /** `hivemind image import`: the part that works on the node with the file. `placement` then writes the resource. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import type { ImageStore } from '../images/image-store.ts'
+import { isFile } from '../images/source.ts'
 
 const SAY_MS = 500
 
@@ -18,6 +20,9 @@ const input = z.strictObject({
   demo: z.boolean().default(false).describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
 })
 
+const readsFile = ({ file = '', initrd = '' }: z.output<typeof input>): boolean =>
+  initrd !== '' || (file !== '' && isFile(file))
+
 export const imageImportAsk = (store: Pick<ImageStore, 'import'>): Ask => defineAsk(input,
   async function * ({ name, file = '', demo, initrd = '', parameters = '', sha256 = '' }, context) {
     if (demo === (file !== '')) throw new Error('expected either a file or URL, or --demo')
@@ -32,12 +37,13 @@ export const imageImportAsk = (store: Pick<ImageStore, 'import'>): Ask => define
       await Promise.race([done, delay(SAY_MS)])
     }
     yield { name, ...await work }
-  }, { local: true })
+  }, { local: true, needs: input => readsFile(input) ? 'local' : 'operator' })
 
 export const imageImportCommand: CommandInput = {
   about: 'Import an image for guests from a file of this node, or a URL.',
   details: 'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
-    'OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it.',
+    'OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it. ' +
+    'Only root on this node may import a file.',
   arguments: ['name', 'file'], paths: ['file', 'initrd'], columns: ['name', 'format', 'size', 'sha256'],
   examples: [
     'hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2',

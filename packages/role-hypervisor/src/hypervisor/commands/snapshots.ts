@@ -1,5 +1,5 @@
 /** The snapshots of the guests on this node, for `hivemind vm snapshot`. */
-import { type Ask, defineAsk } from '@hivemind/role'
+import { type Ask, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../drivers/driver.ts'
@@ -19,42 +19,58 @@ const MIB = 1_048_576
 
 const snapshot = z.string().min(1).max(63)
 
+interface Change {
+  readonly method: 'create' | 'restore' | 'remove'
+  /** What users read before and after it. */
+  readonly begun: string
+  readonly done: string
+}
+
+/** A copy of large disks takes minutes, and a stream may be silent for so long. */
+async function * change (
+  find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change, dryRun: boolean
+): AsyncGenerator<{ readonly message: string }, void, void> {
+  const guest = find()
+  const { id, name } = guest.place.vm
+  const exists = (await guest.snapshots.list(guest.place)).some(one => one.name === snapshot)
+  if (method === 'create' && exists)
+    throw new Error(`there is a snapshot "${snapshot}" already; remove it first, or use another name`)
+  if (method !== 'create' && !exists)
+    throw notFound(`there is no snapshot "${snapshot}"; hivemind vm snapshots ${name} shows all`)
+  if (dryRun && method === 'restore' && guest.place.vm.wanted === 'running')
+    throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
+  yield { message: dryRun ? `${name}: would ${method} the snapshot ${snapshot}` : `${name}: ${begun}` }
+  if (dryRun) return
+  // Since the message was read, it may have begun to move.
+  const { place, startedWith, snapshots, changing, wake } = find()
+  if (changing.has(id)) throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
+  changing.add(id)
+  try {
+    // The disks that it runs with may differ from its definition.
+    const { disks } = withDefinition(place.vm, startedWith)
+    await snapshots[method]({ ...place, vm: { ...place.vm, disks } }, snapshot)
+  } finally {
+    changing.delete(id)
+    wake()
+  }
+  yield { message: `${name}: ${done}` }
+}
+
 /** @param find - throws when it is not here, or moves */
 export function snapshotAsks (find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
-  /** A copy of large disks takes minutes, and a stream may be silent for so long. */
-  async function * change (
-    id: string, before: string, after: string, work: (snapshots: Snapshots, place: GuestPlace) => Promise<void>
-  ): AsyncGenerator<{ readonly message: string }, void, void> {
-    const { name } = find(id).place.vm
-    yield { message: `${name}: ${before}` }
-    // Since the message was read, it may have begun to move.
-    const { place, startedWith, snapshots, changing, wake } = find(id)
-    if (changing.has(id)) throw new Error(`another snapshot of ${name} is in progress; try again when it is complete`)
-    changing.add(id)
-    try {
-      // The disks that it runs with may differ from its definition.
-      const { disks } = withDefinition(place.vm, startedWith)
-      await work(snapshots, { ...place, vm: { ...place.vm, disks } })
-    } finally {
-      changing.delete(id)
-      wake()
-    }
-    yield { message: `${name}: ${after}` }
-  }
+  const changeAsk = (changeOf: (snapshot: string) => Change): Ask =>
+    defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, { dryRun }) =>
+      change(() => find(vm), snapshot, changeOf(snapshot), dryRun), { local: true, dryRun: true })
   return {
     snapshots: defineAsk(z.strictObject({ vm: z.string() }), async ({ vm }) => {
       const { place, snapshots } = find(vm)
       return (await snapshots.list(place)).map(describe)
     }, { reads: true, local: true }),
-    snapshot: defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }) =>
-      change(vm, 'copying its disks', `has the snapshot ${snapshot}`, async (snapshots, place) =>
-        await snapshots.create(place, snapshot)), { local: true }),
-    restore: defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }) =>
-      change(vm, 'restoring its disks', `is as in the snapshot ${snapshot}`, async (snapshots, place) =>
-        await snapshots.restore(place, snapshot)), { local: true }),
-    'snapshot-remove': defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }) =>
-      change(vm, 'removing a snapshot', `has no snapshot ${snapshot} any more`, async (snapshots, place) =>
-        await snapshots.remove(place, snapshot)), { local: true })
+    snapshot: changeAsk(name => ({ method: 'create', begun: 'copying its disks', done: `has the snapshot ${name}` })),
+    restore: changeAsk(name =>
+      ({ method: 'restore', begun: 'restoring its disks', done: `is as in the snapshot ${name}` })),
+    'snapshot-remove': changeAsk(name =>
+      ({ method: 'remove', begun: 'removing a snapshot', done: `has no snapshot ${name} any more` }))
   }
 }
 

@@ -35,7 +35,7 @@ export async function copySource (
 async function openSource (source: string, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
   const found = await stat(source).catch(() => null)
   if (found === null)
-    throw new Error(`there is no file ${source} on this node; it must be where the command runs, or choose a node: --on`)
+    throw new Error(`there is no file ${source} on this node; run the command on the node that has it`)
   if (!found.isFile()) throw new Error(`${source} is not a file; expected an image, or a tar archive of a directory`)
   await (await open(source)).close()
   return readFrom(source, signal)

@@ -1,13 +1,15 @@
 /** `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console. */
-import { type Ask, type CommandInput, defineAsk } from '@hivemind/role'
+
+import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
 import { guestState } from '../guest-state.ts'
-import { findVm, guestName, viewOf } from '../lookup.ts'
+import { findVm, guestName, } from '../lookup.ts'
+import type { Asks, Commands, } from './asks.ts'
 
-export const consoleAsks: Readonly<Record<string, Ask>> = {
+export const consoleAsks: Asks = {
   'vm-locate': defineAsk(z.strictObject({ name: guestName.describe('Name of the guest.') }),
     ({ name }, context) => {
-      const view = viewOf(context)
+      const { view } = context
       const vm = findVm(name, view)
       const { state, node } = guestState(vm, view)
       if (node === '' || state === 'stopped')
@@ -16,7 +18,7 @@ export const consoleAsks: Readonly<Record<string, Ask>> = {
     }, { reads: true })
 }
 
-export const consoleCommands: Readonly<Record<string, CommandInput>> = {
+export const consoleCommands: Commands = {
   'vm console': {
     about: 'Use the console of a guest. Leave it with Ctrl-].', ask: 'vm-locate', arguments: ['name'],
     details: 'Several people can use it at the same time. Without a terminal, stdin and stdout are copied.',

@@ -26,7 +26,7 @@ export const definitionOptions = {
   command: z.array(z.string().max(4_096)).max(256).optional()
     .describe('Program and arguments of a container, as JSON, instead of those of its image.'),
   environment: z.array(z.string().max(4_224)).max(256).optional()
-    .describe('Environment variables of a container: NAME=VALUE.'),
+    .describe('Environment variable of a container; repeat it for each. They replace all that it has.'),
   driver: word.optional().describe('Driver that runs it; qemu for a new guest.'),
   storage: word.optional().describe('Storage of its disks; local for a new guest.'),
   tags: z.array(z.string().max(200)).max(64).optional()
@@ -36,6 +36,9 @@ export const definitionOptions = {
   'when-lost': z.enum(['wait', 'restart']).optional()
     .describe('What happens when its node is lost: restart needs a shared storage.')
 }
+/** How commands take them. */
+export const definitionOptionStyles = { environment: { split: false }, 'node-tags': { join: ',' } } as const
+
 const given = z.object(definitionOptions)
 export type DefinitionOptions = z.output<typeof given>
 
@@ -74,4 +77,15 @@ function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinit
   const { address = '', mac = '' } = present.find(card => card.network === network) ?? {}
   const wanted = given || address
   return { network, ...wanted === '' ? {} : { address: wanted }, ...mac === '' ? {} : { mac } }
+}
+
+/** What a guest loses, because an option replaces its whole list. */
+export function describeRemoved (before: Vm, after: Vm): string[] {
+  const lists = ({ environment, tags, networks }: Vm) => Object.entries({
+    'environment variable': Object.keys(environment), tag: Object.keys(tags),
+    network: networks.map(({ network }) => network)
+  })
+  const kept = new Map(lists(after))
+  return lists(before).flatMap(([what, names]) =>
+    names.filter(name => kept.get(what)?.includes(name) !== true).map(name => `removed the ${what} ${name}`))
 }

@@ -1,21 +1,27 @@
 /** Commands that define guests, and remove their definitions. */
-import { type Ask, type CommandInput, type Context, defineAsk, incomplete, type ResourceRow } from '@hivemind/role'
+
+import { defineAsk, incomplete, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { readVm, VM_KIND } from '../../shared/vm.ts'
-import { imageProblem } from '../checks/images.ts'
-import { expectStopped, installationProblem } from '../checks/installations.ts'
-import { networkProblem } from '../checks/networks.ts'
-import { findVms, guestName, guestNames, invalidVm, rowsOf, viewOf } from '../lookup.ts'
+import { VM_KIND } from '../../shared/vm.ts'
+import { expectStopped, } from '../checks/installations.ts'
+import { resourceProblem } from '../checks/resources.ts'
+import { expectVm, findVms, guestName, guestNames, rowsOf, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
-import { definitionOptions, readOptions, tagsOf } from './definition-options.ts'
+import type { Asks, Commands, PlacementAskContext } from './asks.ts'
+import {
+  definitionOptionStyles,
+  definitionOptions,
+  describeRemoved,
+  readOptions,
+  tagsOf
+} from './definition-options.ts'
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
-/** @throws when the guest cannot have its image, its networks, its addresses or its storage */
-function checkUses (row: ResourceRow, context: Context<unknown>): void {
-  const view = viewOf(context)
-  const problem = networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view)
+/** @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage */
+function checkUses (row: ResourceRow, context: PlacementAskContext): void {
+  const problem = resourceProblem(row, context.view)
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
@@ -28,7 +34,7 @@ function noteOf ({ name, definition }: ResourceRow, image: string | undefined, {
 }
 
 /** @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time */
-async function remove (rows: readonly ResourceRow[], { proposeAll }: Context<unknown>): Promise<void> {
+async function remove (rows: readonly ResourceRow[], { proposeAll }: PlacementAskContext): Promise<void> {
   const results = await proposeAll(rows.map(({ id, version: from }) => ({
     type: 'resource-removed' as const, body: { id, from }
   })))
@@ -37,7 +43,7 @@ async function remove (rows: readonly ResourceRow[], { proposeAll }: Context<unk
     throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
 }
 
-export const definitionAsks: Readonly<Record<string, Ask>> = {
+export const definitionAsks: Asks = {
   'vm-define': defineAsk(z.strictObject({
     name: guestName.describe('Name of the guest.'), ...definitionOptions
   }), async ({ name, ...options }, context) => {
@@ -47,24 +53,23 @@ export const definitionAsks: Readonly<Record<string, Ask>> = {
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
-      return { name, state: 'defined', note: '' }
+      return { name, state: 'defined', note: '', removed: [] }
     }
     let before = present
     // Its node or its address may be written at the same time.
     const row = await context.resources.change({ id: present.id }, now => {
       before = now
-      const vm = readVm(now)
-      if (typeof vm === 'string') throw invalidVm(name, vm)
-      const definition = { ...now.definition, ...readOptions(options, vm) }
+      const definition = { ...now.definition, ...readOptions(options, expectVm(now)) }
       checkUses({ ...now, definition }, context)
       return { definition, keys: vmKeys(now, definition), tags: tagsOf(options) ?? now.tags }
     })
-    if (row.version === before.version) return { name, state: 'unchanged', note: '' }
-    return { name, state: 'changed', note: noteOf(before, options.image, viewOf(context)) }
-  }),
+    if (row.version === before.version) return { name, state: 'unchanged', note: '', removed: [] }
+    const removed = describeRemoved(expectVm(before), expectVm(row))
+    return { name, state: 'changed', note: noteOf(before, options.image, context.view), removed }
+  }, { dryRun: true }),
   'vm-undefine': defineAsk(z.strictObject({ names: guestNames }), async ({ names }, context) => {
     await context.refresh()
-    const view = viewOf(context)
+    const { view } = context
     const vms = findVms(names, view)
     for (const vm of vms) expectStopped(vm, view)
     await remove(rowsOf(vms, view), context)
@@ -76,23 +81,26 @@ export const definitionAsks: Readonly<Record<string, Ask>> = {
         note: !installed || host === undefined ? '' : `its disks are kept on ${host.name} for ${days} days`
       }
     })
-  })
+  }, { dryRun: true })
 }
 
-export const definitionCommands: Readonly<Record<string, CommandInput>> = {
+export const definitionCommands: Commands = {
   'vm define': {
     about: 'Define a virtual machine or container, or change its definition.',
     details: 'A running guest uses a changed definition from its next start on, and another image when it is installed afresh.',
-    arguments: ['name'], files: ['user-data'], columns: ['name', 'state', 'note'],
+    arguments: ['name'], files: ['user-data'], options: definitionOptionStyles,
+    columns: ['name', 'state', 'note'], notes: 'removed',
     examples: [
       'hivemind vm define web --image debian-12 --cpus 2 --memory 2G --disk 20G --network lan --user-data web.yaml',
       'hivemind vm define web --memory 4G',
+      'hivemind vm define app --driver container --image app --environment OPTS=a=1,b=2 --environment TZ=UTC',
       'hivemind vm define web-2 --image debian-12 --tags service=web --node-tags zone=ams'
     ]
   },
   'vm undefine': {
     about: 'Remove the definitions of stopped guests.',
     details: 'Their disks are kept for some days. To wipe them at once, run hivemind vm deprovision first.',
-    arguments: ['names'], columns: ['name', 'state', 'note'], examples: ['hivemind vm undefine web']
+    arguments: ['names'], columns: ['name', 'state', 'note'], confirm: 'remove the definitions of the guests',
+    examples: ['hivemind vm undefine web']
   }
 }

@@ -1,15 +1,13 @@
 /** `hivemind image`: names images that a hypervisor has, shows and removes them. */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+import { defineAsk, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { IMAGE_KIND, type Image, imageFields } from '../../shared/image.ts'
 import { guestsOf, replacementProblem, useProblem } from '../checks/images.ts'
 import type { PlacementView } from '../view.ts'
-
-type ViewContext = Context<unknown, PlacementView>
-const typed = (context: Context<unknown>): ViewContext => context as ViewContext
+import type { Asks, Commands, PlacementAskContext } from './asks.ts'
 
 const name = z.string().min(1).max(63).describe('Name of the image.')
 
@@ -20,17 +18,20 @@ const SEEN = { limitMs: 10_000, lookMs: 50 } as const
 
 function find (name: string, { images }: PlacementView): Image {
   const found = images.find(one => one.name === name)
-  if (found === undefined) throw new Error(`there is no image "${name}"; hivemind image list shows all`)
+  if (found === undefined) throw notFound(`there is no image "${name}"; hivemind image list shows all`)
   return found
 }
 
 const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] =>
   [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
 
-function describe ({ name, format, bytes, sizeMiB, sha256, parameters }: Image, view: PlacementView) {
+function describe (
+  { name, format, bytes, sizeMiB, sha256, parameters }: Image,
+  { view, isHolder }: PlacementAskContext
+) {
   return {
     name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
-    nodes: nodesWith(sha256, view), guests: guestsOf(name, view), sha256, bytes, parameters
+    nodes: isHolder ? nodesWith(sha256, view) : null, guests: guestsOf(name, view), sha256, bytes, parameters
   }
 }
 
@@ -38,7 +39,7 @@ function refuse (problem: string | null): void {
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
-async function awaitCopy (sha256: string, context: ViewContext): Promise<void> {
+async function awaitCopy (sha256: string, context: PlacementAskContext): Promise<void> {
   const endMs = performance.now() + SEEN.limitMs
   while (nodesWith(sha256, context.view).length === 0) {
     if (performance.now() > endMs)
@@ -47,9 +48,8 @@ async function awaitCopy (sha256: string, context: ViewContext): Promise<void> {
   }
 }
 
-export const imageAsks: Readonly<Record<string, Ask>> = {
-  'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, given) => {
-    const context = typed(given)
+export const imageAsks: Asks = {
+  'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, context) => {
     await context.refresh()
     await awaitCopy(definition.sha256, context)
     const { view: { images, rows }, resources } = context
@@ -63,31 +63,27 @@ export const imageAsks: Readonly<Record<string, Ask>> = {
       const row = rows.get(present.id)
       if (row !== undefined) await resources.change(row, { definition })
     }
-    return describe(find(name, context.view), context.view)
+    return describe(find(name, context.view), context)
   }),
-  'image-list': defineAsk(z.strictObject({}), (_, given) => {
-    const { view } = typed(given)
-    return view.images.map(image => describe(image, view)).sort((one, other) => one.name < other.name ? -1 : 1)
-  }, { reads: true }),
-  'image-show': defineAsk(z.strictObject({ name }), ({ name }, given) => {
-    const { view } = typed(given)
-    return describe(find(name, view), view)
-  }, { reads: true }),
-  'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
-    const context = typed(given)
+  'image-list': defineAsk(z.strictObject({}), (_, context) =>
+    context.view.images.map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
+  { fromLog: true }),
+  'image-show': defineAsk(z.strictObject({ name }), ({ name }, context) =>
+    describe(find(name, context.view), context), { fromLog: true }),
+  'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
     await context.refresh()
     const { id } = find(name, context.view)
     refuse(useProblem(name, context.view))
     const row = context.view.rows.get(id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }
-  })
+  }, { dryRun: true })
 }
 
-export const imageCommands: Readonly<Record<string, CommandInput>> = {
+export const imageCommands: Commands = {
   'image list': {
     about: 'List images: their size as a file and as a disk, and the nodes that have them.',
-    columns: ['name', 'format', 'size', 'disk', 'nodes', 'guests']
+    columns: ['name', 'format', 'size', 'disk', 'nodes', 'guests'], examples: ['hivemind image list']
   },
   'image show': { about: 'Show an image.', arguments: ['name'], examples: ['hivemind image show debian-12'] },
   'image remove': {

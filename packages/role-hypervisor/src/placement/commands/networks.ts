@@ -1,19 +1,18 @@
 /** `hivemind network`: commands that add, show and remove networks of guests. */
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+
+import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { NETWORK_KIND, type Network } from '../../shared/network.ts'
+import { NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
 import { addressOf, numberOf, parseSubnet } from '../../shared/subnet.ts'
 import { checkNetwork, guestsIn, subnetText } from '../checks/networks.ts'
 import type { PlacementView } from '../view.ts'
-
-type ViewContext = Context<unknown, PlacementView>
-const typed = (context: Context<unknown>): ViewContext => context as ViewContext
+import type { Asks, Commands, PlacementAskContext } from './asks.ts'
 
 const name = z.string().min(1).max(63).describe('Name of the network.')
 
-function find (name: string, { view: { networks } }: ViewContext): Network {
+function find (name: string, { view: { networks } }: PlacementAskContext): Network {
   const found = networks.find(one => one.name === name)
-  if (found === undefined) throw new Error(`there is no network "${name}"; hivemind network list shows all`)
+  if (found === undefined) throw notFound(`there is no network "${name}"; hivemind network list shows all`)
   return found
 }
 
@@ -46,7 +45,7 @@ function freeVxlan ({ networks }: PlacementView): number {
   return number
 }
 
-export const networkAsks: Readonly<Record<string, Ask>> = {
+export const networkAsks: Asks = {
   'network-add': defineAsk(z.strictObject({
     name,
     subnet: z.string().max(18).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
@@ -55,12 +54,11 @@ export const networkAsks: Readonly<Record<string, Ask>> = {
     range: z.string().max(31).optional().describe('Addresses that guests get by themselves: FIRST-LAST. By default all.'),
     bridge: z.string().max(15).optional().describe('Existing bridge of each node that is used instead of a VXLAN.'),
     vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
-  }), async ({ name, subnet, gateway, dns, range, bridge, vxlan }, given) => {
-    const context = typed(given)
+  }), async ({ name, subnet, gateway, dns, range, bridge, vxlan }, context) => {
     await context.refresh()
     const parsed = parseSubnet(subnet)
-    const standard = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
-    const way = gateway ?? standard
+    const byDefault = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
+    const way = gateway ?? byDefault
     const definition = {
       subnet, ...way === 'none' ? {} : { gateway: way }, ...dns === undefined ? {} : { nameServers: dns },
       ...range === undefined ? {} : { range },
@@ -70,24 +68,24 @@ export const networkAsks: Readonly<Record<string, Ask>> = {
     if (present !== undefined) throw new Error(`there is a network ${name} already: ${subnetText(present)}. Nothing was changed`)
     const problem = checkNetwork({ id: '', name, definition }, context.view)
     if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
-    await context.resources.create(NETWORK_KIND, name, { definition })
-    return describe(find(name, context), context.view)
-  }),
-  'network-list': defineAsk(z.strictObject({}), (_, given) => {
-    const { view } = typed(given)
+    const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
+    if (typeof network === 'string') throw new Error(network)
+    return describe(network, context.view)
+  }, { dryRun: true }),
+  'network-list': defineAsk(z.strictObject({}), (_, context) => {
+    const { view } = context
     return view.networks.map(network => describe(network, view)).sort((one, other) => one.name < other.name ? -1 : 1)
-  }, { reads: true }),
-  'network-show': defineAsk(z.strictObject({ name }), ({ name }, given) => {
-    const { view } = typed(given)
-    const network = find(name, typed(given))
+  }, { fromLog: true }),
+  'network-show': defineAsk(z.strictObject({ name }), ({ name }, context) => {
+    const { view } = context
+    const network = find(name, context)
     const nodes = view.nodeAddresses.filter(one => one.network === network.id)
       .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
     const cards = guestsIn(network, view).flatMap(vm => vm.networks.filter(card => card.network === name)
       .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac })))
     return [...nodes.sort(byName), ...cards.sort(byName)]
-  }, { reads: true }),
-  'network-remove': defineAsk(z.strictObject({ name }), async ({ name }, given) => {
-    const context = typed(given)
+  }, { fromLog: true }),
+  'network-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
     await context.refresh()
     const network = find(name, context)
     const guests = guestsIn(network, context.view)
@@ -98,7 +96,7 @@ export const networkAsks: Readonly<Record<string, Ask>> = {
     const row = context.view.rows.get(network.id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }
-  })
+  }, { dryRun: true })
 }
 
 const byName = (one: { readonly name: string }, other: { readonly name: string }): number =>
@@ -106,7 +104,7 @@ const byName = (one: { readonly name: string }, other: { readonly name: string }
 
 const NETWORK_COLUMNS = ['name', 'subnet', 'gateway', 'vxlan', 'bridge', 'guests', 'free']
 
-export const networkCommands: Readonly<Record<string, CommandInput>> = {
+export const networkCommands: Commands = {
   'network add': {
     about: 'Add a network for virtual machines and containers that spans all nodes.', arguments: ['name', 'subnet'],
     columns: NETWORK_COLUMNS,
@@ -115,7 +113,9 @@ export const networkCommands: Readonly<Record<string, CommandInput>> = {
       'hivemind network add office 192.168.1.0/24 --bridge br0 --gateway 192.168.1.1 --range 192.168.1.200-192.168.1.250'
     ]
   },
-  'network list': { about: 'List the networks of guests.', columns: NETWORK_COLUMNS },
+  'network list': {
+    about: 'List the networks of guests.', columns: NETWORK_COLUMNS, examples: ['hivemind network list']
+  },
   'network show': {
     about: 'Show who has which address in a network.', arguments: ['name'], columns: ['address', 'type', 'name', 'mac'],
     examples: ['hivemind network show lan']

@@ -1,45 +1,60 @@
-/** Commands that order something for guests, and wait until it is so. */
-import { type Ask, type CommandInput, type Context, defineAsk, parseDuration } from '@hivemind/role'
+/** Commands that give guests an order, and wait for its result. */
+
+import { defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
 import { expectStopped } from '../checks/installations.ts'
 import { guestState } from '../guest-state.ts'
-import { findVms, guestNames, rowsOf, viewOf } from '../lookup.ts'
+import { findVms, guestNames, rowsOf, } from '../lookup.ts'
 import { giveOrder } from '../orders/order-writes.ts'
 import { deprovision, migrate, type Order, provision, reboot, shutdown, start, stop } from '../orders/orders.ts'
 import { awaitGuests, describeProgress, type Progress } from '../orders/progress.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
+import type { Asks, Commands, PlacementAsk, PlacementAskContext } from './asks.ts'
 
 const waitOptions = {
-  detach: z.boolean().default(false).describe('Do not wait until it is so.'),
-  wait: z.string().max(32).default('10m').describe('Maximum time to wait.')
+  detach: z.boolean().default(false).describe('Give the order, and do not wait for its result.'),
+  wait: z.string().max(32).default('10m').describe('Maximum time to wait, such as 90s.')
 }
 
 interface OrderInput { readonly names: readonly string[], readonly detach: boolean, readonly wait: string }
 
 /** @param prepare - makes the order, or says why it cannot be given */
 async function * carryOut (
-  { names, detach, wait }: OrderInput, given: Context<unknown>,
+  { names, detach, wait }: OrderInput, context: PlacementAskContext,
   prepare: (view: PlacementView, vms: readonly Vm[]) => Order
 ): AsyncGenerator<Progress, void, void> {
   const waitMs = parseDuration(wait, 's')
-  await given.refresh()
-  const view = viewOf(given)
+  await context.refresh()
+  const { view } = context
   const vms = findVms(names, view)
-  const ordered = await giveOrder(prepare(view, vms), rowsOf(vms, view), given)
-  if (!detach) return yield * awaitGuests(ordered, waitMs, given as Context<unknown, PlacementView>)
-  const now = viewOf(given)
-  for (const { id, name } of ordered) {
-    const vm = now.vms.get(id)
-    if (vm !== undefined) yield describeProgress(name, guestState(vm, now))
+  const ordered = await giveOrder(prepare(view, vms), rowsOf(vms, view), context)
+  if (!detach && !context.dryRun) return yield * awaitGuests(ordered, waitMs, context)
+  for (const after of ordered) {
+    const vm = context.view.vms.get(after.id)
+    if (vm === undefined) continue
+    const progress = describeProgress(vm.name, guestState(vm, context.view))
+    yield context.dryRun ? { ...progress, message: `${vm.name}: ${describeOrder(vm, after, view)}` } : progress
   }
 }
 
-const orderAsk = (prepare: (view: PlacementView) => Order): Ask =>
-  defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context) =>
-    carryOut(input, context, prepare))
+/** What an order would do. */
+function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
+  const steps = [
+    after.moveTo !== '' && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
+    before.installed && !after.installed && 'be wiped',
+    after.install !== before.install && (before.installed ? 'be installed afresh' : 'be installed'),
+    after.run !== before.run && (before.wanted === 'running' ? 'restart' : 'start'),
+    after.wanted === 'stopped' && before.wanted === 'running' && (after.force ? 'stop' : 'shut down')
+  ].filter(step => step !== false)
+  return steps.length === 0 ? 'nothing to do' : `would ${steps.join(' and ')}`
+}
+
+const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
+  defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context: PlacementAskContext) =>
+    carryOut(input, context, prepare), { dryRun: true })
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
@@ -52,7 +67,7 @@ function checkConfirmed (vms: readonly Vm[], confirmed: readonly string[], comma
     `hivemind vm ${command} ${names.replaceAll(',', ' ')} --name ${names}. Nothing was changed`)
 }
 
-export const orderAsks: Readonly<Record<string, Ask>> = {
+export const orderAsks: Asks = {
   'vm-start': orderAsk(view => start(new ClusterCapacity(view))),
   'vm-stop': orderAsk(() => stop),
   'vm-shutdown': orderAsk(() => shutdown),
@@ -60,14 +75,16 @@ export const orderAsks: Readonly<Record<string, Ask>> = {
   'vm-migrate': defineAsk(z.strictObject({
     names: guestNames, to: z.string().min(1).max(128).optional().describe('Next node; by default the best one.'),
     ...waitOptions
-  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view)))),
+  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))), {
+    dryRun: true
+  }),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => carryOut(input, context, (_, vms) => {
     checkConfirmed(vms, name, 'provision')
     return provision
-  })),
+  }), { dryRun: true }),
   'vm-deprovision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
@@ -75,12 +92,12 @@ export const orderAsks: Readonly<Record<string, Ask>> = {
     for (const vm of vms) if (vm.installed && vm.parent !== '') expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision
-  }))
+  }), { dryRun: true })
 }
 
 const progress = { arguments: ['names'], columns: ['message'] }
 
-export const orderCommands: Readonly<Record<string, CommandInput>> = {
+export const orderCommands: Commands = {
   'vm start': {
     about: 'Start guests. One without a node gets the best one, and one without disks is installed.',
     details: 'Exit code 1 means that a guest does not run. What was ordered stays, and is tried further.',

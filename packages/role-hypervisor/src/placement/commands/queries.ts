@@ -1,14 +1,15 @@
 /** Commands that show guests, and explain where they can run. */
-import { type Ask, type CommandInput, defineAsk, parseSelector, selects } from '@hivemind/role'
+
+import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
 import { factName } from '../../shared/facts.ts'
 import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { guestState, STATES } from '../guest-state.ts'
-import { findVm, guestName, matcherOf, viewOf } from '../lookup.ts'
+import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
+import { findVm, guestName, matcherOf, } from '../lookup.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { scorers } from '../scoring/scorers.ts'
-import type { PlacementView } from '../view.ts'
-import { definitionOptions, readOptions, tagsOf } from './definition-options.ts'
+import type { Asks, Commands, PlacementAskContext } from './asks.ts'
+import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
 /** An answer can have 600,000 characters: some 6,000 guests. */
 const LIST_MAX = 590_000
@@ -16,12 +17,12 @@ const LIST_MAX = 590_000
 const addressesOf = ({ networks }: Vm): string =>
   networks.map(({ address }) => address).filter(address => address !== '').join(' ')
 
-function describe (vm: Vm, view: PlacementView) {
-  const { state, node, problem } = guestState(vm, view)
+function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
+  const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
   return { name: vm.name, state, node, address: addressesOf(vm), problem }
 }
 
-export const queryAsks: Readonly<Record<string, Ask>> = {
+export const queryAsks: Asks = {
   'vm-list': defineAsk(
     z.strictObject({
       name: guestName.default('*').describe('Only these names; * stands for any characters.'),
@@ -30,16 +31,16 @@ export const queryAsks: Readonly<Record<string, Ask>> = {
       tags: z.string().max(500).default('').describe('Only guests with these tags, such as service=web.')
     }),
     ({ name, state, node, tags }, context) => {
-      const view = viewOf(context)
+      const { view } = context
       const [isNamed, selector] = [matcherOf(name), parseSelector(tags)]
       const isOn = ({ parent }: Vm): boolean =>
-        node === undefined || parent === node || view.hosts.get(parent)?.name === node
+        node === undefined || parent === node || view.members.get(parent)?.name === node
       const invalid = view.invalid
         .filter(one => isNamed(one.name) && selector.length === 0 && node === undefined)
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
         .filter(vm => isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
-        .map(vm => describe(vm, view))
+        .map(vm => describe(vm, context))
         .filter(one => state === undefined || one.state === state)
       const all = [...valid, ...(state === undefined ? invalid : [])]
       if (JSON.stringify(all).length > LIST_MAX)
@@ -47,34 +48,22 @@ export const queryAsks: Readonly<Record<string, Ask>> = {
           '--state or --tags')
       return all.sort((one, other) => (one.name < other.name ? -1 : 1))
     },
-    { reads: true }
+    { fromLog: true }
   ),
   'vm-show': defineAsk(
     z.strictObject({ name: guestName.describe('Name of the guest.') }),
     ({ name }, context) => {
-      const view = viewOf(context)
+      const { view } = context
       const vm = findVm(name, view)
       const fact = view.hosts.get(vm.parent)?.guests.get(factName(vm.id))
-      const { driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
+      const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
-        ...describe(vm, view),
-        id: vm.id,
-        since: fact === undefined ? null : new Date(fact.since).toISOString(),
-        changed: fact?.changed === true,
-        driver,
-        image,
-        cpus,
-        memoryMiB,
-        disks,
-        networks,
-        storage,
-        tags,
-        nodeTags,
-        hint,
-        whenLost
+        ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
+        changed: fact?.changed === true, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint,
+        whenLost, command: vm.command, environment: vm.environment
       }
     },
-    { reads: true }
+    { fromLog: true }
   ),
   'vm-place': defineAsk(
     z.strictObject({
@@ -83,7 +72,7 @@ export const queryAsks: Readonly<Record<string, Ask>> = {
       ...definitionOptions
     }),
     ({ name, explain, ...options }, context) => {
-      const view = viewOf(context)
+      const { view } = context
       const present = [...view.vms.values()].find(vm => vm.name === name || vm.id === name)
       const vm = { ...(present ?? newVm(name)), ...readOptions(options, present ?? null) }
       const read = readVm({
@@ -117,18 +106,19 @@ export const queryAsks: Readonly<Record<string, Ask>> = {
   )
 }
 
-export const queryCommands: Readonly<Record<string, CommandInput>> = {
+export const queryCommands: Commands = {
   'vm list': {
     about: 'List guests: where they are, what they do, and why one is not as it was ordered.',
-    columns: ['name', 'state', 'node', 'address', 'problem'],
+    columns: ['name', 'state', 'node', 'address', 'problem'], options: { tags: { join: ',' } },
     examples: ['hivemind vm list -w', 'hivemind vm list --node a --state running', 'hivemind vm list --name "web-*"']
   },
   'vm show': {
-    about: 'Show everything about a guest.', arguments: ['name'], examples: ['hivemind vm show web -o json']
+    about: 'Show everything about a guest.', arguments: ['name'], examples: ['hivemind vm show web']
   },
   'vm place': {
     about: 'Show on which node a guest fits best, without changing anything.',
-    arguments: ['name'], files: ['user-data'], columns: ['node', 'has', 'score', 'reasons'],
+    arguments: ['name'], files: ['user-data'], options: definitionOptionStyles,
+    columns: ['node', 'has', 'score', 'reasons'],
     examples: ['hivemind vm place web --explain', 'hivemind vm place new --memory 64G --node-tags zone=ams --explain']
   }
 }

@@ -1,29 +1,31 @@
 /** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
-import { type Ask, type CommandInput, type Context, defineAsk } from '@hivemind/role'
+
+import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
 import { guestState } from '../guest-state.ts'
-import { findVm, guestName, viewOf } from '../lookup.ts'
+import { findVm, guestName, } from '../lookup.ts'
+import type { Asks, Commands, PlacementAskContext } from './asks.ts'
 
 const guest = guestName.describe('Name of the guest.')
 const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')
 
-function locate (name: string, context: Context<unknown>): { readonly on: string, readonly vm: string } {
-  const vm = findVm(name, viewOf(context))
+function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
+  const vm = findVm(name, context.view)
   if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
-  const { state, problem } = guestState(vm, viewOf(context))
+  const { state, problem } = guestState(vm, context.view)
   if (state === 'unknown') throw new Error(`cannot ask the node of ${vm.name}: ${problem}`)
   return { on: vm.parent, vm: vm.id }
 }
 
-export const snapshotAsks: Readonly<Record<string, Ask>> = {
+export const snapshotAsks: Asks = {
   'vm-snapshots': defineAsk(z.strictObject({ guest }), ({ guest }, context) => locate(guest, context), { reads: true }),
   'vm-snapshot': defineAsk(z.strictObject({ guest, snapshot }),
-    ({ guest, snapshot }, context) => ({ ...locate(guest, context), snapshot }), { reads: true })
+    ({ guest, snapshot }, context) => ({ ...locate(guest, context), snapshot }), { reads: true, dryRun: true })
 }
 
 const change = { ask: 'vm-snapshot', arguments: ['guest', 'snapshot'], columns: ['message'] }
 
-export const snapshotCommands: Readonly<Record<string, CommandInput>> = {
+export const snapshotCommands: Commands = {
   'vm snapshot': {
     about: 'Take a snapshot of all disks of a guest, also while it runs.', ...change,
     examples: ['hivemind vm snapshot web before-update'], next: { role: 'hypervisor', ask: 'snapshot' }
@@ -35,10 +37,11 @@ export const snapshotCommands: Readonly<Record<string, CommandInput>> = {
   'vm restore': {
     about: 'Make the disks of a stopped guest as they were in a snapshot.', ...change,
     details: 'What was written since is lost, unless you take a snapshot of that first.',
+    confirm: 'discard what was written since a snapshot',
     examples: ['hivemind vm restore web before-update'], next: { role: 'hypervisor', ask: 'restore' }
   },
   'vm snapshot-remove': {
-    about: 'Remove a snapshot.', ...change,
+    about: 'Remove a snapshot.', ...change, confirm: 'remove a snapshot',
     examples: ['hivemind vm snapshot-remove web before-update'], next: { role: 'hypervisor', ask: 'snapshot-remove' }
   }
 }

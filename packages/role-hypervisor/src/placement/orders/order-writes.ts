@@ -1,13 +1,9 @@
 /** Writes orders for many guests in few requests. */
-import type { Context, ResourceRow } from '@hivemind/role'
-import { readVm, type Vm } from '../../shared/vm.ts'
-import type { Order } from './orders.ts'
 
-function expectVm (row: ResourceRow): Vm {
-  const vm = readVm(row)
-  if (typeof vm === 'string') throw new Error(`the definition of ${row.name} is invalid: ${vm}`)
-  return vm
-}
+import type { Context, ResourceRow } from '@hivemind/role'
+import type { Vm } from '../../shared/vm.ts'
+import { expectVm } from '../lookup.ts'
+import type { Order } from './orders.ts'
 
 const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] =>
   ({ ...row.definition, ...order(expectVm(row)) })

@@ -3,6 +3,7 @@
  *
  * An order that is given again changes nothing, except `reboot` and `provision`.
  */
+import { notFound } from '@hivemind/role'
 import type { Vm, VmFields } from '../../shared/vm.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'
@@ -72,9 +73,9 @@ export const migrate = (to: string | undefined, { hosts }: PlacementView, capaci
   const target = to === undefined
     ? nodes.find(({ score }) => score !== null)
     : nodes.find(({ id, name }) => id === to || name === to)
-  if (target === undefined) throw new Error(to === undefined
-    ? `no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`
-    : `there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
+  if (target === undefined) throw to === undefined
+    ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
+    : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
   if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
   return { moveTo: target.id, move: vm.move + 1, problem: '' }
 }

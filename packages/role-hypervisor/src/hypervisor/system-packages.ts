@@ -1,0 +1,8 @@
+/** Debian's packages for virtual machines, containers and networks. Without some, the others still work. */
+import { ARCHITECTURES } from './drivers/qemu/command-line.ts'
+
+export const SYSTEM_PACKAGES = {
+  // Debian installs the QEMU of a machine's own architecture under this name.
+  'qemu-kvm': ARCHITECTURES[process.arch]?.program ?? 'qemu-system-x86_64', 'qemu-utils': 'qemu-img',
+  genisoimage: 'genisoimage', runc: 'runc', conmon: 'conmon', iproute2: 'ip', nftables: 'nft'
+} as const

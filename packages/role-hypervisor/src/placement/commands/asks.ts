@@ -1,0 +1,9 @@
+/** The types with which the asks and commands of `placement` are written. */
+import type { Ask, AskContext, CommandInput } from '@hivemind/role'
+import type { Config } from '../config.ts'
+import type { PlacementView } from '../view.ts'
+
+export type PlacementAsk = Ask<Config, PlacementView>
+export type PlacementAskContext = AskContext<Config, PlacementView>
+export type Asks = Readonly<Record<string, PlacementAsk>>
+export type Commands = Readonly<Record<string, CommandInput>>
