@@ -23,8 +23,9 @@ async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
     JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { name: string, exports: object }
   const modules = Object.keys(exports).filter(path => !path.startsWith('./lab-')).map(path => name + path.slice(1))
   const loaded = await Promise.all(modules.map(async module =>
-    ({ module, ...await import(module) as { readonly role?: Role } })))
-  const [main, companion] = loaded.flatMap(({ module, role }) => role === undefined ? [] : [entryOf(module, role)])
+    ({ module, ...await import(module) as { readonly role?: Role, readonly kinds?: readonly object[] } })))
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [] }) =>
+    role === undefined ? [] : [entryOf(module, role, [...Object.values(contracts), ...kinds])])
   if (main === undefined) throw new Error(`${name} exports no "role"`)
   return companion === undefined ? [main] : [{ ...main, companion: companion.name }, companion]
 }
@@ -32,9 +33,9 @@ async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
 const jsonSchemaOf = (schema: Role['configSchema']): object | undefined =>
   schema?.toJSONSchema({ io: 'input', unrepresentable: 'any' })
 
-/** The schemas in the log have no descriptions, those of the contracts do. */
-function describedSchema (kind: string): object | undefined {
-  const found = Object.values<unknown>(contracts).find(
+/** The schemas in the log have no descriptions, those of the contracts do, and the `kinds` that a role exports. */
+function describedSchema (kind: string, declared: readonly unknown[]): object | undefined {
+  const found = declared.find(
     (one): one is contracts.Kind =>
       (one as contracts.Kind).name === kind &&
       (one as contracts.Kind).schema !== undefined &&
@@ -44,18 +45,20 @@ function describedSchema (kind: string): object | undefined {
 }
 
 /** The values that the log accepts, with the descriptions of the contract. */
-function fieldsOf (kind: string, schema: object): ReturnType<typeof propertiesOf> {
-  const described = propertiesOf(describedSchema(kind) ?? {})
+function fieldsOf (kind: string, schema: object, declared: readonly unknown[]): ReturnType<typeof propertiesOf> {
+  const described = propertiesOf(describedSchema(kind, declared) ?? {})
   return propertiesOf(schema).map(field =>
     ({ ...field, about: described.find(({ name }) => name === field.name)?.about ?? field.about }))
 }
 
-function entryOf (module: string, { manifest, commands = [], systemPackages = {}, configSchema }: Role): ShippedRole {
+function entryOf (
+  module: string, { manifest, commands = [], systemPackages = {}, configSchema }: Role, declared: readonly unknown[]
+): ShippedRole {
   const { name, about, holders, publishes: topics, secrets, kinds } = manifest
   return {
     name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
     settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
-    kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema) })),
+    kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema, declared) })),
     commands: commands as ShippedRole['commands']
   }
 }
