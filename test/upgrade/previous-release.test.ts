@@ -187,6 +187,11 @@ step('nodes of both releases work together', async t => {
   const waiting = HOSTS.find(node => node !== upgraded) ?? ''
   await showsAll(t, 'old', upgraded, 'the old program shows the data of a new agent')
   await showsAll(t, 'new', waiting, 'the new program shows the data of an old agent')
+  for (const node of [upgraded, waiting]) {
+    // A holder of 0.1.1 knows no dry run: it must be refused then, and never carried out.
+    await hivemind('new', node, ['vm', 'define', 'tried', '--dry-run']).catch(() => {})
+    await t.rejects(hosts.guest('tried'), /is not listed/, `a dry run through ${node} changes nothing`)
+  }
   const { address, node } = await hosts.guest('box')
   for (const to of node === upgraded ? [waiting, upgraded] : [upgraded, waiting]) {
     await hivemind(to === upgraded ? 'old' : 'new', to === upgraded ? upgraded : waiting, [
@@ -230,6 +235,7 @@ step('the role of the team keeps its name, its kind and its commands', async t =
   await until('the new app', async () => /blog/.test(await hivemind('new', 'b', ['app', 'list'])))
   t.same((await json('new', 'b', 'app list --minReplicas 4')).item, [{ name: 'blog', replicas: 5 }])
   t.match(await hivemind('new', 'b', ['pool', 'list']), /pool-of-the-team/)
+  t.match((await json('new', 'b', 'hive:pool list')).items, [{ name: 'px' }], 'ours has a second spelling')
 })
 
 step('the old program changes the upgraded cluster', async t => {
