@@ -20,3 +20,7 @@ export function enableCommandOf (role: string): string | undefined {
     SHIPPED_ROLES.find(({ name }) => name === role)
   return enabled === undefined ? undefined : `hivemind role enable ${enabled.name}`
 }
+
+/** Words that shipped roles had in release 0.1.1, so that no team was first with them. This list never grows. */
+export const OLD_WORDS: ReadonlySet<string> =
+  new Set(['address', 'certificate', 'fleet', 'image', 'network', 'package', 'route', 'scale', 'user', 'vm'])

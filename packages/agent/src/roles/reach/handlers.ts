@@ -1,5 +1,6 @@
 /** What agents answer about the roles on their nodes: to their own callers, and to other agents. */
 import type { NodeId } from '@hivemind/base'
+import { OLD_WORDS, shippedRoleAt } from '@hivemind/catalogue'
 import { type Control, checkRemoteAsker, checkVoterOnly } from '@hivemind/control'
 import type { Contents } from '@hivemind/feed'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
@@ -37,6 +38,17 @@ const askHandler = ({ roles, self, control }: HandlerNeeds): CallHandler => answ
   }
 )
 
+/**
+ * The program of 0.1.1 runs the first command of a name that it is told about, so a newer word of a shipped role would
+ * hide that of a team. Later programs have these in their catalogue.
+ */
+async function listedCommands ({ roles, control }: HandlerNeeds, role: string): Promise<unknown> {
+  const commands = await (await roles()).ask(role, LIST_COMMANDS, {}, true, LIST_MS) as Array<{ readonly name: string }>
+  const source = control().roles.get(role)?.source
+  if (source === undefined || shippedRoleAt(source) === undefined) return commands
+  return commands.filter(({ name }) => OLD_WORDS.has(name.includes(' ') ? name.slice(0, name.indexOf(' ')) : role))
+}
+
 export const roleCallHandlers = (
   needs: HandlerNeeds
 ): Readonly<Record<string, CallHandler>> => ({
@@ -46,9 +58,7 @@ export const roleCallHandlers = (
   /** The status of its process, with its latest output; null when it does not run here. */
   async * 'role-status' (input) { yield (await needs.roles()).localStatus((input as AboutRole).role) },
 
-  async * 'role-commands' (input) {
-    yield await (await needs.roles()).ask((input as AboutRole).role, LIST_COMMANDS, {}, true, LIST_MS)
-  },
+  async * 'role-commands' (input) { yield await listedCommands(needs, (input as AboutRole).role) },
 
   async * 'role-facts' (input) {
     const own = needs.ownFacts((input as AboutRole).topic ?? '')

@@ -3,7 +3,7 @@
  * client. A team's command comes first, so that a new release takes no word away; `hive:WORD` always means ours.
  */
 import { didYouMean, HivemindError } from '@hivemind/base'
-import { enableCommandOf } from '@hivemind/catalogue'
+import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import { readContexts } from '../../agent/contexts.ts'
 import type { Environment } from '../../agent/discovery.ts'
 import { errorOf } from '../../errors.ts'
@@ -22,9 +22,6 @@ import {
 } from './team-commands.ts'
 
 const OURS = 'hive:'
-/** Words that shipped roles had in release 0.1.1, so that no team was first with them. This list never grows. */
-const OLD_WORDS: ReadonlySet<string> =
-  new Set(['address', 'certificate', 'fleet', 'image', 'network', 'package', 'route', 'scale', 'user', 'vm'])
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is no such command; HIVE_CLI_ROLE when that is unknown */
 export async function findRoleCommand (
