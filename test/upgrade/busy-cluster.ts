@@ -169,8 +169,8 @@ export class BusyCluster {
 
   async #addTeam (): Promise<void> {
     const { hosts } = this
-    await hosts.hivemind('person', 'add', 'ann', '--permission', 'operator')
-    const token = ['access-token', 'create', 'laptop', '--person', 'ann', '--permission', 'operator']
+    await hosts.hivemind('person', 'add', 'ann', '--permission', 'admin')
+    const token = ['access-token', 'create', 'laptop', '--person', 'ann', '--permission', 'admin']
     this.accessToken = (await hosts.hivemind(...token)).trim()
     await this.#setSecret('app-token', 'app', APP_TOKEN)
     mkdirSync(this.path('app'))

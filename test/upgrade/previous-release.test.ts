@@ -218,7 +218,9 @@ step('the other nodes are upgraded, and all data is complete', async t => {
 step('secrets, people, names and users still work', async t => {
   t.equal((await json('new', 'b', 'app token')).item, APP_TOKEN)
   const [, , , machine = ''] = fleet.agents.keys() // On a voter, root needs no token.
-  t.match(await hivemind('new', machine, ['auth', 'whoami'], { HIVEMIND_TOKEN: cluster.accessToken }), /person:ann/)
+  await hivemind('new', machine, ['node', 'tag', 'a', 'zone=ams'], { HIVEMIND_TOKEN: cluster.accessToken })
+  await until('the change of ann', async () =>
+    /member-tagged/.test(await hivemind('new', 'a', ['log', 'search', '--actor', 'person:ann', '-o', 'json'])))
   for (const node of ['a', 'b']) {
     const resolver = new Resolver({ timeout: 5_000 })
     resolver.setServers([`${cluster.ip(node)}:7453`])
