@@ -236,9 +236,10 @@ t.test('hivemind-lite shows everything, healthy and degraded, with its age', asy
   const { name, dataDir } = await fleet.leader()
   const looks = ['status', 'nodes', 'log', 'health', 'who-leads', 'version']
   await Promise.all(looks.map(async word => {
-    const { code, stdout } = await lite([word, '--data-dir', dataDir])
+    const { code, stdout, stderr } = await lite([word, '--data-dir', dataDir])
     t.equal(code, word === 'health' ? 1 : 0, `${word}: d is stopped, which is a warning`)
-    if (word !== 'health' && word !== 'version') t.match(stdout, /as of .* ago, index \d+/)
+    if (word !== 'health' && word !== 'version')
+      t.match(word === 'who-leads' ? stderr : stdout, /as of .* ago, index \d+/)
     t.match(JSON.parse((await lite([word, '--json', '--data-dir', dataDir])).stdout), { apiVersion: 'hivemind/v1' })
   }))
   const voters = (await fleet.agent(name).client.call('control-plane-list')).items.map(peer => peer.name)

@@ -80,6 +80,10 @@ t.test('a write prints its position, and the log has its reason', async t => {
   t.match((await json('log', 'show', String(item.index))).item, { txid: item.txid, reason: 'it is hot' })
 })
 
+t.test('a value that the role refuses is named by its option', async t => {
+  t.match(await hivemind('pool', 'add', 'east', '--fill', '1.5s'), { code: 2, stderr: /--fill: .*expected int.* \(in s\)/ })
+})
+
 t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
   t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
   t.match(await hivemind('pool', 'add', 'north', '--dry-run'), { stderr: /HIVE_KEY_TAKEN/ })

@@ -143,7 +143,7 @@ t.test('a leaking role is stopped without harm to its agent; new versions are ro
   const { client } = fleet.agent('d')
   const { agent: before } = await client.status()
   const leaks = versioned('1.0.0', 'const all = []; for (;;) all.push(new Array(1e6).fill(all.length))')
-  ok(await fleet.run('a', ['role', 'enable', leaks, '--on', 'c,d']))
+  t.match(await fleet.run('a', ['role', 'enable', leaks, '--on', 'c,d']), { code: 10, stderr: /is not ready on/ })
   await until('its crash loop', async () => ((await shown('d', 'versioned')).here?.crashes ?? 0) >= 3)
   t.match(ok(await fleet.run('d', ['role', 'list'])).stdout, /versioned +1\.0\.0 .*crash loop, \d+ times/)
   const sick = await fleet.run('d', ['role', 'doctor', 'versioned'])

@@ -62,7 +62,8 @@ t.test('a secret reaches the role on every node, and each change of it', async t
   const directory = join(fleet.directory, 'role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
-  await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })])
+  t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]),
+    { stderr: /starts when it gets a secret: hivemind secret set token --roles fleet/ })
   await until('the role misses the secret', async () =>
     (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"'))
 

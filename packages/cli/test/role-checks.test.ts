@@ -13,7 +13,7 @@ const HERE: NonNullable<Role['here']> = {
   againMs: null,
   reconciledIndex: 9,
   problem: '',
-  missingPackages: [],
+  missingPackages: [], missingSecrets: [],
   report: '',
   reconcilingMs: 0,
   rssBytes: 80_000_000,

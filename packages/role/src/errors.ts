@@ -51,7 +51,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_ASK: {
     about: 'The role has no such request, or its input is invalid.',
-    hint: 'The README of the role lists its requests.',
+    hint: 'Correct what the message names. It lists the requests of the role if this one is unknown.',
     exit: 2, status: 400, ...FINAL
   },
   HIVE_ROLE_FORBIDDEN: {

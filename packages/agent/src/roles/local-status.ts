@@ -17,10 +17,12 @@ export interface LocalRoleStatus {
   readonly problem: string
   readonly report: string
   readonly rssBytes: number
-  /** The revision of the role that its process runs. Agents of 0.1.1 send neither this nor `missingPackages`. */
+  /** The revision of the role that its process runs. Agents of 0.1.1 send neither this nor the next two. */
   readonly revision?: number
   /** System packages that it needs and this node lacks. */
   readonly missingPackages?: readonly string[]
+  /** Secrets that it asked for and did not get. It may work without them. */
+  readonly missingSecrets?: readonly string[]
   /** Its last lines of output. */
   readonly words: readonly string[]
 }

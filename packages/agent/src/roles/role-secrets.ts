@@ -65,6 +65,12 @@ export class RoleSecrets {
     return changed.length > 0
   }
 
+  /** Secrets that the role asked for, and that do not exist or are not for it. */
+  missing (role: string): string[] {
+    const { secrets } = this.#needs.control()
+    return [...this.#told.get(role)?.keys() ?? []].filter(name => secrets.get(name)?.roles.includes(role) !== true)
+  }
+
   forget (role: string): void { this.#told.delete(role) }
 }
 

@@ -171,7 +171,11 @@ export class Roles {
     this.#stopping.delete(name)
   }
 
-  localStatus (name: string): LocalRoleStatus | null { return this.#supervisors.get(name)?.localStatus() ?? null }
+  localStatus (name: string): LocalRoleStatus | null {
+    const status = this.#supervisors.get(name)?.localStatus()
+    return status === undefined ? null : { ...status, missingSecrets: this.#secrets.missing(name) }
+  }
+
   cleanupProblem (name: string): string { return this.#footprint.problemOf(name) }
 
   /** Send a request to a role that works here. @throws {HivemindError} as `RoleSupervisor.ask` */

@@ -24,6 +24,7 @@ export const roleHere = z.object({
   rssBytes: count,
   revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
   missingPackages: words.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
+  missingSecrets: words.default([]).meta({ description: 'Secrets that it asked for and did not get.' }),
   words: words.meta({ description: 'The latest lines of output.' })
 }).meta({ id: 'RoleHere' })
 export type RoleHere = z.output<typeof roleHere>

@@ -25,4 +25,3 @@ export type ServedInstance = z.output<typeof servedInstance>
 
 /** The request to the agent. Null withdraws the instance. */
 export const serveRequest = z.strictObject({ service: label, instance: servedInstance.nullable() })
-export type ServeRequest = z.output<typeof serveRequest>

@@ -23,8 +23,8 @@ const byNode = (one: { readonly node: string }, other: { readonly node: string }
 
 const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE_MS)
 
-export const hereOf = ({ words, missingPackages = [], ...status }: LocalRoleStatus): RoleHere =>
-  ({ ...status, words: [...words], missingPackages: [...missingPackages] })
+export const hereOf = ({ words, missingPackages = [], missingSecrets = [], ...status }: LocalRoleStatus): RoleHere =>
+  ({ ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets] })
 
 export const listRoleNodes: Handler<'role-nodes'> = async call => {
   const { params: { name }, query: { on }, node } = call

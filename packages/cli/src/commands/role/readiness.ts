@@ -11,7 +11,7 @@ const SETTLE_MS = 5_000
 const installLine = (packages: readonly string[]): string => `apt-get install ${packages.join(' ')}`
 
 export interface Verdict {
-  /** `absent`: no node can run it yet. */
+  /** `absent`: it waits for what a later command brings: a node, another role, or a secret. */
   readonly state: 'ready' | 'starting' | 'failing' | 'absent'
   /** Whether waiting cannot change it. */
   readonly isFinal: boolean
@@ -43,6 +43,9 @@ export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
   const unready = current.filter(({ here }) => here?.state !== 'ready')
   if (unready.length === 0 && nodes.length > 0)
     return { state: 'ready', isFinal: true, lines: asked.length === 0 ? [] : [`${name} is ready on ${namesOf(asked)}`] }
+  const [secret] = unready.map(secretAwaitedOn)
+  if (secret !== undefined && unready.every(row => secretAwaitedOn(row) !== undefined))
+    return { state: 'absent', isFinal: true, lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --roles ${name}`] }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
   return {
     state: failing.length > 0 ? 'failing' : 'starting', isFinal: unready.some(({ here }) => here?.state === 'refused'),
@@ -53,6 +56,10 @@ export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
 
 const reasonOf = ({ here, problem }: RoleNode): string =>
   problem ?? (here?.problem || (here?.crashes ? here.lastEnd : here?.report) || 'it is starting')
+
+/** A role may ask for a secret that it can do without, so only one that it complains about counts. */
+const secretAwaitedOn = (row: RoleNode): string | undefined =>
+  row.here?.missingSecrets?.find(secret => reasonOf(row).includes(secret))
 
 const namesOf = (nodes: readonly RoleNode[]): string =>
   nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
@@ -75,7 +82,7 @@ async function look (client: Client, name: string): Promise<{ role: Role, nodes:
 
 /**
  * @param enabled - the role, and the revision that was written
- * @returns ok if the role is ready, or no node can run it yet; partial if it fails; timeout if it is still starting
+ * @returns ok if the role is ready, or waits for a later command; partial if it fails; timeout if it is still starting
  */
 export async function awaitReady (
   context: Context, { name, revision }: Pick<Role, 'name' | 'revision'>, waitMs: number

@@ -9,7 +9,7 @@ import type { Context } from '../context.ts'
 import { usageError } from '../options.ts'
 import { answerTextOf, refusedIn } from './answer-text.ts'
 import { answerResult, onOption, showAnswer } from './answers.ts'
-import { type Field, inputOf, listedOptions, nameOptions, unlistedOptions } from './options.ts'
+import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 import { type SendOptions, sendCommand } from './requests.ts'
 import { runTerminal } from './terminal.ts'
 
@@ -45,6 +45,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
         await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
       const reason = 'reason' in standard ? given['reason'] : undefined
       return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun })
+        .catch((error: unknown) => { throw inTermsOfOptions(error, `${role} ${command.ask}: `, named) })
     }
   }
 }

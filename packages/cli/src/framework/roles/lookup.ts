@@ -32,39 +32,36 @@ export async function findRoleCommand (
   const word = isOurs ? first.word.slice(OURS.length) : first.word
   const ours = await commandsUnder(word)
   const shipped = matchIn(ours, word, second?.word)
-  const { enabled = null, team = NO_COMMANDS } = await withEnabledRoles(location, io, async (enabled, client) => {
+  const known = await withEnabledRoles(location, io, async (enabled, client) => {
     const isSettled = isOurs ||
       (OLD_WORDS.has(word) && enabled.shipped.includes(shipped?.role ?? '') && !enabled.team.includes(word))
     const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
       matchIn(commands, word, second.word) !== undefined || !silent.some(({ role }) => role === word)
     return { enabled, team: await listTeamCommands(client, isSettled ? [] : enabled.team, isEnough) }
-  }) ?? {}
+  })
+  const team = known instanceof HivemindError ? NO_COMMANDS : known.team
   const theirs = team.commands.filter(({ name }) => name.startsWith(`${word} `))
   const own = matchIn(theirs, word, second?.word)
   if (own === undefined && second !== undefined) refuseIfUnknown(`${word} ${second.word}`, shipped, team, theirs)
-  const command = own ?? (shipped === undefined ? undefined : explainingRole(shipped, enabled))
+  const command = own ?? (shipped && guarded(shipped, known, isOurs || OLD_WORDS.has(word)))
   const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
   if (command !== undefined) return { type: 'command', command, rest }
-  const commands = [
-    ...theirs,
-    ...ours.map(one => (theirs.some(({ name }) => name === one.name) ? spelledOurs(one) : one))
-  ]
-  if (commands.length === 0)
-    throw usageError(
-      `there is no command "${first.word}"${didYouMean(word, firstWords())}`,
-      'Show all commands: hivemind help.'
-    )
-  if (second === undefined) return { type: 'group', name: word, commands, rest }
-  const verbs = [...new Set(commands.map(({ name }) => name.split(' ')[1] ?? ''))]
-  throw usageError(`there is no command "${word} ${second.word}"${didYouMean(second.word, verbs)}`,
-    `Its commands: ${verbs.join(', ')}.`)
+  const isTaken = ({ name }: AnyCommand): boolean => theirs.some(one => one.name === name)
+  const commands = [...theirs, ...ours.map(one => isTaken(one) ? { ...one, name: OURS + one.name } : one)]
+  if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
+  throw unknownCommand(first.word, second?.word ?? '', commands)
+}
+
+function unknownCommand (word: string, verb: string, under: readonly AnyCommand[]): HivemindError {
+  const verbs = [...new Set(under.map(({ name }) => name.split(' ')[1] ?? ''))]
+  return verbs.length === 0
+    ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show all commands: hivemind help.')
+    : usageError(`there is no command "${word} ${verb}"${didYouMean(verb, verbs)}`, `Its commands: ${verbs.join(', ')}.`)
 }
 
 const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyCommand | undefined =>
   [`${word} ${verb}`, `${word} ${VERBS[verb]}`, word]
     .flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
-
-const spelledOurs = (command: AnyCommand): AnyCommand => ({ ...command, name: OURS + command.name })
 
 /** A role that does not answer may have this command; ours must not run in its place. */
 function refuseIfUnknown (
@@ -79,22 +76,27 @@ function refuseIfUnknown (
     shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${OURS}${name}` }))
 }
 
-/** The role may have been enabled a moment ago on another node, so the agent is asked in any case. */
-function explainingRole (command: AnyCommand, enabled: Enabled | null): AnyCommand {
-  const { name, role } = command
-  if (role === undefined || enabled === null || enabled.shipped.includes(role)) return command
-  const off = usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
-    `Enable it with: ${enableCommandOf(role)}`)
-  return {
-    ...command,
-    async run (given, context) {
-      if (enabled.team.includes(role))
-        throw usageError(`"hivemind ${name}" needs the shipped role ${role}; a role of your own has that name`)
-      return await command.run(given, context).catch((error: unknown) => {
-        throw error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE' ? off : error
-      })
-    }
+/**
+ * Our command, which says so when its role is off. Its help needs no agent.
+ *
+ * @param isCertain - whether it is meant even if the commands of the team are unknown
+ */
+function guarded (
+  command: AnyCommand, known: { readonly enabled: Enabled } | HivemindError, isCertain: boolean
+): AnyCommand {
+  const { name, role = '' } = command
+  const run: AnyCommand['run'] = async (given, context) => {
+    if (known instanceof HivemindError) return isCertain ? await command.run(given, context) : Promise.reject(known)
+    const { shipped, team } = known.enabled
+    if (team.includes(role)) throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
+    // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
+    return await command.run(given, context).catch((error: unknown) => {
+      if (shipped.includes(role) || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
+      throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
+        `Enable it with: ${enableCommandOf(role)}`)
+    })
   }
+  return { ...command, run }
 }
 
 /** The options that say where the agent is, among those of a command that is not known yet. */

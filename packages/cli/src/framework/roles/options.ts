@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { RoleCommands } from '@hivemind/api'
-import { parseDuration, parseSize } from '@hivemind/base'
+import { HivemindError, parseDuration, parseSize } from '@hivemind/base'
 import type { OptionRow, OptionTable } from '../command.ts'
 import { jsonArgument, readText } from '../input.ts'
 import { globalOptions, parsedBy, usageError } from '../options.ts'
@@ -139,4 +139,21 @@ function numberOf (text: string, unit: Unit | undefined, name: string): number {
     return Number(text)
   if (isPlain) throw new SyntaxError(`a number with a unit, such as ${text}${unit.sign}`)
   return (unit.value === 'TIME' ? parseDuration(text) : parseSize(text)) / unit.one
+}
+
+/**
+ * An error about a field of the input, with the name of its option instead.
+ *
+ * @param prefix - how the role begins such a message
+ */
+export function inTermsOfOptions (error: unknown, prefix: string, options: readonly FieldOption[]): unknown {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK' || !error.message.startsWith(prefix))
+    return error
+  const [, name, problem] = /^([\w-]+)[^:]*: (.*)/s.exec(error.message.slice(prefix.length)) ?? []
+  const { field, names } = options.find(option => option.field.name === name) ?? {}
+  const unit = field === undefined ? undefined : unitOf(field)
+  const message = names === undefined
+    ? error.message
+    : `--${names[0]}: ${problem}${unit === undefined ? '' : ` (in ${unit.sign})`}`
+  return new HivemindError({ ...error.details, message, hint: 'Add --help to see how to use the command.' })
 }

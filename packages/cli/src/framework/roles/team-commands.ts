@@ -30,10 +30,10 @@ export interface TeamCommands {
 }
 export const NO_COMMANDS: TeamCommands = { commands: [], silent: [] }
 
-/** @returns null when no agent tells which roles are enabled */
+/** @returns the error when no agent tells which roles are enabled */
 export async function withEnabledRoles<Result> (
   location: Location, io: CommandIo, use: (enabled: Enabled, client: Client) => Promise<Result>
-): Promise<Result | null> {
+): Promise<Result | HivemindError> {
   let client: Client | undefined
   try {
     const found = findAgent(location, io.env)
@@ -43,7 +43,7 @@ export async function withEnabledRoles<Result> (
       Object.groupBy(items, ({ source }) => shippedRoleAt(source) === undefined ? 'team' : 'shipped')
     return await use({ shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name) }, client)
   } catch (error) {
-    if (error instanceof HivemindError) return null
+    if (error instanceof HivemindError) return error
     throw error
   } finally { client?.close() }
 }
@@ -82,9 +82,7 @@ export async function listTeamCommands (
 }
 
 /** For the help and for completion; none without an agent. */
-export const allTeamCommands = async (location: Location, io: CommandIo): Promise<readonly AnyCommand[]> =>
-  (await withEnabledRoles(
-    location,
-    io,
-    async ({ team }, client) => (await listTeamCommands(client, team)).commands
-  )) ?? []
+export async function allTeamCommands (location: Location, io: CommandIo): Promise<readonly AnyCommand[]> {
+  const found = await withEnabledRoles(location, io, async ({ team }, client) => await listTeamCommands(client, team))
+  return found instanceof HivemindError ? [] : found.commands
+}
