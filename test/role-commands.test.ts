@@ -81,7 +81,10 @@ t.test('a write prints its position, and the log has its reason', async t => {
 })
 
 t.test('a value that the role refuses is named by its option', async t => {
-  t.match(await hivemind('pool', 'add', 'east', '--fill', '1.5s'), { code: 2, stderr: /--fill: .*expected int.* \(in s\)/ })
+  t.match(await hivemind('pool', 'add', 'east', '--fill', '1.5s'), {
+    code: 2,
+    stderr: /--fill: .*expected int.* \(in s\)/
+  })
 })
 
 t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
@@ -137,6 +140,9 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
   })
   await out('role', 'disable', 'pump', '--yes')
+  const idle = write('tap', `config: z.object({}), select: () => 0, ready: () => false,
+    reconcile (_view, { report }) { report('it has no basin') }`)
+  t.match(await hivemind('role', 'enable', idle, '--on', 'a'), { code: 0, stderr: /not ready on a: it has no basin/ })
 })
 
 t.test('what only reads the log works while the holder is frozen or gone', async t => {
@@ -147,6 +153,7 @@ t.test('what only reads the log works while the holder is frozen or gone', async
   await fleet.kill('a') // It forgets the commands of the role.
   await fleet.start('a')
   t.match(await hivemind('pool', 'list'), expected)
+  t.match(await json('pool', 'list'), { fromLog: true })
   t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /there is no basin east/ })
   t.match(await hivemind('pool', 'level', '--timeout', '2s'), { stderr: /HIVE_ROLE_ELSEWHERE/ })
 })

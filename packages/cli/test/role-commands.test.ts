@@ -7,7 +7,7 @@ import t from 'tap'
 import { ALIASES } from '../src/framework/command-lookup.ts'
 import { globalOptions } from '../src/framework/options.ts'
 import { commandOf } from '../src/framework/roles/commands.ts'
-import { type Answers, problem, teamRole } from './answering.ts'
+import { type Answers, problem, role, teamRole } from './answering.ts'
 import { withAgent } from './with-agent.ts'
 
 t.test('aliases are reserved words, and no release reserves another one', async t => {
@@ -139,4 +139,31 @@ t.test('a command continues at another role, on the node that the first one name
   t.match(failed, { exit: full.exit, out: '', err: /the disk is full/ })
   t.notOk(failed.asked.some(({ params }) => params['name'] === 'placement'), 'the second role is not asked')
   t.match(await withAgent(t, answer(stored), [...words, '--on', 'all']), { exit: 2, err: /works on one node/ })
+})
+
+const DELETE = {
+  name: 'user delete', about: 'Delete.', examples: [], ask: 'drop', reads: false, arguments: [], columns: [], fields: []
+}
+const ldap = role('ldap', { source: { type: 'path', at: '/opt/ldap' } })
+const answered = { 'role-ask': () => ({ item: { role: 'ldap', ask: 'drop', answer: {} } }) }
+
+t.test('a command of the team comes before an alias of ours', async t => {
+  const answers = {
+    ...teamRole('ldap', [DELETE]),
+    ...answered,
+    'role-list': () => ({ items: [role('accounts'), ldap] })
+  }
+  t.match((await withAgent(t, answers, ['user', 'delete'])).asked.at(-1), { params: { name: 'ldap', ask: 'drop' } })
+})
+
+t.test('while the commands of a team are unknown, a new word of ours changes nothing', async t => {
+  const answers: Answers = {
+    ...answered, 'role-list': () => ({ items: [role('fleet'), ldap] }),
+    'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) }),
+    'role-look': () => ({ item: { role: 'fleet', ask: 'pool-list', answer: [] } })
+  }
+  t.match(await withAgent(t, answers, ['pool', 'remove', 'web']), { err: /HIVE_CLI_ROLE.*hivemind hive:pool remove/s })
+  t.match(await withAgent(t, answers, ['hive:pool', 'remove', 'web']), { exit: 0 })
+  t.match(await withAgent(t, answers, ['pool', 'remove', '--help']), { exit: 0 })
+  t.match(await withAgent(t, answers, ['pool', 'list']), { exit: 0, err: /may be a command of the role ldap/ })
 })

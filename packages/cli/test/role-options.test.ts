@@ -102,3 +102,7 @@ t.test('a removal asks on a terminal only', async t => {
   t.match(err, /HIVE_CLI_UNCONFIRMED/)
   t.notOk(asked.some(({ route }) => route === 'role-ask'))
 })
+
+t.test('a size is rounded up to the unit of its field', async t => {
+  t.strictSame(read('--body', '512MB'), { bodyMiB: 489 })
+})

@@ -36,7 +36,7 @@ export class ProgramError extends Error implements Ending {
   readonly stderr: string
 
   constructor (program: string, ending: Ending) {
-    const complaint = ending.stderr.trim().replace(/\s*\n\s*/g, '; ').slice(-COMPLAINT_MAX)
+    const complaint = (ending.stderr.trim() || ending.stdout.trim()).replace(/\s*\n\s*/g, '; ').slice(-COMPLAINT_MAX)
     super(`${basename(program)} ${endingText(ending)}${complaint === '' ? '' : `: ${complaint}`}`)
     this.exitCode = ending.exitCode
     this.signal = ending.signal

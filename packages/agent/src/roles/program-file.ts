@@ -29,7 +29,7 @@ const FILE = 'program.json'
 export function saveProgram (home: string, state: ProgramState): void {
   mkdirSync(home, { recursive: true, mode: 0o700 })
   const path = join(home, FILE)
-  replaceFileSync(path, JSON.stringify(state))
+  replaceFileSync(path, JSON.stringify(state), { durable: false })
 }
 
 /** @returns null for a directory of another kind of process, or an unreadable file */

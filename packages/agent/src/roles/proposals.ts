@@ -4,10 +4,11 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import type { NodeId } from '@hivemind/base'
-import { type Control, type Draft, errorFromCode, precheck } from '@hivemind/control'
+import type { NodeId, WallMs } from '@hivemind/base'
+import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import type { MembershipNeeds } from './membership.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 
 export interface ProposalsNeeds {
@@ -135,11 +136,12 @@ function draftOf (
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites = (
-  { self, control }: Pick<ProposalsNeeds, 'self'> & { readonly control: () => Readonly<Control> }
+  { self, control, now }: Pick<ProposalsNeeds, 'self'> & Pick<MembershipNeeds, 'now'> & { control: () => Control }
 ): RoleRequestHandler => ({ role, fence }, input): BatchAnswer => {
   const { facts, cause } = batchInput.parse(input)
   return facts.map(fact => {
-    const error = precheck(control(), draftOf(self, role.id, { fence, fact, cause }))
+    const draft = draftOf(self, role.id, { fence, fact, cause })
+    const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now() as WallMs)
     return error === null
       ? { index: control().appliedIndex, term: 0, epoch: 0 }
       : { code: error.code, message: error.message.slice(0, 1_000) }

@@ -11,6 +11,8 @@ import type { RoleRequests } from './role-requests.ts'
 import { StateUpdates, type Topics } from './state-updates.ts'
 
 const IDLE_MS = 60_000
+/** For so long a process that could not load its role is not started again. */
+const FAILED_MS = 10_000
 
 export interface StandbyNeeds {
   readonly control: () => Readonly<Control>
@@ -53,7 +55,8 @@ class StandbyProcess {
   readonly #loaded = Promise.withResolvers<void>()
   readonly #timer: NodeJS.Timeout
   /** Requests send the state one after the other, so that each sees all of it. */
-  #updating = Promise.resolve()
+  #updating = this.#loaded.promise
+  #isLoaded = false
   #notifyDrained = (): void => {}
 
   constructor (role: Role, watches: Role['watches'], needs: StandbyNeeds, ended: () => void) {
@@ -61,13 +64,14 @@ class StandbyProcess {
     this.#watches = watches
     this.#needs = needs
     const end = (reason: string): void => {
-      ended()
+      if (this.#isLoaded) ended()
+      else setTimeout(ended, FAILED_MS).unref()
       clearTimeout(this.#timer)
       this.#loaded.reject(new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', reason)))
       this.#notifyDrained()
       this.#calls.failAll()
     }
-    this.#loaded.promise.catch(() => {}) // Each request reports it.
+    this.#loaded.promise.then(() => { this.#isLoaded = true }, () => {}) // Each request reports a failure.
     this.#process = needs.start(role, {
       received: message => this.#receive(message), drained: () => this.#notifyDrained(), exited: end
     })
@@ -84,14 +88,15 @@ class StandbyProcess {
         .then(async reply => (await this.#process).send(reply))
   }
 
+  /** @throws {HivemindError} as `PendingCalls.call` does, also when the role cannot be loaded */
   async ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown> {
-    this.#timer.refresh()
-    await this.#loaded.promise
-    const process = await this.#process
-    this.#updating = this.#updating.then(async () => await this.#sendUpdates(process))
-    await this.#updating
-    return await this.#calls.call(`role ${this.#role.id}`, id =>
-      process.send({ type: 'ask', id, ask, input, readsOnly, right: 'none', standby: true }), deadlineMs)
+    if (this.#isLoaded) this.#timer.refresh()
+    const updated = this.#updating.then(async () => await this.#sendUpdates(await this.#process))
+    this.#updating = updated
+    return await this.#calls.call(`role ${this.#role.id}`, id => { // Its time limit includes the start of the process.
+      const message = { type: 'ask', id, ask, input, readsOnly, right: 'none', standby: true } as const
+      updated.then(async () => (await this.#process).send(message), () => this.#calls.failAll())
+    }, deadlineMs)
   }
 
   async #sendUpdates (process: RoleProcess): Promise<void> {

@@ -10,20 +10,20 @@ export interface Result {
   readonly kind: string
   readonly item?: unknown
   readonly items?: readonly unknown[]
-  /** Where a role's command is in the log. */
-  readonly written?: unknown
+  /** Further fields of the envelope. */
+  readonly more?: Readonly<Record<string, unknown>>
   readonly meta?: unknown
   readonly text: (style: Style) => string
 }
 
 /** The versioned envelope of JSON output. */
-export function envelopeOf ({ kind, item, items, written, meta }: Result): Record<string, unknown> {
+export function envelopeOf ({ kind, item, items, more, meta }: Result): Record<string, unknown> {
   return {
     apiVersion: API_VERSION,
     kind,
     ...(item === undefined && items !== undefined ? {} : { item }),
     ...(items === undefined ? {} : { items }),
-    ...(written === undefined ? {} : { written }),
+    ...more,
     ...(meta === undefined ? {} : { meta })
   }
 }

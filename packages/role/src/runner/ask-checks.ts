@@ -51,7 +51,7 @@ export function askError (error: unknown): HivemindError {
   if (error instanceof HivemindError) return error
   // A role with a copy of this package has a class of its own.
   const { details } = (error ?? {}) as Partial<HivemindError>
-  return details?.code === 'HIVE_ROLE_DECLINED'
+  return details?.code === 'HIVE_ROLE_DECLINED' || details?.code === 'HIVE_ROLE_INCOMPLETE'
     ? new HivemindError(details)
     : roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
 }

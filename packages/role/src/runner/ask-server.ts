@@ -1,5 +1,6 @@
 /** Answers the requests that the agent passes to the role, and its own ones about them. */
 import { EXIT } from '@hivemind/base'
+import { roleError } from '../context/context.ts'
 import {
   CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, NEXT_VALUES, ROLE_LINE_MAX, resource
 } from '../protocol.ts'
@@ -49,6 +50,7 @@ export class AskServer {
       ...terms, signal: cancel.signal, wrote: position => { writes.written = position }
     })
     if (!isStream(answer)) return answer
+    if (terms.standby === true) throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder streams the answer to "${ask}"`)
     this.#streams.open(id, answer, cancel, revoked, writes)
     return STREAMS
   }

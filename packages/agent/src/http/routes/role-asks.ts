@@ -8,6 +8,7 @@ import type { FromNode } from '../../roles/reach/role-reach.ts'
 import { problemOf } from '../problem.ts'
 import { accepts, type Call, type Handler, one, Streamed } from '../service.ts'
 import { catchUp, memberNamed } from '../write-commands.ts'
+import { isFromLog } from './role-nodes.ts'
 
 const NDJSON = 'application/x-ndjson'
 /** A streamed answer that is collected into one response. */
@@ -71,7 +72,8 @@ async function partsOf (call: AnyCall, { on, ...request }: Request, signal: Abor
   const name = request.reason === undefined && request.dryRun !== true ? 'role-ask' : ASK_WITH_TERMS
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()
-  if (on === undefined && request.readsOnly) return reach.query(input, deadlineMs, signal)
+  if (on === undefined && request.readsOnly && isFromLog(node.control().roles.get(role), ask))
+    return reach.query(input, deadlineMs, signal)
   if (on === undefined) return reach.askSoon(role, name, input, deadlineMs, signal)
   if (on === 'all') return reach.askAll(role, name, input, deadlineMs, signal)
   const { id } = await memberNamed(call, on)

@@ -1,6 +1,7 @@
 /** What the nodes of a role tell about it: its processes, the facts that it publishes, and its commands. */
 import { errorOf, type RoleCommands, type RoleFacts, type RoleHere, type RoleNode } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/control'
 import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import type { LocalRoleStatus } from '../../roles/local-status.ts'
@@ -78,6 +79,12 @@ export const listRoleFacts: Handler<'role-facts'> = async call => {
 
 /** Commands by role. They change with its version only, and are known while it moves to another node. */
 const known = new Map<string, { readonly of: string, readonly commands: RoleCommands['commands'] }>()
+
+/** Whether a command of a role says that an ask can be answered from the log. For no other is a process started. */
+export function isFromLog (role: Role | undefined, ask: string): boolean {
+  const commands = role === undefined ? [] : (shippedRoleAt(role.source) ?? known.get(role.id))?.commands ?? []
+  return commands.some(command => command.ask === ask && command.fromLog === true)
+}
 
 async function commandsOf (call: Call<'command-list'>, role: Role): Promise<RoleCommands> {
   const of = `${role.revision} ${role.version} ${role.source.at}`

@@ -33,8 +33,8 @@ const TRIES_MAX = 4
 /** A role whose node has crashed works elsewhere after some five seconds. */
 const MOVE_MS = 8_000
 const RETRY_MS = 100
-/** For so long a query waits for a holder on a node that can be reached, before it is answered from the log. */
-const HOLDER_MS = 3_000
+/** For so long a query waits for a role that does not work on its node, before it is answered from the log. */
+const RESTART_MS = 1_000
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
@@ -82,9 +82,9 @@ export class RoleReach {
     throw last
   }
 
-  /** As `askAny`, but wait for a role that starts, or moves to another node. */
+  /** As `askAny`, but wait for a role that starts, or moves. @param missed - called whenever no role got it */
   async * askSoon<Part> (
-    role: string, name: string, input: object, deadlineMs: number, signal: AbortSignal
+    role: string, name: string, input: object, deadlineMs: number, signal: AbortSignal, missed = (): void => {}
   ): AsyncGenerator<FromNode<Part>, void, void> {
     const endMs = performance.now() + Math.min(deadlineMs * 0.8, MOVE_MS)
     for (;;) {
@@ -99,25 +99,40 @@ export class RoleReach {
         const isMoving = !answered && isElsewhere(error) && this.#needs.control().roles.has(role)
         if (!isMoving || performance.now() > endMs) throw error
       }
+      missed()
       await delay(RETRY_MS, undefined, { signal })
     }
   }
 
-  /** As `askSoon` for a query. If no holder answers soon and the role can, it answers on this node from the log. */
+  /** As `askSoon`, for a query that the role can answer from the log: it does so here if no holder answers. */
   async * query (
     request: { readonly role: string, readonly ask: string, readonly input: unknown }, deadlineMs: number,
     signal: AbortSignal
   ): AsyncGenerator<FromNode<AnswerPart>, void, void> {
     const { self, control } = this.#needs
+    const { role, ask, input } = request
     const [answered, needless] = [new AbortController(), new AbortController()]
+    const endMs = performance.now() + deadlineMs
+    let dueMs = endMs - deadlineMs / 2
+    const missed = (): void => {
+      dueMs = Math.min(dueMs, performance.now() + RESTART_MS)
+    }
     const parts = this.askSoon<AnswerPart>(
-      request.role, 'role-ask', request, deadlineMs, AbortSignal.any([signal, needless.signal]))
-    const isHeld = this.#holdersOf(request.role).some(id => !isUnreachable(control(), id))
-    const standby = delay(isHeld ? Math.min(HOLDER_MS, deadlineMs / 3) : 0, null, { signal: answered.signal })
-      .then(async () => ({ answer: await this.askStandby(request.role, request.ask, request.input, deadlineMs) }))
-      .catch((error: unknown) => error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' ? error : null)
+      role,
+      'role-ask',
+      request,
+      deadlineMs,
+      AbortSignal.any([signal, needless.signal]),
+      missed
+    )
+    const standby = (async () => {
+      while (performance.now() < dueMs && this.#holdersOf(role).some(id => !isUnreachable(control(), id)))
+        await delay(RETRY_MS, null, { signal: answered.signal })
+      return { answer: await this.askStandby(role, ask, input, endMs - performance.now()) }
+    })().catch((error: unknown) => error instanceof HivemindError && error.code === 'HIVE_ROLE_DECLINED' ? error : null)
     const first = parts.next().catch(async (error: unknown) => {
       if (!isSilent(error)) throw error
+      dueMs = 0
       return await standby ?? Promise.reject(error)
     }).finally(() => answered.abort())
     const found = await Promise.race([first, standby.then(async one => one ?? await first)])

@@ -34,7 +34,7 @@ const POLL_MS = 150
 const SEVERAL = /^[^=,]+=[^=,]*(,\s*([^=,]+=[^,]*)?)+$/
 
 export const settingsOf = (given: readonly string[] = []): Record<string, string> =>
-  parsePairs('--set', given.flatMap(text => text === '' || SEVERAL.test(text) ? splitWords(text) : [text]))
+  parsePairs('--set', given.flatMap(text => text === '' || SEVERAL.test(text) ? splitWords(text) : [text.trimStart()]))
 
 /** `index 812  term 3 ...`, or a note about the dry run. */
 export const processPositionText = (style: Style, location: Written | null): string =>

@@ -14,7 +14,7 @@ const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ compan
 export const roleEnable = defineCommand({
   name: 'role enable',
   about: 'Enable a role, or change its settings, nodes or version.',
-  details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10. If no node matches ' +
+  details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
     'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
     'single ones. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
     'need it. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +

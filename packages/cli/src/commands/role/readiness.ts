@@ -11,7 +11,7 @@ const SETTLE_MS = 5_000
 const installLine = (packages: readonly string[]): string => `apt-get install ${packages.join(' ')}`
 
 export interface Verdict {
-  /** `absent`: it waits for what a later command brings: a node, another role, or a secret. */
+  /** `absent`: it waits for what a later command brings: a node, another role, a secret or a resource. */
   readonly state: 'ready' | 'starting' | 'failing' | 'absent'
   /** Whether waiting cannot change it. */
   readonly isFinal: boolean
@@ -43,19 +43,35 @@ export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
   const unready = current.filter(({ here }) => here?.state !== 'ready')
   if (unready.length === 0 && nodes.length > 0)
     return { state: 'ready', isFinal: true, lines: asked.length === 0 ? [] : [`${name} is ready on ${namesOf(asked)}`] }
+  return judgeUnready(name, unready)
+}
+
+function judgeUnready (name: string, unready: readonly RoleNode[]): Verdict {
   const [secret] = unready.map(secretAwaitedOn)
   if (secret !== undefined && unready.every(row => secretAwaitedOn(row) !== undefined))
-    return { state: 'absent', isFinal: true, lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --roles ${name}`] }
+    return {
+      state: 'absent',
+      isFinal: true,
+      lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --roles ${name}`]
+    }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
+  // Only a change of its view makes a role reconcile again that has done all it can.
+  const isIdle = unready.length > 0 &&
+    unready.every(({ here }) => here?.state === 'working' && here.reconciledIndex > 0 && here.reconcilingMs === 0)
   return {
-    state: failing.length > 0 ? 'failing' : 'starting', isFinal: unready.some(({ here }) => here?.state === 'refused'),
-    lines: [...Map.groupBy(failing.length > 0 ? failing : unready, reasonOf)]
-      .map(([reason, rows]) => `${name} is not ready on ${namesOf(rows)}: ${reason}`)
+    state: failing.length > 0 ? 'failing' : isIdle ? 'absent' : 'starting',
+    isFinal: unready.some(({ here }) => here?.state === 'refused'),
+    lines: [...Map.groupBy(failing.length > 0 ? failing : unready, reasonOf)].map(
+      ([reason, rows]) => `${name} is not ready on ${namesOf(rows)}: ${reason}`
+    )
   }
 }
 
 const reasonOf = ({ here, problem }: RoleNode): string =>
-  problem ?? (here?.problem || (here?.crashes ? here.lastEnd : here?.report) || 'it is starting')
+  problem ??
+  (here?.problem ||
+    (here?.crashes ? here.lastEnd : here?.report) ||
+    (here?.state === 'working' ? 'it gives no reason' : 'it is starting'))
 
 /** A role may ask for a secret that it can do without, so only one that it complains about counts. */
 const secretAwaitedOn = (row: RoleNode): string | undefined =>

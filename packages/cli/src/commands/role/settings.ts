@@ -49,6 +49,11 @@ const valueAt = (settings: unknown, key: string): unknown =>
 /** @param value - undefined to remove it */
 function withValue (settings: unknown, [name, ...rest]: readonly string[], value: unknown): unknown {
   if (name === undefined) return value
+  if (settings != null && !isRow(settings))
+    throw usageError(
+      `${JSON.stringify(settings)} has no setting "${name}"`,
+      'Give the whole value, as JSON if need be.'
+    )
   const entries = new Map(Object.entries(isRow(settings) ? settings : {}))
   entries.set(name, withValue(entries.get(name), rest, value))
   return Object.fromEntries([...entries].filter(([, one]) => one !== undefined))
@@ -56,12 +61,19 @@ function withValue (settings: unknown, [name, ...rest]: readonly string[], value
 
 /** In the words of the catalogue. Of a team's role, only the present value tells it. */
 const typeOf = (present: unknown): string =>
-  typeof present === 'string' ? 'text' : Array.isArray(present) ? 'list' : typeof present === 'number' ? 'number' : ''
+  typeof present === 'string'
+    ? 'text'
+    : Array.isArray(present)
+      ? `list of ${typeOf(present[0] ?? '')}`
+      : typeof present === 'number'
+        ? 'number'
+        : ''
 
 function readValue (key: string, text: string, type: string): unknown {
   if (type === 'text') return text
   if (/^\s*(\{|\[(?![\da-f]*:))/i.test(text)) return jsonOf(text)
-  if (type.startsWith('list') && text !== 'null') return splitWords(text)
+  if (type.startsWith('list') && text !== 'null')
+    return splitWords(text).map(word => (/^list of (whole )?number/.test(type) ? amountOf(key, word) : word))
   if (/^(whole )?number/.test(type) && text !== 'null') return amountOf(key, text)
   try { return parseJson(text) } catch { return text }
 }

@@ -13,14 +13,19 @@ export const onOption = {
 /** How the role was asked. */
 type Asked = Pick<RoleRequest, 'on' | 'reason' | 'dryRun'>
 
-/** A list is in `items`, and also in `item`, where release 0.1.1 had it. An object gains the position of its write. */
+/** A list is in `items`, and also in `item`, where release 0.1.1 had it. A row gains the position of its write. */
 export const answerResult = (
-  { kind, item: { answer, written }, meta }: Reply<'role-ask'>, text: AnswerText
+  { kind, item: { answer, written, fromLog }, meta }: Reply<'role-ask'>, text: AnswerText
 ): Result => ({
-  kind, meta, item: isRow(answer) && written !== undefined ? { ...answer, ...written, ...answer } : answer,
-  ...Array.isArray(answer) && { items: answer }, ...written !== undefined && { written },
+  kind,
+  meta,
+  item: isRow(answer) && written !== undefined && !text.isJson ? { ...answer, ...written, ...answer } : answer,
+  ...(Array.isArray(answer) && { items: answer }),
+  more: { written, fromLog },
   text: style => text.whole(answer, style)
 })
+
+export const fromLogNote = (role: string): string => `(the role ${role} does not answer; this is what the log says)`
 
 export async function showAnswer (
   context: Context, answer: RoleReply, asked: Asked, text: AnswerText = jsonText
@@ -29,7 +34,7 @@ export async function showAnswer (
   const { item: { role, written, fromLog }, meta } = answer.reply
   context.output.show(answerResult(answer.reply, text))
   showOutcome(context, written, asked, text)
-  if (fromLog === true) context.progress.hint(`(the role ${role} does not answer; this is what the log says)`)
+  if (fromLog === true) context.progress.hint(fromLogNote(role))
   warnIfStale(context, meta)
   return EXIT.ok
 }
@@ -71,7 +76,7 @@ async function showRows (
     else if (isAll && text.table !== undefined && Array.isArray(value)) lists.push({ node, rows: value })
     else output.write(`${isAll ? `${node}: ` : ''}${text.line(value)}\n`)
   }
-  if (output.form === 'json') output.show({ kind: 'RoleAnswer', items, written, text: () => '' })
+  if (output.form === 'json') output.show({ kind: 'RoleAnswer', items, more: { written }, text: () => '' })
   if (lists.length > 0) output.write(`${text.table?.(lists.sort(byNode), output.style)}\n`)
   const [problem] = problems
   if (problem === undefined || written !== undefined) showOutcome(context, written, asked, text)

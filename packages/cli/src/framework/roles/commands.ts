@@ -8,7 +8,7 @@ import { confirmOnTerminal } from '../confirm.ts'
 import type { Context } from '../context.ts'
 import { usageError } from '../options.ts'
 import { answerTextOf, refusedIn } from './answer-text.ts'
-import { answerResult, onOption, showAnswer } from './answers.ts'
+import { answerResult, fromLogNote, onOption, showAnswer } from './answers.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
 import { type SendOptions, sendCommand } from './requests.ts'
 import { runTerminal } from './terminal.ts'
@@ -82,8 +82,10 @@ async function runCommand (
   if (context.globals.watch) {
     return await showOrWatch(context, async () => {
       const reply = await request()
-      if (reply.type === 'reply') return answerResult(reply.reply, text)
-      throw usageError(`${isAll ? 'the answers of all nodes' : 'a streamed answer'} cannot be watched`, 'Remove -w.')
+      if (reply.type === 'stream')
+        throw usageError(`${isAll ? 'the answers of all nodes' : 'a streamed answer'} cannot be watched`, 'Remove -w.')
+      const note = reply.reply.item.fromLog === true ? `\n${fromLogNote(role)}` : ''
+      return answerResult(reply.reply, { ...text, whole: (answer, style) => text.whole(answer, style) + note })
     })
   }
   const reply = await request()

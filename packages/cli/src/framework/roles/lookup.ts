@@ -33,8 +33,9 @@ export async function findRoleCommand (
   const ours = await commandsUnder(word)
   const shipped = matchIn(ours, word, second?.word)
   const known = await withEnabledRoles(location, io, async (enabled, client) => {
+    const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
     const isSettled = isOurs ||
-      (OLD_WORDS.has(word) && enabled.shipped.includes(shipped?.role ?? '') && !enabled.team.includes(word))
+      (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
     const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
       matchIn(commands, word, second.word) !== undefined || !silent.some(({ role }) => role === word)
     return { enabled, team: await listTeamCommands(client, isSettled ? [] : enabled.team, isEnough) }
@@ -42,8 +43,9 @@ export async function findRoleCommand (
   const team = known instanceof HivemindError ? NO_COMMANDS : known.team
   const theirs = team.commands.filter(({ name }) => name.startsWith(`${word} `))
   const own = matchIn(theirs, word, second?.word)
-  if (own === undefined && second !== undefined) refuseIfUnknown(`${word} ${second.word}`, shipped, team, theirs)
-  const command = own ?? (shipped && guarded(shipped, known, isOurs || OLD_WORDS.has(word)))
+  const doubt = isOurs || own !== undefined ? undefined : doubtAbout(word, second?.word, shipped, known)
+  if (doubt !== undefined && shipped === undefined) throw doubt
+  const command = own ?? (shipped && guarded(shipped, known instanceof HivemindError ? null : known.enabled, doubt))
   const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
   if (command !== undefined) return { type: 'command', command, rest }
   const isTaken = ({ name }: AnyCommand): boolean => theirs.some(one => one.name === name)
@@ -56,42 +58,44 @@ function unknownCommand (word: string, verb: string, under: readonly AnyCommand[
   const verbs = [...new Set(under.map(({ name }) => name.split(' ')[1] ?? ''))]
   return verbs.length === 0
     ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show all commands: hivemind help.')
-    : usageError(`there is no command "${word} ${verb}"${didYouMean(verb, verbs)}`, `Its commands: ${verbs.join(', ')}.`)
+    : usageError(
+        `there is no command "${word} ${verb}"${didYouMean(verb, verbs)}`,
+        `Its commands: ${verbs.join(', ')}.`
+      )
 }
 
 const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyCommand | undefined =>
   [`${word} ${verb}`, `${word} ${VERBS[verb]}`, word]
     .flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
 
-/** A role that does not answer may have this command; ours must not run in its place. */
-function refuseIfUnknown (
-  name: string, shipped: AnyCommand | undefined, { silent }: TeamCommands, theirs: readonly AnyCommand[]
-): void {
-  const [word = ''] = name.split(' ')
-  const isPossible = shipped === undefined ? theirs.length > 0 : !OLD_WORDS.has(word)
+/** Why a team may have a command of this name that nobody can find now; undefined if none can. */
+function doubtAbout (
+  word: string, verb: string | undefined, shipped: AnyCommand | undefined,
+  known: { readonly team: TeamCommands } | HivemindError
+): HivemindError | undefined {
+  const isNew = shipped !== undefined && !(OLD_WORDS.has(word) && shipped.name === `${word} ${verb}`)
+  if (known instanceof HivemindError) return isNew ? known : undefined
+  const { commands, silent } = known.team
+  const isPossible = isNew || (shipped === undefined && commands.some(({ name }) => name.startsWith(`${word} `)))
   const unheard = silent.find(({ role }) => role === word) ?? (isPossible ? silent[0] : undefined)
-  if (unheard === undefined) return
-  throw new HivemindError(errorOf('HIVE_CLI_ROLE',
-    `"${name}" may be a command of the role ${unheard.role}, which does not answer: ${unheard.problem}`,
-    shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${OURS}${name}` }))
+  if (unheard === undefined || (verb === undefined && shipped === undefined)) return undefined
+  return new HivemindError(errorOf('HIVE_CLI_ROLE',
+    `"${word} ${verb}" may be a command of the role ${unheard.role}, which does not answer: ${unheard.problem}`,
+    shipped === undefined ? {} : { hint: `For the command that hivemind ships, type: hivemind ${OURS}${shipped.name}` }))
 }
 
-/**
- * Our command, which says so when its role is off. Its help needs no agent.
- *
- * @param isCertain - whether it is meant even if the commands of the team are unknown
- */
-function guarded (
-  command: AnyCommand, known: { readonly enabled: Enabled } | HivemindError, isCertain: boolean
-): AnyCommand {
-  const { name, role = '' } = command
+/** Our command, which says so when its role is off. While it is in doubt whether ours is meant, it only reads. */
+function guarded (command: AnyCommand, enabled: Enabled | null, doubt: HivemindError | undefined): AnyCommand {
+  const { name, role = '', watches: onlyReads = false } = command
   const run: AnyCommand['run'] = async (given, context) => {
-    if (known instanceof HivemindError) return isCertain ? await command.run(given, context) : Promise.reject(known)
-    const { shipped, team } = known.enabled
-    if (team.includes(role)) throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
+    if (doubt !== undefined && (!onlyReads || enabled === null)) throw doubt
+    if (doubt !== undefined) context.progress.hint(`(${doubt.message})`)
+    if (enabled?.team.includes(role) === true)
+      throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
     // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
     return await command.run(given, context).catch((error: unknown) => {
-      if (shipped.includes(role) || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
+      const isOff = enabled?.shipped.includes(role) === false
+      if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
       throw usageError(`"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
         `Enable it with: ${enableCommandOf(role)}`)
     })

@@ -131,14 +131,14 @@ const pairsIn = (json: string, what: string): string[] =>
 /** The value of a setting: a number, or a duration or size if its name ends with a unit. */
 export const amountOf = (name: string, text: string): number => numberOf(text, unitOf({ name, kind: 'number' }), name)
 
-/** A plain number needs a name that tells its unit. */
+/** A plain number needs a name that tells its unit. Sizes are rounded up, since 10MB is no whole number of MiB. */
 function numberOf (text: string, unit: Unit | undefined, name: string): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
   if (unit === undefined && !isPlain) throw new SyntaxError(`a number; found "${text}"`)
   if (unit === undefined || (isPlain && (Number(text) === 0 || name.toLowerCase().endsWith(unit.word))))
     return Number(text)
   if (isPlain) throw new SyntaxError(`a number with a unit, such as ${text}${unit.sign}`)
-  return (unit.value === 'TIME' ? parseDuration(text) : parseSize(text)) / unit.one
+  return unit.value === 'TIME' ? parseDuration(text) / unit.one : Math.ceil(parseSize(text) / unit.one)
 }
 
 /**
