@@ -23,7 +23,7 @@ function write (name: string, body: string): string {
   return path
 }
 const POOL = `
-  config: z.strictObject({ depth: z.int().default(1), title: z.string().default(''), idleSeconds: z.int().default(9) }),
+  config: z.object({ depth: z.int().default(1), title: z.string().default(''), idleSeconds: z.int().default(9) }),
   watches: { resources: ['basin'] }, proposes: { resources: ['basin'] },
   select: ({ resources }) => resources.map(({ name, definition }) => ({ name, ...definition })),
   reconcile () {},
@@ -121,10 +121,16 @@ t.test('role update changes one setting, and says which others a new --config re
   const settings = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item.config
   await out('role', 'update', 'pool', '--set', 'title=007,x', '--set', 'idleSeconds=5m')
   t.same(await settings(), { depth: 2, title: '007,x', idleSeconds: 300 })
-  t.match(await hivemind('role', 'update', 'pool', '--set', 'dept=3'), { code: 2, stderr: /dept/ })
+  t.match(await hivemind('role', 'update', 'pool', '--set', 'dept=3'), {
+    code: 2,
+    stderr: /no setting dept; did you mean "depth"/
+  })
+  await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
+  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'),
+    { code: 0, stderr: /depth was 2, and would get its default.*it ran on b only; without --on/s })
   await out('role', 'update', 'pool', '--unset', 'title')
   t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'),
-    { code: 0, stderr: /the setting idleSeconds was 300, and has its default now/ })
+    { code: 0, stderr: /the setting idleSeconds was 300, and gets its default/ })
   t.same(await settings(), { depth: 4, title: '', idleSeconds: 9 })
 })
 

@@ -12,7 +12,8 @@ const FIELDS = [
   field('rateBy', 'text'), field('idleSeconds', 'number', { default: '60' }), field('timeoutSeconds', 'number'),
   field('bodyMiB', 'number'), field('minutes', 'number', { option: 'for' }), field('to', 'list'),
   field('environment', 'list', { split: false }), field('directives', 'text', { join: ';' }),
-  field('labels', 'json', { pairs: true }), field('noCache', 'flag')
+  field('labels', 'json', { pairs: true }), field('noCache', 'flag'), field('force', 'flag', { default: 'true' }),
+  field('ports', 'json', { numbers: true })
 ]
 const named = nameOptions(FIELDS)
 function read (...words: readonly string[]): unknown {
@@ -22,7 +23,8 @@ function read (...words: readonly string[]): unknown {
 
 t.test('the help lists options in kebab-case and without their unit, unless that name is taken', async t => {
   t.same(Object.keys(listedOptions(named)),
-    ['rate-by', 'idle', 'timeout-seconds', 'body', 'for', 'to', 'environment', 'directives', 'labels', 'no-cache'])
+    ['rate-by', 'idle', 'timeout-seconds', 'body', 'for', 'to', 'environment', 'directives', 'labels', 'no-cache',
+      'force', 'no-force', 'ports'])
   t.match(listedOptions(named)['idle'], { value: 'TIME', default: '60s' })
 })
 
@@ -105,4 +107,10 @@ t.test('a removal asks on a terminal only', async t => {
 
 t.test('a size is rounded up to the unit of its field', async t => {
   t.strictSame(read('--body', '512MB'), { bodyMiB: 489 })
+})
+
+t.test('a flag that is on by default can be turned off, and numbers make lists and keep their digits', async t => {
+  t.strictSame(read('--no-force', '--ports', '1,2', '--ports', '3'), { force: false, ports: [1, 2, 3] })
+  t.strictSame(read('--ports', '[1,2]'), { ports: [1, 2] })
+  t.throws(() => read('--ports', '12345678901234567890'), { message: /would lose its last digits/ })
 })

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { z } from 'zod'
 import { harness } from '../src/harness.ts'
-import { defineAsk } from '../src/index.ts'
+import { defineAsk, defineRole } from '../src/index.ts'
 import { greeter } from './fixtures/roles.ts'
 
 const makeRole = () =>
@@ -78,4 +78,23 @@ t.test('published facts replace earlier ones, and are limited', async t => {
   await t.rejects(cluster.ask('see', { count: 2, text: 'x'.repeat(7_000) }), { message: /at most 12288/ })
   t.same(cluster.observed, { R0: 'up', R1: 'up' }, 'observations beyond the limit change nothing')
   await cluster.stop()
+})
+
+t.test('a dry run sees its own writes, and leaves nothing', async t => {
+  const cluster = harness(defineRole({
+    name: 'sites', version: '1.0.0', holders: 'one', config: z.object({ port: z.int().default(80) }),
+    proposes: { resources: ['site'] }, select: () => 0, reconcile () {},
+    asks: {
+      add: defineAsk(z.object({}), async (_input, { resources, config }) => {
+        const row = await resources.create('site', 'shop')
+        await resources.change(row, () => ({ definition: { port: config.port } }))
+        const changed = await resources.find('site', 'shop')
+        await resources.remove(changed ?? row)
+        return [changed?.definition, await resources.find('site', 'shop')]
+      }, { dryRun: true })
+    }
+  })).grant()
+  t.teardown(async () => await cluster.stop())
+  t.same(await cluster.ask('add', {}, { dryRun: true }), [{ port: 80 }, null])
+  t.same(cluster.written, [])
 })

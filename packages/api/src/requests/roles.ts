@@ -36,6 +36,7 @@ export const roleUpdateBody = z.strictObject({
     description: 'Location of the new version. The default is the current one.'
   }),
   config: settings.optional().meta({ description: 'New settings. The default is the current ones.' }),
+  dryRun: dryRun.optional(),
   reason: reason.optional()
 })
 export const roleDecideBody = z.strictObject({

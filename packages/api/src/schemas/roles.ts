@@ -99,6 +99,7 @@ export const roleWritten = written
     selector: z.string().optional().meta({
       description: 'The selector that it keeps. Absent when it was applied to the present members only.'
     }),
+    config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
     companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
     adopts: words.optional().meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })
   }) })
@@ -164,6 +165,7 @@ export const roleCommands = z.object({
       required: z.boolean(), choices: words.optional(), default: z.string().optional(),
       option: z.string().optional().meta({ description: 'Name of the option. By default it follows from `name`.' }),
       pairs: z.boolean().optional().meta({ description: 'An object of texts, which can be given as KEY=VALUE.' }),
+      numbers: z.boolean().optional().meta({ description: 'A list of numbers, which can be given with commas.' }),
       split: z.boolean().optional().meta({ description: 'False for a list that is not split at commas.' }),
       join: z.string().optional().meta({ description: 'What joins the values of a text that may be repeated.' })
     })).meta({ description: 'Options and arguments: the fields of its input.' }),

@@ -153,12 +153,10 @@ export interface Call {
   readonly again: (atMs: number) => void
   /** The cause of its writes, unless they name another one. */
   readonly cause?: string
-  /** Whether its writes are only checked. */
-  readonly dryRun?: boolean
 }
 
 export function makeContext (
-  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '', dryRun }: Call
+  role: Role, needs: RunnerNeeds, { input: { fence, index, degraded }, signal, views, again, cause = '' }: Call
 ): Context<unknown> {
   const { self, cluster, config, lease, emit } = needs
   const propose = makePropose((fact, cause) => needs.propose(fact, fence, cause), signal, cause)
@@ -171,7 +169,7 @@ export function makeContext (
     get view () { return views.view },
     get before () { return views.before },
     get stale () { return views.stale },
-    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null, dryRun),
+    resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
     history: makeEventHistory(role.manifest, request),
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>

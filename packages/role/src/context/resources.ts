@@ -60,15 +60,10 @@ export type ReadResource = (query: ResourceQuery) => Promise<ResourceRow | null>
 
 const CONFLICTS_MAX = 10
 
-interface Access {
-  readonly propose: Propose
-  readonly read: ReadResource
-  /** Read a resource right after it was written; null when the log does not have it so. */
-  readonly readBack: ReadResource
-}
+interface Access { readonly propose: Propose, readonly read: ReadResource }
 
-export function makeResources (propose: Propose, read: ReadResource, dryRun = false): Resources {
-  const access = { propose, read, readBack: dryRun ? async () => null : read }
+export function makeResources (propose: Propose, read: ReadResource): Resources {
+  const access = { propose, read }
   return {
     find: async (kind, name) => await read({ kind, name }),
     create: async (kind, name, fields = {}, options) => await create(access, { kind, name }, fields, options),
@@ -88,8 +83,7 @@ export function makeResources (propose: Propose, read: ReadResource, dryRun = fa
 }
 
 async function create (
-  { propose, read, readBack }: Access, named: Pick<ResourceRow, 'kind' | 'name'>, fields: NewResource,
-  options?: WriteOptions
+  { propose, read }: Access, named: Pick<ResourceRow, 'kind' | 'name'>, fields: NewResource, options?: WriteOptions
 ): Promise<ResourceRow> {
   const id = `R${randomBytes(8).toString('hex')}`
   const body = { id, ...named, definition: {}, tags: {}, parent: '', keys: [], ...fields }
@@ -100,7 +94,7 @@ async function create (
     if (found === null || !hasFields(found, fields)) throw error
     return found
   }
-  return await readBack({ id }) ?? { ...body, version: 1 }
+  return await read({ id }) ?? { ...body, version: 1 }
 }
 
 /** Change the present resource, again after each conflict. */
@@ -118,9 +112,7 @@ async function revise (access: Access, id: string, change: Revise, options?: Wri
   }
 }
 
-async function write (
-  { propose, read, readBack }: Access, row: ResourceRow, options?: WriteOptions
-): Promise<ResourceRow> {
+async function write ({ propose, read }: Access, row: ResourceRow, options?: WriteOptions): Promise<ResourceRow> {
   const { id, version: from, name, definition, tags, parent, keys } = row
   const body = { id, from, name, definition, tags, parent, keys }
   try {
@@ -128,7 +120,7 @@ async function write (
   } catch (error) {
     throw await isGone(read, id, error) ? unknownResource(id) : error
   }
-  return await readBack({ id }) ?? { ...row, version: from + 1 }
+  return await read({ id }) ?? { ...row, version: from + 1 }
 }
 
 const unknownResource = (id: string): HivemindError =>

@@ -84,6 +84,8 @@ export interface CommandField {
   readonly default?: string
   /** For `json`: an object of texts, which can also be given as KEY=VALUE. */
   readonly pairs?: true
+  /** For `json`: a list of numbers, which can also be given with commas. */
+  readonly numbers?: true
   readonly option?: string
   readonly split?: false
   readonly join?: string
@@ -178,6 +180,7 @@ function fieldsOf (input: z.ZodType): readonly CommandField[] {
     return {
       name, about, kind: kindOf(property), required: schema.required?.includes(name) === true,
       ...isPairs(property) ? { pairs: true as const } : {},
+      ...property.type === 'array' && kindOf(property.items ?? {}) === 'number' ? { numbers: true as const } : {},
       ...property.enum === undefined ? {} : { choices: property.enum.map(String) },
       ...standard === undefined ? {} : { default: typeof standard === 'string' ? standard : JSON.stringify(standard) }
     }

@@ -4,12 +4,13 @@ import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from 
 import { roleError } from '../context/context.ts'
 import { EVENTS_REQUEST } from '../context/event-history.ts'
 import { REFRESH_REQUEST } from '../context/refresh.ts'
+import type { ResourceQuery } from '../context/resources.ts'
 import { SECRET_WRITE_REQUEST } from '../context/secret-writes.ts'
 import { SECRET_REQUEST } from '../context/secrets.ts'
 import { SILENCE_REQUEST } from '../context/silence.ts'
 import { errorFrom } from '../errors.ts'
 import type { AskTerms } from '../protocol.ts'
-import type { LogPosition } from '../state/state.ts'
+import type { LogPosition, ResourceRow, RoleFact } from '../state/state.ts'
 import type { RunnerNeeds } from './runner-needs.ts'
 
 /** Who sends a request to the role. */
@@ -21,7 +22,7 @@ export interface AskCaller extends AskTerms {
 }
 
 const READS: ReadonlySet<string> =
-  new Set(['resource', EVENTS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
+  new Set([EVENTS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
 const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
 
 export const needsOfAsk = (needs: RunnerNeeds, caller: AskCaller): RunnerNeeds =>
@@ -43,22 +44,43 @@ const writingNeeds = (needs: RunnerNeeds, { reason, wrote }: AskCaller): RunnerN
   }
 })
 
-const dryNeeds = (needs: RunnerNeeds): RunnerNeeds => ({
-  ...needs,
-  publish () {},
-  observe () {},
-  async propose (fact, fence, cause) {
+/** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */
+function dryNeeds (needs: RunnerNeeds): RunnerNeeds {
+  /** By id; null for one that is removed. */
+  const pretended = new Map<string, ResourceRow | null>()
+  async function read (query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
+    const own = [...pretended.values()].find(row => row?.kind === query.kind && row?.name === query.name)
+    const found = own ?? await needs.request('resource', query, fence) as ResourceRow | null
+    const id = query.id ?? found?.id ?? ''
+    return pretended.has(id) ? pretended.get(id) ?? null : found
+  }
+  async function check (fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
+    if ('id' in fact.body && pretended.has(fact.body.id)) return { index: 0, term: 0, epoch: 0 }
     const [result] = await needs.request(CHECK_REQUEST, { facts: [fact], cause }, fence) as BatchAnswer
     if (result !== undefined && 'index' in result) return result
     throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
-  },
-  async request (name, input, fence) {
-    if (name === BATCH_REQUEST) return await needs.request(CHECK_REQUEST, input, fence)
-    if (READS.has(name)) return await needs.request(name, input, fence)
-    if (SKIPPED.has(name)) return null
-    throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
   }
-})
+  return {
+    ...needs, publish () {}, observe () {},
+    async propose (fact, fence, cause) {
+      const position = await check(fact, fence, cause)
+      if (fact.type === 'resource-created') pretended.set(fact.body.id, { ...fact.body, version: 1 })
+      if (fact.type === 'resource-removed') pretended.set(fact.body.id, null)
+      if (fact.type !== 'resource-changed') return position
+      const { from, ...fields } = fact.body
+      const { kind = '' } = await read({ id: fields.id }, fence) ?? {}
+      pretended.set(fields.id, { ...fields, kind, version: from + 1 })
+      return position
+    },
+    async request (name, input, fence) {
+      if (name === 'resource') return await read(input as ResourceQuery, fence)
+      if (name === BATCH_REQUEST) return await needs.request(CHECK_REQUEST, input, fence)
+      if (READS.has(name)) return await needs.request(name, input, fence)
+      if (SKIPPED.has(name)) return null
+      throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
+    }
+  }
+}
 
 function standbyNeeds (needs: RunnerNeeds): RunnerNeeds {
   const refuse = (): never => { throw roleError('HIVE_ROLE_ELSEWHERE', 'this node does not hold the role') }

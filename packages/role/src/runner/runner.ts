@@ -32,7 +32,7 @@ interface Work {
   readonly input: RunnerInput
   readonly view: View
 }
-interface CallOptions extends Pick<Call, 'cause' | 'dryRun'> {
+interface CallOptions extends Pick<Call, 'cause'> {
   readonly view?: View | null
   readonly needs?: RunnerNeeds
 }
@@ -157,7 +157,7 @@ export class Runner {
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
     const view = standby ? { value: this.#tracker.view({ self: this.#needs.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
-    const context = this.#context(state, signal, { view, dryRun, needs: needsOfAsk(this.#needs, caller) })
+    const context = this.#context(state, signal, { view, needs: needsOfAsk(this.#needs, caller) })
     try {
       return await ask.answer(input, Object.assign(context, { dryRun, isHolder: !standby }))
     } catch (error) { throw askError(error) }

@@ -27,6 +27,7 @@ import { choosePlacement, withoutMember } from './role-placement.ts'
 /** Of a role that every member holds, this many holders are listed. */
 const HOLDERS_SHOWN = 100
 
+type Settings = Call<'role-enable'>['body']['config']
 type Named = 'role-enable' | 'role-disable' | 'role-show' | 'role-update'
 type AnyCall = Pick<Call<Named>, 'node' | 'deadlineMs' | 'request' | 'stopping' | 'readIndex'>
 
@@ -79,10 +80,10 @@ async function enable (call: Call<'role-enable'>, fact: EntryBodies['role-enable
     ? await checkOne(call, draft(call, 'role-enabled', withoutKinds(fact, adopted), { reason }))
     : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, 'role-enabled', fact, { reason })))
   await waitForApplied(call, written.index)
-  const { role: name, version, from, selector } = fact
+  const { role: name, version, from, selector, config } = fact
   return {
     ...written, role: {
-      name, version, revision: from + 1, ...selector === undefined ? {} : { selector },
+      name, version, revision: from + 1, config: config as Settings, ...selector === undefined ? {} : { selector },
       ...adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }
     }
   }
@@ -101,7 +102,7 @@ export const disableRole: Handler<'role-disable'> = async call => {
 }
 
 export const updateRole: Handler<'role-update'> = async call => {
-  const { source, config, reason } = call.body
+  const { source, config, reason, dryRun } = call.body
   await catchUp(call)
   const role = requireRole(call, call.params.name)
   const from = role.revision
@@ -111,11 +112,14 @@ export const updateRole: Handler<'role-update'> = async call => {
   if (name !== role.id)
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `${where.at} is role ${name}, expected ${role.id}`))
   const fact = { role: name, source: copySource(where), from, ...manifest }
-  await requireCopies(call, where)
-  const written = await adoptKinds(call, kindsToAdopt(call, fact), async () =>
-    await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
+  if (dryRun !== true) await requireCopies(call, where)
+  const adopted = kindsToAdopt(call, fact)
+  const written = dryRun === true
+    ? await checkOne(call, draft(call, 'role-update-begun', withoutKinds(fact, adopted), { reason }))
+    : await adoptKinds(call, adopted, async () =>
+      await proposeOne(call, draft(call, 'role-update-begun', fact, { reason })))
   await waitForApplied(call, written.index)
-  const updated = { name, version: manifest.version, revision: from + 1 }
+  const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
   return one(call, 'RoleUpdating', { ...written, role: updated }, 'linearizable')
 }
 

@@ -4,7 +4,7 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { DNS_RECORD } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import { alternatives } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
 import { definitionOf, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
 
 export const dnsSet = defineCommand({
@@ -31,9 +31,11 @@ export const dnsSet = defineCommand({
       plain: 's',
       about: 'Time to live. The default is a setting of the dns role.'
     },
+    'dry-run': checkOption,
     reason: reasonOption
   },
-  async run ({ operands: [nameText = '', typeText = '', ...given], options: { ttl, reason } }, context) {
+  async run ({ operands: [nameText = '', typeText = '', ...given], options }, context) {
+    const { ttl, reason, 'dry-run': dryRun } = options
     const record = recordFrom(nameText, typeText, given)
     const name = resourceName(record)
     const definition = definitionOf(record, ttl === undefined ? null : Math.round(ttl / 1_000))
@@ -41,14 +43,14 @@ export const dnsSet = defineCommand({
     try {
       const reply = await client.call('resource-change', {
         params: { name: `${DNS_RECORD.name}/${name}` },
-        body: { definition, ...reasonOf(reason) }
+        body: { definition, ...dryRunOf(dryRun), ...reasonOf(reason) }
       })
       showWritten(context, reply, `updated ${record.name} ${record.type}`)
     } catch (error) {
       if (!(error instanceof HivemindError) || !['HIVE_NOT_FOUND', 'HIVE_RESOURCE_UNKNOWN'].includes(error.code))
         throw error
       const reply = await client.call('resource-create', {
-        body: { kind: DNS_RECORD.name, name, definition, ...reasonOf(reason) }
+        body: { kind: DNS_RECORD.name, name, definition, ...dryRunOf(dryRun), ...reasonOf(reason) }
       })
       showWritten(context, reply, `set ${record.name} ${record.type}`)
     }

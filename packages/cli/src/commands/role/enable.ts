@@ -1,4 +1,5 @@
 /** `hivemind role enable SOURCE`. */
+import type { Role } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand } from '../../framework/command.ts'
@@ -6,7 +7,7 @@ import { selectorOption, splitWords } from '../../framework/resource-options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
 import { awaitReady } from './readiness.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from './role-source.ts'
-import { noteSettings, setOption, settingsOf } from './settings.ts'
+import { setOption, settingsOf, writeSettings } from './settings.ts'
 
 const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
   .map(({ name }) => name).join(', ')
@@ -57,12 +58,10 @@ export const roleEnable = defineCommand({
     const source = await distributeSource(context, client, text, options, dryRun)
     const config = settingsOf(options, source)
     const { items: enabled } = await client.call('role-list', {})
-    const reply = await client.call('role-enable', {
-      body: {
-        source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config },
-        ...dryRunOf(dryRun), ...reasonOf(reason)
-      }
-    })
+    const before = (name: string): Role | undefined => enabled.find(role => role.name === name)
+    const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
+    const reply = await writeSettings(context, options, name => before(name)?.config, async isTried =>
+      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }))
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     if (role.companion !== undefined)
@@ -70,16 +69,27 @@ export const roleEnable = defineCommand({
     for (const kind of role.adopts ?? [])
       context.progress.hint(`(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
         'its resources stay)')
+    for (const note of lostChoices(before(role.name), body)) context.progress.hint(note)
     if (dryRun) return EXIT.ok
     if (selector !== '' && members.length === 0 && role.selector === undefined)
       context.progress.hint('(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
         'others. Enable it again after hivemind upgrade status shows none.)')
-    const { name, companion } = role
-    const code = options.detach ? EXIT.ok : await awaitReady(context, role, options.wait)
-    const before = enabled.find(one => one.name === name)?.config
-    if (before !== undefined || options.set !== undefined)
-      noteSettings(context, options, before ?? {}, (await client.call('role-show', { params: { name } })).item.config)
-    if (options.detach || code !== EXIT.ok || companion === undefined) return code
-    return await awaitReady(context, { name: companion, revision: 1 }, options.wait)
+    if (options.detach) return EXIT.ok
+    const code = await awaitReady(context, role, options.wait)
+    if (code !== EXIT.ok || role.companion === undefined) return code
+    return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
   }
 })
+
+/** What the role had, and loses because the command does not repeat it. */
+function lostChoices (before: Role | undefined, now: { members: string[], selector: string, user?: string }): string[] {
+  if (before === undefined) return []
+  const nodes = before.selector === null ? before.members.join(', ') : `nodes with ${before.selector}`
+  const isWidened = nodes !== '' && now.members.length === 0 && now.selector === ''
+  return [
+    ...(isWidened ? [`(it ran on ${nodes} only; without --on or -l it runs on all nodes)`] : []),
+    ...(before.user !== null && now.user === undefined
+      ? [`(it ran as ${before.user}; without --user it runs as the agent)`]
+      : [])
+  ]
+}

@@ -1,6 +1,6 @@
 /** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
 import type { Role } from '@hivemind/api'
-import { canonical, parseJson } from '@hivemind/base'
+import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Context } from '../../framework/context.ts'
 import { parseJsonObject } from '../../framework/input.ts'
@@ -84,17 +84,38 @@ function jsonOf (text: string): unknown {
   } catch (cause) { throw new SyntaxError(`valid JSON: ${(cause as Error).message}`) }
 }
 
-/** Say which settings have lost their value without being named, and which named ones the role has ignored. */
-export function noteSettings (
-  { progress }: Context, { config, set = [], unset = '' }: SettingOptions, before: Settings, after: Settings
-): void {
+/**
+ * Write settings. With --set they are tried first, since a role may ignore a mistyped name. Says which settings lose
+ * their value without being named.
+ *
+ * @param before - the present settings of the role that the reply names
+ */
+export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
+  { progress }: Context, options: SettingOptions & { readonly 'dry-run': boolean },
+  before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>
+): Promise<Reply> {
+  const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
+  const tried = keys.length > 0 || dryRun ? await write(true).catch(error => unlessOld(error, dryRun)) : null
+  const kept = tried?.item.role.config
+  const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
+  if (ignored !== undefined) throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
+  const reply = dryRun && tried !== null ? tried : await write(false)
+  const { name, config: after } = reply.item.role
   const given = config === undefined ? [] : Object.keys(parseJsonObject(config))
   const named = new Set([...given, ...[...keys, ...splitWords(unset)].map(key => key.split('.')[0])])
-  for (const [key, value] of Object.entries(before)) {
-    if (!named.has(key) && canonical(value) !== canonical(after[key] ?? null))
-      progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and has its default now)`)
+  for (const [key, value] of Object.entries(after === undefined ? {} : before(name) ?? {})) {
+    if (!named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
+      progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
   }
-  for (const key of keys.filter(key => valueAt(after, key) === undefined))
-    progress.hint(`(the role has no setting ${key}, and ignores it)`)
+  return reply
+}
+
+/** Agents of 0.1.1 name no settings in their reply. */
+interface Written { readonly name: string, readonly config?: Settings | undefined }
+
+/** Agents of 0.1.1 cannot try an update. */
+function unlessOld (error: unknown, dryRun: boolean): null {
+  if (!dryRun && error instanceof HivemindError && error.code === 'HIVE_API_BAD_REQUEST') return null
+  throw error
 }

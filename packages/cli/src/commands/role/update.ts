@@ -7,11 +7,11 @@ import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
 import {
   distributeSource, ignorePermissionsOption, inPlaceOption, type RoleSource, type SourceOptions
 } from './role-source.ts'
-import { noteSettings, setOption, settingsOf } from './settings.ts'
+import { setOption, settingsOf, writeSettings } from './settings.ts'
 import { codeNote, followUpdate } from './update-progress.ts'
 
 export const roleUpdate = defineCommand({
@@ -27,7 +27,7 @@ export const roleUpdate = defineCommand({
   examples: [
     'hivemind role update pages /opt/roles/pages-1.1',
     'hivemind role update pages',
-    'hivemind role update dns --set port=53',
+    'hivemind role update dns --set listen=0.0.0.0:53',
     'hivemind role update hivemind-role-pages --config \'{"directory":"/srv"}\' --detach',
     'hivemind role update pages --resume',
     'hivemind role update pages --abort',
@@ -48,48 +48,54 @@ export const roleUpdate = defineCommand({
     'ignore-permissions': ignorePermissionsOption,
     wait: { kind: 'duration', value: 'TIME', about: 'Maximum time to wait. The default is no limit.' },
     detach: { kind: 'flag', about: 'Return without waiting.' },
+    'dry-run': checkOption,
     reason: reasonOption,
     yes: yesOption
   },
   async run ({ operands: [name = '', source], options }, context) {
-    const { resume, abort, rollback, wait, detach, reason } = options
+    const { resume, abort, rollback, wait, detach, reason, 'dry-run': dryRun } = options
     const isNew = [source, options.config, options.set, options.unset].some(given => given !== undefined)
     if ([resume, abort, rollback].filter(Boolean).length > 1)
       throw usageError('only one of --resume, --abort and --rollback can be used')
     if ((resume || abort || rollback) && isNew)
       throw usageError('SOURCE and settings cannot be changed with --resume, --abort or --rollback')
+    if ((resume || abort) && dryRun) throw usageError('--resume and --abort cannot be tried with --dry-run')
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const config = settingsOf(options, role.source, role.config)
-    if (resume || abort) {
-      const reply = await client.call('role-update-decide', {
-        params: { name },
-        body: { go: resume, ...reasonOf(reason) }
-      })
-      showWritten(
-        context,
-        reply,
-        resume ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`
-      )
-      if (abort && isInPlace(role)) context.progress.hint(codeNote(role))
-    } else if (role.update === null || isNew || rollback) {
-      if (!isNew && !rollback) await confirmAgain(context, options.yes, role)
+    if (resume || abort) await decide(context, role, resume, reason)
+    else if (role.update === null || isNew || rollback || dryRun) {
+      if (!isNew && !rollback && !dryRun) await confirmAgain(context, options.yes, role)
       const text = source ?? (config === undefined ? '' : null)
       const next = rollback
         ? previousOf(role)
         : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
       if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
-      const reply = await client.call('role-update', { params: { name }, body: { ...next, ...reasonOf(reason) } })
+      const reply = await writeSettings(
+        context,
+        options,
+        () => config && role.config,
+        async isTried =>
+          await client.call('role-update', {
+            params: { name },
+            body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
+          })
+      )
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
     }
-    if (detach || abort) return EXIT.ok
-    const code = await followUpdate(context, name, wait)
-    if (code === EXIT.ok && config !== undefined)
-      noteSettings(context, options, role.config, (await client.call('role-show', { params: { name } })).item.config)
-    return code
+    return detach || abort || dryRun ? EXIT.ok : await followUpdate(context, name, wait)
   }
 })
+
+/** @param go - true to resume the update, false to abort it */
+async function decide (context: Context, role: Role, go: boolean, reason: string | undefined): Promise<void> {
+  const { name } = role
+  const client = await context.client()
+  const reply = await client.call('role-update-decide', { params: { name }, body: { go, ...reasonOf(reason) } })
+  showWritten(context, reply, go ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`)
+  if (!go && isInPlace(role)) context.progress.hint(codeNote(role))
+}
 
 /** A user who only wants to see an update that is over must not start another one. Scripts go on without a question. */
 async function confirmAgain (context: Context, yes: boolean, { name, version, source }: Role): Promise<void> {
@@ -104,12 +110,12 @@ const isInPlace = ({ source: { type } }: Role): boolean => type !== 'archive'
 /** @param text - SOURCE; empty for what is in the directory of the role now, null for the same code */
 async function nextSource (
   context: Context, client: Client, { source }: Role, text: string | null,
-  options: SourceOptions
+  options: SourceOptions & { readonly 'dry-run': boolean }
 ): Promise<RoleSource> {
-  if (text !== null && text !== '') return await distributeSource(context, client, text, options)
+  if (text !== null && text !== '') return await distributeSource(context, client, text, options, options['dry-run'])
   const { type, packedFrom = '' } = source
   if (text === null || type !== 'archive') return source
-  if (existsSync(packedFrom)) return await distributeSource(context, client, packedFrom, options)
+  if (existsSync(packedFrom)) return await distributeSource(context, client, packedFrom, options, options['dry-run'])
   throw usageError(`the role was packed from ${packedFrom}, which is not on this node`, 'Name the directory as SOURCE.')
 }
 

@@ -45,16 +45,23 @@ export function nameOptions (fields: readonly Field[]): readonly FieldOption[] {
 const VALUES: Readonly<Partial<Record<Field['kind'], string>>> =
   { number: 'N', json: 'JSON', file: 'FILE', path: 'FILE', list: 'LIST' }
 
-const repeats = ({ kind, pairs, join }: Field): boolean => kind === 'list' || pairs === true || join !== undefined
+const repeats = ({ kind, pairs, numbers, join }: Field): boolean =>
+  kind === 'list' || pairs === true || numbers === true || join !== undefined
+
+/** The option that turns off a flag which is on by default. */
+const negationOf = ({ field, names }: FieldOption): string | undefined =>
+  field.kind === 'flag' && field.default === 'true' ? `no-${names[0]}` : undefined
 
 function rowOf (field: Field): OptionRow {
-  const { name, about, kind, required, choices, pairs, split } = field
+  const { name, about, kind, required, choices, pairs, numbers, split } = field
   if (kind === 'flag') return { kind: 'flag', about: about || name }
   const byDefault = defaultOf(field)
   return {
     kind: 'text',
     about: `${about || name}${required ? ' (required)' : ''}`,
-    value: unitOf(field)?.value ?? (pairs === true || split === false ? 'KEY=VALUE' : (VALUES[kind] ?? 'TEXT')),
+    value:
+      unitOf(field)?.value ??
+      (pairs === true || split === false ? 'KEY=VALUE' : (VALUES[numbers ? 'list' : kind] ?? 'TEXT')),
     ...(choices !== undefined && { choices }),
     ...(byDefault !== undefined && { default: byDefault, isDefaultRemote: true }),
     ...(repeats(field) && { repeats: true })
@@ -67,7 +74,12 @@ const defaultOf = (field: Field): string | undefined => ['', '[]', '{}', 'null']
   : `${field.default}${unitOf(field)?.sign ?? ''}`
 
 export const listedOptions = (options: readonly FieldOption[]): OptionTable =>
-  Object.fromEntries(options.map(({ field, names: [name] }) => [name, rowOf(field)]))
+  Object.fromEntries(options.flatMap(option => {
+    const { field, names: [name] } = option
+    const negation = negationOf(option)
+    const off = { kind: 'flag', about: `Turn off --${name}, which is the default.` } as const
+    return [[name, rowOf(field)], ...negation === undefined ? [] : [[negation, off]]]
+  }))
 
 export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
   Object.fromEntries(options.flatMap(({ field, names: [, ...others] }) => others.map(name => [name, rowOf(field)])))
@@ -87,7 +99,9 @@ export function inputOf (
   return Object.fromEntries(values.filter(([, value]) => value !== undefined))
 }
 
-function readOption ({ field, names }: FieldOption, given: Given): unknown {
+function readOption (option: FieldOption, given: Given): unknown {
+  const { field, names } = option
+  if (given[negationOf(option) ?? ''] === true) return false
   // A flag that is not given is false, and the role may have another default.
   if (field.kind === 'flag') return names.some(name => given[name] === true) || (field.required ? false : undefined)
   const used = names.filter(name => given[name] !== undefined)
@@ -109,6 +123,9 @@ function readOption ({ field, names }: FieldOption, given: Given): unknown {
 function readValue (field: Field, what: string, words: readonly string[]): unknown {
   const { kind, split, pairs, join } = field
   const [word = ''] = words
+  if (field.numbers === true && !words.some(one => /^\s*[[@]/.test(one)))
+    return words.flatMap(splitWords).map(one => parsedBy(what, () => numberOf(one, undefined, what)))
+  if (field.numbers === true) return words.flatMap(one => jsonArgument(one, what, '[1]'))
   switch (kind) {
     // As curl has it: --user-data @file. A name can begin with @, too.
     case 'file': return readText(existsSync(word) ? word : word.replace(/^@/, ''))
@@ -134,6 +151,8 @@ export const amountOf = (name: string, text: string): number => numberOf(text, u
 /** A plain number needs a name that tells its unit. Sizes are rounded up, since 10MB is no whole number of MiB. */
 function numberOf (text: string, unit: Unit | undefined, name: string): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
+  if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
+    throw new SyntaxError(`a smaller number: ${text} would lose its last digits`)
   if (unit === undefined && !isPlain) throw new SyntaxError(`a number; found "${text}"`)
   if (unit === undefined || (isPlain && (Number(text) === 0 || name.toLowerCase().endsWith(unit.word))))
     return Number(text)
