@@ -13,7 +13,7 @@ for (const page of ['README.md', 'docs/dns.md']) {
     const examples = blocks.filter(block => /^dig .*@/m.test(block) && !block.includes('AXFR'))
     t.ok(examples.length > 0)
     for (const block of examples) {
-      const [, set = config.parse({}).listen] = /"listen":"([^"]+)"/.exec(block) ?? []
+      const [, set = config.parse({}).listen] = /--set listen=(\S+)/.exec(block) ?? []
       const [, asked = '53'] = /^dig .*-p (\d+)/m.exec(block) ?? []
       t.equal(asked, String(set).split(':').at(-1), block)
     }

@@ -165,8 +165,8 @@ t.test('without koffi, datagrams are received one at a time, and the log has the
   const modules = join(home, 'node_modules')
   mkdirSync(join(root, 'node_modules', '@hivemind'), { recursive: true })
   cpSync(join(import.meta.dirname, '..', 'src'), join(root, 'src'), { recursive: true })
-  symlinkSync(join(modules, '@hivemind', 'role'), join(root, 'node_modules', '@hivemind', 'role'))
-  symlinkSync(join(modules, 'zod'), join(root, 'node_modules', 'zod'))
+  for (const name of ['@hivemind/contracts', '@hivemind/role', '@hivemind/system', 'zod'])
+    symlinkSync(join(modules, name), join(root, 'node_modules', name))
   const { role: copied } = await import(pathToFileURL(join(root, 'src', 'index.ts')).href) as { readonly role: Role }
   const cluster = await startRole(t, { workers: 1 }, copied)
   t.match(cluster.said.filter(({ type }) => type === 'log'), [

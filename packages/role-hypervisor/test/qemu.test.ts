@@ -197,5 +197,6 @@ t.test('snapshots are taken, listed, restored and removed with asks', { skip }, 
   t.match(await ask('restore', 'one'), [{}, { message: 'web: is as in the snapshot one' }])
   await ask('snapshot-remove', 'one')
   t.match(await ask('snapshots'), [{ name: 'two' }])
-  await t.rejects(ask('restore', '../two'), { message: /cannot be the name of a snapshot/ })
+  await t.rejects(ask('restore', '../two'), { message: /there is no snapshot/ })
+  await t.rejects(ask('snapshot', '../two'), { message: /cannot be the name of a snapshot/ })
 })
