@@ -15,6 +15,8 @@ import { SECRET_WRITE_REQUEST } from './context/secret-writes.ts'
 import { SECRET_REQUEST, SecretsDouble } from './context/secrets.ts'
 import { SILENCE_REQUEST, silenceRequest } from './context/silence.ts'
 import type { Role } from './definition/definition.ts'
+import type { Metric } from './definition/metrics.ts'
+import type { CheckedProblem } from './definition/problems.ts'
 import type { ReleaseReason } from './definition/release.ts'
 import { errorFrom, errorOf } from './errors.ts'
 import { AgentDouble, withoutReadiness } from './harness/agent-double.ts'
@@ -125,6 +127,12 @@ export class Harness {
    * @throws what it throws
    */
   async run (name: string): Promise<void> { await this.#runner.run(name) }
+
+  /** The problems that it reports now, worst first; none while it is not held. @throws when one is invalid */
+  async problems (): Promise<readonly CheckedProblem[]> { return await this.#runner.problems() ?? [] }
+
+  /** Its metrics, as a scrape gets them. @throws when one is invalid */
+  async metrics (): Promise<readonly Metric[]> { return (await this.#runner.metrics())?.metrics ?? [] }
 
   /** Revoke the role. Resolves when its work has ended, and it has cleaned up. */
   async revoke (reason: ReleaseReason = 'moved'): Promise<void> {

@@ -27,7 +27,9 @@ export {
   type TrackingRoleDefinition
 } from './definition/definition.ts'
 export type { Manifest } from './definition/manifest.ts'
+export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './definition/metrics.ts'
 export { portProblem } from './definition/port-problem.ts'
+export type { Problem, Severity } from './definition/problems.ts'
 export type { ProcessInput } from './definition/process-template.ts'
 export type { ProcessStatus, ProgramInput } from './definition/program.ts'
 export type { ReleaseReason } from './definition/release.ts'

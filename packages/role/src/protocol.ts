@@ -20,6 +20,9 @@ export const NEXT_VALUES = '.next-values'
 export const END_STREAM = '.end-stream'
 /** Request for the commands that a role adds to `hivemind`. */
 export const LIST_COMMANDS = '.commands'
+/** Requests for its problems and its metrics. The answer is null while it has no view. */
+export const LIST_PROBLEMS = '.problems'
+export const LIST_METRICS = '.metrics'
 
 /** Why a role with these protocol versions cannot work with this agent; null when it can. */
 export const protocolProblem = ({ min, max }: { readonly min: number, readonly max: number }): string | null =>

@@ -61,6 +61,14 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return cluster.reconciled === reconciled ? null : 'it reconciles a view that did not change'
     }),
 
+  'its problems and metrics are valid': async (role, sample, timeoutMs) =>
+    await withHarness(role, sample, async cluster => {
+      cluster.apply(sample.state).grant()
+      if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
+      const collecting = Promise.all([cluster.problems(), cluster.metrics()]).then(() => {})
+      return await finishesWithin(collecting, timeoutMs) ? null : 'they are not returned in time'
+    }),
+
   'it stops when its signal is aborted': async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()

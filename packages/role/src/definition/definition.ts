@@ -11,6 +11,8 @@ import type { Ask } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import { checkDefinition } from './definition-check.ts'
 import { describeIssue, type Manifest, type ManifestInput, readManifest } from './manifest.ts'
+import type { Metric } from './metrics.ts'
+import type { Problem } from './problems.ts'
 import { limitsOf, type ProcessLimits } from './process-limits.ts'
 import type { ProcessInput } from './process-template.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
@@ -50,6 +52,8 @@ export interface Sample {
   readonly secrets?: Readonly<Record<string, string | Uint8Array>>
   readonly state: Partial<Omit<RoleState, 'self'>>
 }
+
+type Collector<Config, View, Item> = (context: Context<Config, View>) => Promise<readonly Item[]> | readonly Item[]
 
 type KindSchema = NonNullable<ManifestInput['kinds']>[number]['schema']
 
@@ -109,6 +113,13 @@ export interface RoleDefinition<
   readonly health?: (
     context: Context<z.output<Schema>, NoInfer<View>>
   ) => Promise<string | null> | string | null
+  /**
+   * All that is wrong now with what it manages. It is called every five seconds, and must return within two. A problem
+   * is shown when it has lasted ten seconds.
+   */
+  readonly problems?: Collector<z.output<Schema>, NoInfer<View>, Problem>
+  /** Its metrics on this node, made with `gauge`, `counter` and `histogram`. It is called for each scrape. */
+  readonly metrics?: Collector<z.output<Schema>, NoInfer<View>, Metric>
   /** Work at intervals, by name, such as statistics. */
   readonly every?: Readonly<Record<string, Interval<z.output<Schema>, NoInfer<View>>>>
   /** Work at times of the day, by name, such as a backup. */
@@ -167,6 +178,8 @@ export interface Role {
   readonly reconcile: (view: unknown, context: Context<unknown>) => Promise<void>
   readonly ready: (context: Context<unknown>) => Promise<boolean>
   readonly health: ((context: Context<unknown>) => Promise<string | null>) | null
+  readonly problems?: Collector<never, never, Problem> | undefined
+  readonly metrics?: Collector<never, never, Metric> | undefined
   /** Absent for roles that clean up nothing, and those of earlier versions of this package. */
   readonly release?: Release
   /** Absent for roles of earlier versions of this package. */
@@ -205,7 +218,8 @@ export function defineRole<
   const {
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
-    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, ...rest
+    schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
+    metrics, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -217,7 +231,7 @@ export function defineRole<
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
   return {
-    mark: MARK, manifest, samples, systemPackages, configSchema: schema,
+    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics,
     commands: readCommands(commands, asks as Role['asks']), ...broadcastsOf(broadcasts, receives, asks as Role['asks']),
     readConfig (raw) {
       const read = schema.safeParse(raw)

@@ -2,7 +2,8 @@
 import { EXIT } from '@hivemind/base'
 import { roleError } from '../context/context.ts'
 import {
-  CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, NEXT_VALUES, ROLE_LINE_MAX, resource
+  CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS, LIST_PROBLEMS, NEXT_VALUES,
+  ROLE_LINE_MAX, resource
 } from '../protocol.ts'
 import { askError } from './ask-checks.ts'
 import { AskStreams, type AskWrites, isStream } from './ask-streams.ts'
@@ -40,6 +41,8 @@ export class AskServer {
       case NEXT_VALUES: return await this.#streams.nextValues(input as number)
       case END_STREAM: return this.#streams.end(input as number)
       case LIST_COMMANDS: return this.#runner.commands
+      case LIST_PROBLEMS: return await this.#runner.problems()
+      case LIST_METRICS: return await this.#runner.metrics()
       case CHECK_RESOURCE:
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.
         return this.#runner.checkResource(resource.parse(input))

@@ -7,6 +7,8 @@
 import { backoffMs } from '@hivemind/base'
 import { type Call, type Context, makeContext, roleError } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
+import { type RoleMetrics, readMetrics } from '../definition/metrics.ts'
+import { type CheckedProblem, readProblems } from '../definition/problems.ts'
 import type { ReleaseReason } from '../definition/release.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
@@ -247,6 +249,22 @@ export class Runner {
   async run (name: string): Promise<void> {
     if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
     await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal))
+  }
+
+  /** @returns null while it has no view. @throws what the role's function throws, or when its result is invalid */
+  async problems (): Promise<readonly CheckedProblem[] | null> {
+    const { problems, manifest: { name } } = this.#role
+    return await this.#collect(async context => readProblems(name, await problems?.(context) ?? []))
+  }
+
+  /** As `problems`. */
+  async metrics (): Promise<RoleMetrics | null> {
+    return await this.#collect(async context => readMetrics(await this.#role.metrics?.(context) ?? []))
+  }
+
+  async #collect<Result> (collect: (context: Context<never, never>) => Promise<Result>): Promise<Result | null> {
+    if (this.#input === null || this.#view === null) return null
+    return await collect(this.#context(this.#input, this.signal) as Context<never, never>)
   }
 
   async #check (): Promise<void> {
