@@ -111,7 +111,11 @@ t.test('only root on a voter adds the package that new machines install', async 
   await enable('a')
   t.match(await as('root', ['package', 'add', file, '--on', 'a']), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
   for (const who of ['operator', 'admin', 'operator@laptop', 'admin@laptop'])
-    t.match(await as(who, ['package', 'add', file, '--on', 'a']), { code: 4, stderr: /reads a file of the node/ }, who)
+    t.match(
+      await as(who, ['package', 'add', file, '--on', 'a']),
+      { code: 4, stderr: /needs root on the node that answers/ },
+      who
+    )
   const definition = JSON.stringify({ sha256: 'a'.repeat(64), bytes: 1 })
   t.match(await as('operator', ['resource', 'create', 'package', 'hivemind', '-d', definition]),
     { code: 4, stderr: /HIVE_API_FORBIDDEN/ })

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ShippedRole } from '@hivemind/catalogue'
 import * as contracts from '@hivemind/contracts'
-import type { Role } from '@hivemind/role'
+import { permissionOf, type Role } from '@hivemind/role'
 import { propertiesOf } from './schema-properties.ts'
 
 const CATALOGUE = 'packages/catalogue/src/generated'
@@ -52,13 +52,18 @@ function fieldsOf (kind: string, schema: object, declared: readonly unknown[]): 
 }
 
 function entryOf (
-  module: string, { manifest, commands = [], systemPackages = {}, configSchema }: Role, declared: readonly unknown[]
+  module: string, { manifest, asks, commands = [], systemPackages = {}, configSchema }: Role,
+  declared: readonly unknown[]
 ): ShippedRole {
   const { name, about, holders, publishes: topics, secrets, kinds } = manifest
   return {
     name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
     settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
     kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema, declared) })),
+    // A name with a dot is that of a received broadcast, which no caller can send.
+    asks: Object.entries(asks).filter(([name]) => !name.startsWith('.')).map(([name, ask]) =>
+      ({ name, reads: ask.reads, permission: permissionOf(ask) })),
+    actions: manifest.actions.map(({ name, needs }) => ({ name, needs })),
     commands: commands as ShippedRole['commands']
   }
 }

@@ -31,7 +31,7 @@ export type {
 export type { Process, ProcessesWritten, ProcessState, ProcessWritten } from './schemas/processes.ts'
 export type { KeyClaim, Kind, Observation, Resource, ResourceOutcome } from './schemas/registry.ts'
 export type {
-  Role, RoleAnswer, RoleAnswerRow, RoleCommands, RoleFacts, RoleHere, RoleNode, RoleUpdate
+  AskPermission, Role, RoleAnswer, RoleAnswerRow, RoleCommands, RoleFacts, RoleHere, RoleNode, RoleUpdate
 } from './schemas/roles.ts'
 export type { Secret } from './schemas/secrets.ts'
 export type { DebugState, Status } from './schemas/status.ts'

@@ -1,5 +1,5 @@
 /** An entry of the catalogue. */
-import type { RoleCommands } from '@hivemind/api'
+import type { AskPermission, RoleCommands } from '@hivemind/api'
 
 /** A setting of a role, or a field of a kind. */
 export interface Property {
@@ -30,5 +30,10 @@ export interface ShippedRole {
   readonly secrets: readonly string[]
   readonly settings: readonly Property[]
   readonly kinds: ReadonlyArray<{ readonly name: string, readonly fields: readonly Property[] }>
+  /** Who may use each one. A test fails for one without a declaration. */
+  readonly asks: ReadonlyArray<{
+    readonly name: string, readonly reads: boolean, readonly permission?: AskPermission | undefined
+  }>
+  readonly actions: ReadonlyArray<{ readonly name: string, readonly needs?: 'operator' | 'admin' | undefined }>
   readonly commands: RoleCommands['commands']
 }

@@ -65,30 +65,50 @@ const reads: Asks = {
 }
 
 const writes: Asks = {
-  'certificate-add': defineAsk(z.strictObject({
-    names: z.array(z.string().max(253)).min(1).max(CERTIFICATE_NAMES_MAX).describe('Host names, separated by commas.')
-  }), async ({ names }, context) => {
-    const hosts = [...new Set(names.map(parseHost))]
-    return describeWritten(await create(hosts, {}, context), context)
-  }, { dryRun: true }),
-  'certificate-renew': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, context) => {
-    const found = find(text, context)
-    if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
-    if (!context.config.agreed) throw new Error(NOT_AGREED)
-    return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
-  }, { dryRun: true }),
-  'certificate-import': defineAsk(z.strictObject({
-    file: file.describe('Certificate and chain in PEM, with or without the key.'),
-    key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
-  }), async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context), { dryRun: true }),
-  'certificate-remove': defineAsk(z.strictObject({ certificate }), async ({ certificate: text }, context) => {
-    const found = find(text, context)
-    const host = context.view.hosts.find(host => found.names.some(name => covers(name, host)))
-    if (found.automatic && host !== undefined && context.config.automatic)
-      throw new Error(`a route for ${host} needs it, so it would be ordered again; change that with --https off`)
-    await remove(found, context)
-    return { name: found.name, state: 'removed' }
-  }, { dryRun: true })
+  'certificate-add': defineAsk(
+    z.strictObject({
+      names: z
+        .array(z.string().max(253))
+        .min(1)
+        .max(CERTIFICATE_NAMES_MAX)
+        .describe('Host names, separated by commas.')
+    }),
+    async ({ names }, context) => {
+      const hosts = [...new Set(names.map(parseHost))]
+      return describeWritten(await create(hosts, {}, context), context)
+    },
+    { needs: 'operator', dryRun: true }
+  ),
+  'certificate-renew': defineAsk(
+    z.strictObject({ certificate }),
+    async ({ certificate: text }, context) => {
+      const found = find(text, context)
+      if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
+      if (!context.config.agreed) throw new Error(NOT_AGREED)
+      return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
+    },
+    { needs: 'operator', dryRun: true }
+  ),
+  'certificate-import': defineAsk(
+    z.strictObject({
+      file: file.describe('Certificate and chain in PEM, with or without the key.'),
+      key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
+    }),
+    async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context),
+    { needs: 'operator', dryRun: true }
+  ),
+  'certificate-remove': defineAsk(
+    z.strictObject({ certificate }),
+    async ({ certificate: text }, context) => {
+      const found = find(text, context)
+      const host = context.view.hosts.find(host => found.names.some(name => covers(name, host)))
+      if (found.automatic && host !== undefined && context.config.automatic)
+        throw new Error(`a route for ${host} needs it, so it would be ordered again; change that with --https off`)
+      await remove(found, context)
+      return { name: found.name, state: 'removed' }
+    },
+    { needs: 'operator', dryRun: true }
+  )
 }
 
 /** An imported certificate replaces the one for the same name. */

@@ -22,6 +22,7 @@ export const role = defineRole({
   degraded: 'stop', // No order may begin that the log does not contain.
   watches: { members: true, resources: [CERTIFICATE.name, ROUTE.name], feeds: [ROUTES.name] },
   proposes: { resources: [CERTIFICATE.name] },
+  protects: { reserved: ['certificate'] },
   secrets: [ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET],
   kinds: logSchemas(CERTIFICATE),
   config,

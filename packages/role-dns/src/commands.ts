@@ -23,5 +23,5 @@ export const asksOf = (holder: ServerHolder): Readonly<Record<string, Ask>> => (
   resync: defineAsk(nothing, () => {
     holder.server.update(true)
     return listZones(holder.server)
-  }, { needs: 'operator' })
+  }, { needs: 'operator', ownNode: true })
 })

@@ -35,6 +35,7 @@ export const role = defineRole({
   degraded: 'continue', // `_age` tells clients how old the records are.
   performs: ['dns.records/1'],
   watches: { members: true, resources: [DNS_RECORD.name], feeds: [SERVICES, SERVERS] },
+  protects: { reserved: ['dns-record'] },
   publishes: [SERVERS],
   config,
   checkConfig, initialConfig,

@@ -24,6 +24,7 @@ export const role = defineRole({
   degraded: 'continue', // The leases of the addresses end by themselves, and a short loss of the quorum ends none.
   nice: 0,
   watches: { members: true, resources: [ADDRESSES.name], feeds: [READINESS] },
+  protects: { reserved: ['address'] },
   publishes: [READINESS],
   proposes: { resources: [ADDRESSES.name] },
   kinds: logSchemas(ADDRESSES),

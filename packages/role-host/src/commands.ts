@@ -7,13 +7,21 @@ import type { RegistryHolder } from './service-registry.ts'
 export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask>> => ({
   register: defineAsk(
     service, async wanted => ({ service: wanted, replaced: await holder.registry.register(wanted) }),
-    // A script runs with the rights of the agent.
-    { local: true, needs: ({ check }) => check?.type === 'script' ? 'admin' : 'operator' }
+    {
+      local: true, needs: 'operator', ownNode: true,
+      // A script runs with the rights of the agent.
+      stricter: {
+        needs: 'admin',
+        about: 'with a check that runs a program',
+        when: one => one.check?.type === 'script'
+      },
+      audit: ({ name, check }) => (check?.type === 'script' ? `${name}, checked by ${check.argv[0]}` : name)
+    }
   ),
   deregister: defineAsk(z.strictObject({ name: z.string() }), async ({ name }) => {
     await holder.registry.deregister(name)
     return { name }
-  }, { local: true, needs: 'operator' }),
+  }, { local: true, needs: 'operator', ownNode: true, audit: ({ name }) => name }),
   list: defineAsk(
     listInput, ({ selector }) => ({ services: selectServices(holder.registry.list(), selector) }),
     { reads: true, local: true }

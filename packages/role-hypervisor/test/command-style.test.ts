@@ -70,10 +70,10 @@ t.test('lists work without a holder, and claim no state that no node has reporte
 })
 
 t.test('only root on a node imports its files', async t => {
-  const { needs } = hypervisor.asks['image-import'] ?? {}
-  const rightFor = (input: object): unknown => typeof needs === 'function' && needs(input as never)
-  t.equal(rightFor({ file: '/srv/disk.qcow2' }), 'local')
-  t.equal(rightFor({ file: 'https://example.org/kernel', initrd: '/srv/initrd' }), 'local')
-  t.equal(rightFor({ file: 'https://example.org/disk.qcow2' }), 'operator')
-  t.equal(rightFor({ demo: true }), 'operator')
+  const { needs, stricter } = hypervisor.asks['image-import'] ?? {}
+  const rightFor = (input: object): unknown => stricter?.when(input as never) === true ? stricter.needs : needs
+  t.equal(rightFor({ file: '/srv/disk.qcow2' }), 'root')
+  t.equal(rightFor({ file: 'https://example.org/kernel', initrd: '/srv/initrd' }), 'root')
+  t.equal(rightFor({ file: 'https://example.org/disk.qcow2' }), 'admin')
+  t.equal(rightFor({ demo: true }), 'admin')
 })

@@ -48,6 +48,7 @@ export const role = defineRole({
   publishes: [SERVICES, ROUTES.name, WAITS.name],
   observes: [ROUTE.name],
   proposes: { resources: [ROUTE.name] },
+  protects: { reserved: ['route'] },
   secrets: [BUCKET_KEYS, `${CERTIFICATE_KEY_PREFIX}*`],
   kinds: logSchemas(ROUTE),
   config,

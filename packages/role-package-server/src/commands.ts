@@ -31,7 +31,8 @@ const listPackages = ({ served }: PackageHolder, { self, view: { wanted, others 
 export const asksOf = (holder: PackageHolder): Readonly<Record<string, Ask<Config, PackageView>>> => ({
   'package-add': defineAsk(
     z.strictObject({ file: z.string().describe('Path of the package on this node.') }),
-    async ({ file }, context) => await addPackage(file, holder, context), { local: true, needs: 'local', dryRun: true }
+    async ({ file }, context) => await addPackage(file, holder, context),
+    { local: true, needs: 'root', dryRun: true, audit: ({ file }) => file }
   ),
   'package-list': defineAsk(z.strictObject({}), (_input, context) => listPackages(holder, context), { reads: true })
 })

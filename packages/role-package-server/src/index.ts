@@ -19,6 +19,7 @@ export const role = defineRole({
   degraded: 'continue',
   watches: { members: true, resources: [PACKAGE.name], feeds: [SERVED_PACKAGE.name] },
   proposes: { resources: [PACKAGE.name] },
+  protects: { admin: ['package'] },
   publishes: [SERVED_PACKAGE.name],
   kinds: logSchemas(PACKAGE),
   config,

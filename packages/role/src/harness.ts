@@ -186,8 +186,8 @@ export class Harness {
   /**
    * Send it a request, as `hivemind role ask` does for root on its node.
    *
-   * @param terms - true for a caller with read access; or such as `{ dryRun: true }`, `{ right: 'operator' }`, and
-   *   `{ standby: true }` to ask a process that does not hold the role
+   * @param terms - true for a caller with read access; or such as `{ dryRun: true }`,
+   *   `{ asker: { permission: 'operator' } }`, and `{ standby: true }` to ask a process that does not hold the role
    * @throws {HivemindError} as `Runner.ask`
    */
   async ask (name: string, input: unknown = {}, terms: boolean | Partial<AskTerms> = false): Promise<unknown> {

@@ -13,12 +13,12 @@ export type { ProcessControl } from './context/program-control.ts'
 export type { NewResource, ResourceChange, Resources } from './context/resources.ts'
 export type { InstanceInput } from './context/serve.ts'
 export type { WriteOptions } from './context/writes.ts'
+export type { Action } from './definition/actions.ts'
 export {
-  type Ask, type AskContext, type AskOptions, type AskRight, type CallableAsk, defineAsk, incomplete, notFound
+  type Ask, type AskContext, type AskOptions, type CallableAsk, defineAsk, incomplete, notFound
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export {
-  type Action,
   type ConfigCheck,
   defineRole,
   type Role,
@@ -28,6 +28,7 @@ export {
 } from './definition/definition.ts'
 export type { Manifest } from './definition/manifest.ts'
 export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './definition/metrics.ts'
+export { type AskPermission, type AskRight, permissionOf } from './definition/permissions.ts'
 export { portProblem } from './definition/port-problem.ts'
 export type { Problem, Severity } from './definition/problems.ts'
 export type { ProcessInput } from './definition/process-template.ts'

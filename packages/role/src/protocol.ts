@@ -7,6 +7,7 @@
 import * as z from 'zod'
 import { BATCH_MAX } from './context/batch-writes.ts'
 import { manifest } from './definition/manifest.ts'
+import { PERMISSIONS } from './definition/permissions.ts'
 import { processLimits } from './definition/process-limits.ts'
 import { releaseReason } from './definition/release.ts'
 
@@ -66,8 +67,8 @@ const askTerms = z.object({
   readsOnly: z.boolean(),
   /** Another node got the request, and chose this one. */
   passedOn: z.boolean().optional(),
-  /** The highest right of the caller on this node. Absent for asks of the agent itself. */
-  right: z.enum(['none', 'operator', 'admin', 'local']).optional(),
+  /** The rights of the caller on this node. Absent for asks of the agent itself. */
+  asker: z.object({ permission: z.enum(PERMISSIONS), isLocal: z.boolean().optional() }).optional(),
   /** For the entries that the ask writes. */
   reason: text.optional(),
   dryRun: z.boolean().optional(),
@@ -208,6 +209,7 @@ export { type ServedInstance, serveRequest } from './context/serve.ts'
 export { SILENCE_REQUEST, silenceRequest } from './context/silence.ts'
 export type { CommandField, RoleCommand } from './definition/commands.ts'
 export { holdersCount, isCompatible, isCompatible as fits, type Manifest } from './definition/manifest.ts'
+export { type Asker, missingRight, PERMISSIONS } from './definition/permissions.ts'
 export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './definition/process-limits.ts'
 export { type ProcessStatus, type ProgramRequest, type ProgramSpec, programRequest } from './definition/program.ts'
 export type { ReleaseReason } from './definition/release.ts'

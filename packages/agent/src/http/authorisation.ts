@@ -3,10 +3,12 @@
  */
 import { errorOf, permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { type Draft, givesRights, includesPermission, type Permission } from '@hivemind/control'
+import { checkVoterOnly, type Draft, givesRights, includesPermission, type Permission } from '@hivemind/control'
+import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
-import type { Caller } from './authentication.ts'
+import { type Caller, hostOf, tokenHolder } from './authentication.ts'
 import type { Applied } from './local-node.ts'
+import type { Call } from './service.ts'
 
 declare module 'fastify' {
   interface FastifyContextConfig { route?: RouteName }
@@ -32,6 +34,16 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
 /** Operators write resources, but not those that give rights. @throws {HivemindError} HIVE_API_FORBIDDEN */
 export function checkDraft (caller: Caller, control: Pick<Applied, 'resources' | 'kinds'>, draft: Draft): void {
   if (caller.permission !== 'admin' && givesRights(control, draft)) requirePermission(caller, 'admin', 'this change')
+}
+
+/** The rights of a caller for roles. Root on a node that does not vote has those of its token, or else of a viewer. */
+export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'node'>): Asker {
+  if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer' }
+  const [control, { self }] = [node.control(), node.view()]
+  const { permission } = checkVoterOnly(control, self, '') === null
+    ? caller
+    : tokenHolder(caller.token, control, node.now(), hostOf(control.members.get(self)))
+  return { permission: permission ?? 'viewer', isLocal: true }
 }
 
 function requirePermission ({ permission, actor }: Caller, needed: Permission, what: string): void {

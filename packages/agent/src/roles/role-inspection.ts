@@ -81,7 +81,8 @@ export class RoleInspection {
       watches: feeds.length === 0 ? watched : { ...watched, feeds },
       ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
       ...observes.length === 0 ? {} : { observes },
-      config: hello.config, ...(actions.length === 0 ? {} : { actions }),
+      config: hello.config,
+      ...(actions.length === 0 ? {} : { actions: actions.map(({ needs: _needs, ...action }) => action) }),
       ...(processes.length === 0 ? {} : { processes }),
       ...(kinds.length === 0 ? {} : { kinds })
     }

@@ -93,10 +93,26 @@ class StandbyProcess {
     if (this.#isLoaded) this.#timer.refresh()
     const updated = this.#updating.then(async () => await this.#sendUpdates(await this.#process))
     this.#updating = updated
-    return await this.#calls.call(`role ${this.#role.id}`, id => { // Its time limit includes the start of the process.
-      const message = { type: 'ask', id, ask, input, readsOnly, right: 'none', standby: true } as const
-      updated.then(async () => (await this.#process).send(message), () => this.#calls.failAll())
-    }, deadlineMs)
+    return await this.#calls.call(
+      `role ${this.#role.id}`,
+      id => {
+        // Its time limit includes the start of the process.
+        const message = {
+          type: 'ask',
+          id,
+          ask,
+          input,
+          readsOnly,
+          asker: { permission: 'viewer' },
+          standby: true
+        } as const
+        updated.then(
+          async () => (await this.#process).send(message),
+          () => this.#calls.failAll()
+        )
+      },
+      deadlineMs
+    )
   }
 
   async #sendUpdates (process: RoleProcess): Promise<void> {

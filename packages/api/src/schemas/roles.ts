@@ -154,12 +154,22 @@ export const roleFacts = z.object({
 }).meta({ id: 'RoleFacts' })
 export type RoleFacts = z.output<typeof roleFacts>
 
+const askRight = z.enum(['viewer', 'operator', 'admin', 'root'])
+  .meta({ description: 'root: only root on the node that answers.' })
+const askPermission = z.object({
+  needs: askRight,
+  ownNode: z.boolean().optional().meta({ description: 'Whether root on any node may send it to that node.' }),
+  stricter: z.object({ needs: askRight, about: z.string() }).optional().meta({ description: 'Input that needs more.' })
+})
+export type AskPermission = z.output<typeof askPermission>
+
 export const roleCommands = z.object({
   role: roleName,
   commands: z.array(z.object({
     name: z.string(), about: z.string(), details: z.string().optional(), examples: words,
     ask: z.string().meta({ description: 'The request that it sends to the role.' }),
     reads: z.boolean().meta({ description: 'Whether read access is enough.' }),
+    permission: askPermission.optional().meta({ description: 'Who may use it; absent if its role does not say.' }),
     fields: z.array(z.object({
       name: z.string(), about: z.string(), kind: z.enum(['flag', 'text', 'number', 'list', 'file', 'path', 'json']),
       required: z.boolean(), choices: words.optional(), default: z.string().optional(),

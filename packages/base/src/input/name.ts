@@ -24,6 +24,10 @@ export const NAMES = {
   word: {
     pattern: /^[a-z][a-z0-9-]{0,31}$/, expected: '1 to 32 lower-case letters, digits and dashes, a letter first'
   },
+  kindField: {
+    pattern: /^[a-z][a-z0-9-]{0,31}(\.[A-Za-z_][\w-]{0,63})?$/,
+    expected: 'a kind, or a kind and a field such as pool.image'
+  },
   resource: {
     pattern: /^[A-Za-z0-9][A-Za-z0-9._-]{0,126}$/,
     expected: '1 to 127 letters, digits, dots, dashes and underscores, no sign first'

@@ -33,5 +33,14 @@ export const dns: ShippedRole = {
     {"name":"workers","type":"whole number, 0 to 4","about":"Threads that receive datagrams in batches; 0 to receive them one at a time.","required":false,"default":"1"}
   ],
   kinds: [],
+  asks: [
+    {"name":"zones","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"records","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"query","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"check","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"export","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"resync","reads":false,"permission":{"needs":"operator","ownNode":true}}
+  ],
+  actions: [],
   commands: []
 }

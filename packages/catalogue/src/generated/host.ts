@@ -11,5 +11,11 @@ export const host: ShippedRole = {
   secrets: [],
   settings: [],
   kinds: [],
+  asks: [
+    {"name":"register","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a check that runs a program"}}},
+    {"name":"deregister","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"list","reads":true,"permission":{"needs":"viewer"}}
+  ],
+  actions: [],
   commands: []
 }

@@ -20,8 +20,18 @@ export const hypervisor: ShippedRole = {
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
   ],
   kinds: [],
+  asks: [
+    {"name":"console","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"snapshots","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"snapshot","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"restore","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"snapshot-remove","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}}}
+  ],
+  actions: [],
   commands: [
-    {"name":"image import","ask":"image-import","reads":false,"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File on this node, or a URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file of this node, or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it. Only root on this node may import a file.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
+    {"name":"image import","ask":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}},"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File on this node, or a URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file of this node, or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, xz or zstd. Other nodes fetch it when they need it. Only root on this node may import a file.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
   ],
   companion: "placement"
 }

@@ -1,6 +1,6 @@
 /** Help texts, made from the tables of the commands. */
 import { EXIT } from '@hivemind/base'
-import { enableCommandOf } from '@hivemind/catalogue'
+import { enableCommandOf, permissionText } from '@hivemind/catalogue'
 import { aboutWord, loadAll } from './catalogue.ts'
 import { type AnyCommand, type OptionRow, type OptionTable, usageOf } from './command.ts'
 import type { Found } from './command-lookup.ts'
@@ -82,9 +82,12 @@ export function commandHelp (command: AnyCommand): string {
 }
 
 /** Which role a command needs, if that is a shipped one. */
-export function roleNote ({ role = '' }: AnyCommand): string[] {
+export function roleNote ({ role = '', permission }: AnyCommand): string[] {
   const enable = enableCommandOf(role)
-  return enable === undefined ? [] : [`It needs the role ${role}: ${enable}`]
+  return [
+    ...enable === undefined ? [] : [`It needs the role ${role}: ${enable}`],
+    ...permission === undefined ? [] : [`Permission: ${permissionText(permission)}.`]
+  ]
 }
 
 const section = (title: string, rows: ReadonlyArray<readonly [string, string]>): string[] =>

@@ -24,9 +24,9 @@ const announceInput = z.strictObject({
 
 export const announceAsks = ({ needs: { now } }: FleetHolder): FleetAsks => ({
   'scale-announce': defineAsk(announceInput, async (input, context) => await announce(input, now(), context),
-    { dryRun: true }),
+    { needs: 'operator', dryRun: true }),
   'scale-withdraw': defineAsk(z.strictObject({ pool: poolName, name: what }), async ({ pool, name }, context) =>
-    await withdraw(pool, name, context), { dryRun: true }),
+    await withdraw(pool, name, context), { needs: 'operator', dryRun: true }),
   'scale-announcements': defineAsk(z.strictObject({}), (_input, { view }) =>
     view.pools.flatMap(pool => pool.announcements.map(one => rowOf(pool, one, view, now()))), { fromLog: true })
 })

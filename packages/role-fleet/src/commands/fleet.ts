@@ -37,12 +37,12 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
       const fleet = holder.require()
       return await fleet.inTurn(async () => await createMachine(fleet, pool, context))
     },
-    { dryRun: true }
+    { needs: 'operator', dryRun: true }
   ),
   delete: defineAsk(
     z.strictObject({ machine: z.string().describe('Name of the machine.') }),
     async ({ machine }, context) => await retireMachine(machine, holder.needs.now(), context),
-    { dryRun: true }
+    { needs: 'operator', dryRun: true }
   )
 })
 

@@ -32,9 +32,13 @@ const LOCAL = { region: 'here', size: 'process', image: 'installed' }
 const ORDERED = ['provider', 'region', 'size', 'image'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
-  'pool-add': defineAsk(addInput, addPool, { dryRun: true }),
-  'pool-change': defineAsk(changeInput, changePool, { dryRun: true }),
-  'pool-remove': defineAsk(nameInput, removePool, { dryRun: true }),
+  // Whoever chooses the image of a machine runs code on a member of the cluster.
+  'pool-add': defineAsk(addInput, addPool, { needs: 'admin', dryRun: true }),
+  'pool-change': defineAsk(changeInput, changePool, {
+    needs: 'operator', dryRun: true,
+    stricter: { needs: 'admin', about: 'with a provider or an image', when: one => 'provider' in one || 'image' in one }
+  }),
+  'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true }),
   'pool-list': defineAsk(z.strictObject({}), (_input, context: CommandContext) => [
     ...context.view.pools.map(pool => describe(pool, context)),
     ...context.view.invalid.map(({ name, problem }) => ({ name, state: `invalid: ${problem}` }))

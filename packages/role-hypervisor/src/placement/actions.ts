@@ -28,7 +28,7 @@ async function carryOut (order: Order, vm: Vm, context: ActionContext<unknown, P
 }
 
 const action = (about: string, prepare: (view: PlacementView) => Order) => ({
-  about, input: guest,
+  about, input: guest, needs: 'operator' as const,
   async run ({ name }: z.output<typeof guest>, context: ActionContext<unknown, PlacementView>) {
     await context.refresh()
     const { view } = context
@@ -42,7 +42,7 @@ export const actions = {
   stop: action('Stop a guest at once.', () => stop),
   reboot: action('Shut a guest down, and start it again.', () => reboot),
   migrate: {
-    about: 'Move a guest to another node.', input: move,
+    about: 'Move a guest to another node.', input: move, needs: 'operator',
     async run ({ name, to }: z.output<typeof move>, context: ActionContext<unknown, PlacementView>) {
       await context.refresh()
       const { view } = context

@@ -43,6 +43,10 @@ export const role = defineRole({
   degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
   watches: { members: true, resources: KINDS, feeds: [GUESTS, HYPERVISORS] },
   proposes: { resources: KINDS },
+  protects: {
+    reserved: ['network', 'network-address'], privileged: ['vm', 'fence'],
+    admin: ['vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters']
+  },
   kinds: {
     [VM_KIND]: vmSchema, [NETWORK_KIND]: networkSchema, [NODE_ADDRESS_KIND]: nodeAddressSchema,
     [IMAGE_KIND]: imageSchema, [FENCE_KIND]: fenceSchema

@@ -43,7 +43,7 @@ export const liftAsks: RouteAsks = {
     await resources.change({ id }, ({ definition }) =>
       ({ definition: { ...definition, limitsLiftedUntil, limitsLiftedFor: reason } }))
     return { name, rate, until: limitsLiftedUntil, reason }
-  }, { dryRun: true })
+  }, { needs: 'operator', dryRun: true })
 }
 
 export const liftCommands: Readonly<Record<string, CommandInput>> = {

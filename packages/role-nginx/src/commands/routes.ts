@@ -105,7 +105,7 @@ function writes (proxy: WebProxy): RouteAsks {
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
-    }, { dryRun: true }),
+    }, { needs: 'operator', dryRun: true }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
     }), async ({ route: text, to, ...rest }, context) => {
@@ -118,12 +118,12 @@ function writes (proxy: WebProxy): RouteAsks {
         return { definition: { ...definition, ...fields } }
       })
       return { ...describe(changed, proxy, context), removed }
-    }, { dryRun: true }),
+    }, { needs: 'operator', dryRun: true }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
       await context.resources.remove(row)
       return { name: row.name, state: 'removed' }
-    }, { dryRun: true })
+    }, { needs: 'operator', dryRun: true })
   }
 }
 

@@ -22,6 +22,7 @@ export const role = defineRole({
   watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
   broadcasts: [WITHDRAWN],
+  protects: { privileged: ['user', 'ssh-usage'] },
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
   config,
   track: trackAccounts,

@@ -3,6 +3,7 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import type { z } from 'zod'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
+import type { PermissionOptions } from './permissions.ts'
 
 /** What an ask works with. Its writes carry the caller's reason. */
 export interface AskContext<Config, View = unknown> extends Context<Config, View> {
@@ -15,16 +16,7 @@ export interface AskContext<Config, View = unknown> extends Context<Config, View
   readonly isHolder: boolean
 }
 
-/**
- * Who may send an ask. Root on the node that answers always may.
- *
- * - `operator`: an operator or an admin.
- * - `admin`: an admin. For asks that run a program.
- * - `local`: nobody else. For asks that read a path, which means another file on each machine.
- */
-export type AskRight = 'operator' | 'admin' | 'local'
-
-export interface AskOptions<Input = never> {
+export interface AskOptions<Input = never> extends PermissionOptions<Input> {
   /** Whether it changes nothing, so that callers with read access may use it. */
   readonly reads?: boolean
   /** Whether it is about the node that answers, so that no agent sends it to a node that the caller did not name. */
@@ -33,8 +25,11 @@ export interface AskOptions<Input = never> {
   readonly fromLog?: boolean
   /** Whether it changes nothing if `context.dryRun` is set. Without it, `--dry-run` is refused. */
   readonly dryRun?: boolean
-  /** Who may send it, or a function of the input that tells. By default every node and operator may. */
-  readonly needs?: AskRight | ((input: Input) => AskRight)
+  /**
+   * An ask that changes something is in the audit log with its caller, and without its input. A function says what it
+   * is about, such as a name, and nothing secret. False leaves it out, for keystrokes and the like.
+   */
+  readonly audit?: false | ((input: Input) => string)
 }
 
 /** A request that the role answers on its node: `hivemind role ask`. */
@@ -56,8 +51,10 @@ export interface CallableAsk<Config, View> extends Ask<Config, View> {
 export const defineAsk = <Schema extends z.ZodType, Config = unknown, View = unknown>(
   input: Schema,
   answer: (input: z.output<Schema>, context: AskContext<Config, View>) => unknown,
-  { fromLog = false, reads = fromLog, local = false, ...options }: AskOptions<z.output<Schema>> = {}
-): CallableAsk<Config, View> => Object.assign(answer.bind(null), { ...options, input, reads, local, fromLog, answer })
+  { fromLog = false, local = false, ...options }: AskOptions<z.output<Schema>> = {}
+): CallableAsk<Config, View> => Object.assign(answer.bind(null), {
+  ...options, input, reads: options.reads ?? (fromLog || options.needs === 'viewer'), local, fromLog, answer
+})
 
 /** What an ask throws when the object that the caller names does not exist, so that its command exits with 5. */
 export const notFound = (message: string): HivemindError =>

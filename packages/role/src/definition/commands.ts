@@ -9,6 +9,7 @@ import type { Ask } from './asks.ts'
 import type { Role } from './definition.ts'
 import { describeIssue } from './manifest.ts'
 import { named } from './named.ts'
+import { type AskPermission, permissionOf } from './permissions.ts'
 
 const line = z.string().min(1).max(256)
 const field = z.string().regex(/^[a-zA-Z][a-zA-Z0-9-]{0,31}$/)
@@ -101,6 +102,8 @@ export interface RoleCommand {
   readonly ask: string
   /** Whether it changes nothing. */
   readonly reads: boolean
+  /** Absent if its ask declares none. */
+  readonly permission?: AskPermission
   readonly fields: readonly CommandField[]
   readonly arguments: readonly string[]
   readonly columns: readonly string[]
@@ -143,7 +146,8 @@ export const readCommands = (
   const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
   if (taken !== undefined) fail(`--${taken} is an option of every command`)
   const [dryRun, fromLog] = [ask.dryRun, ask.fromLog].map(flag => flag === true || undefined)
-  return withoutUndefined({ name, ask: asked, reads: ask.reads, fields, ...rest, dryRun, fromLog })
+  const permission = permissionOf(ask)
+  return withoutUndefined({ name, ask: asked, reads: ask.reads, permission, fields, ...rest, dryRun, fromLog })
 })
 
 type Defined<Value> = { [Name in keyof Value]: Exclude<Value[Name], undefined> }

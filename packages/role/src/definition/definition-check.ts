@@ -1,12 +1,14 @@
 /** Checks the parts of a role's definition that are no part of its manifest. */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
+import { permissionProblem } from './permissions.ts'
 
 interface Parts {
   readonly config?: unknown
   readonly select?: unknown
   readonly track?: unknown
   readonly reconcile?: unknown
+  readonly asks?: Readonly<Record<string, Parameters<typeof permissionProblem>[0]>>
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field that is missing or of another type */
@@ -28,9 +30,13 @@ export function checkNumber (field: string, value: number, min: number, max: num
 
 export const manifestError = (problem: string): ErrorDetails => errorOf('HIVE_ROLE_MANIFEST', problem)
 
-function problemOf ({ config, select, track, reconcile }: Parts): string | null {
+function problemOf ({ config, select, track, reconcile, asks = {} }: Parts): string | null {
   if (typeof (config as { readonly safeParse?: unknown } | null | undefined)?.safeParse !== 'function')
     return 'config: expected a zod schema; a role without settings has z.object({})'
   if (typeof reconcile !== 'function') return 'reconcile: expected a function'
+  for (const [name, ask] of Object.entries(asks)) {
+    const problem = permissionProblem(ask)
+    if (problem !== null) return `asks.${name}.${problem}`
+  }
   return typeof (track ?? select) === 'function' ? null : 'select: expected a function, or "track"'
 }

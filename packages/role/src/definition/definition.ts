@@ -7,6 +7,7 @@ import { errorOf } from '../errors.ts'
 import { LAST_RUN_KIND } from '../runner/last-runs.ts'
 import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
+import { type Action, type AnyAction, manifestAction, runAction } from './actions.ts'
 import type { Ask } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import { checkDefinition } from './definition-check.ts'
@@ -28,19 +29,6 @@ export interface ConfigCheck<Config> {
   readonly runsHere: boolean
   /** Settings with which the role works on this node now, so its ports are in use by itself; null when it does not. */
   readonly present: Config | null
-}
-
-/** An action that tasks can run: `hivemind task run ROLE ACTION`. */
-export interface Action<Config, Input extends z.ZodType<Readonly<Record<string, unknown>>>, View = unknown> {
-  readonly about?: string
-  readonly input: Input
-  /**
-   * Whether it can be run again after an interrupted attempt; true by default. Such an action must find out what is
-   * done, and do the rest. One that is not repeatable waits for `hivemind task retry`.
-   */
-  readonly repeatable?: boolean
-  /** @returns the result for the ledger: at most 1 KiB of JSON. @throws when the action failed */
-  run (input: z.output<Input>, context: ActionContext<Config, View>): unknown
 }
 
 type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>>>>>
@@ -271,21 +259,6 @@ const checksOf = (
   ...checkResource === undefined ? {} : { checkResource: checkResource as NonNullable<Checks['checkResource']> },
   ...initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> }
 })
-
-type AnyAction = Action<never, z.ZodType<Readonly<Record<string, unknown>>>>
-
-type ManifestAction = Manifest['actions'][number]
-const manifestAction = ([name, { about = '', repeatable = true }]: readonly [string, AnyAction]): ManifestAction =>
-  ({ name, about, repeatable })
-
-async function runAction (
-  action: AnyAction | undefined, name: string, input: unknown, context: ActionContext<unknown>
-): Promise<unknown> {
-  if (action === undefined) throw new HivemindError(errorOf('HIVE_ROLE_ACTION', `there is no action "${name}"`))
-  const read = action.input.safeParse(input)
-  if (!read.success) throw new HivemindError(errorOf('HIVE_ROLE_ACTION', `${name}: ${describeIssue(read.error)}`))
-  return await action.run(read.data, context as ActionContext<never>)
-}
 
 /** Find the role that a module exports under any name. @returns HIVE_ROLE_LOAD when there is none, or several */
 export function roleIn (module: object, where: string): Role | ErrorDetails {

@@ -46,6 +46,15 @@ export const manifest = z.strictObject({
     resources: patternList(NAMES.word.pattern),
     keys: patternList(NAMES.family.pattern)
   }).prefault({}),
+  /** Kinds of resources that not everybody may write; also those of other roles, and those without a schema. */
+  protects: z.strictObject({
+    /** A node that does not vote writes them only through a role that it holds. Those in `kinds` are so anyway. */
+    reserved: z.array(named(NAMES.word)).max(LIMITS.roleWordsMax).default([]),
+    /** Reserved, and a role that writes them works only on voters and on nodes that an admin chose for it. */
+    privileged: z.array(named(NAMES.word)).max(LIMITS.roleWordsMax).default([]),
+    /** Reserved, and only admins write them; with `KIND.FIELD`, only admins set or change that field. */
+    admin: z.array(named(NAMES.kindField)).max(LIMITS.roleWordsMax).default([])
+  }).optional(),
   /** Secrets that it reads: names, or the beginning of some as `tls.*`. */
   secrets: z
     .array(z.union([named(NAMES.secret), z.string().regex(/^[a-z0-9][a-z0-9._-]{0,61}\*$/)]))
@@ -56,7 +65,8 @@ export const manifest = z.strictObject({
     name: named(NAMES.role),
     about: z.string().max(256),
     /** Whether it may run again after an interrupted attempt. */
-    repeatable: z.boolean()
+    repeatable: z.boolean(),
+    needs: z.enum(['operator', 'admin']).optional()
   })).max(LIMITS.roleWordsMax).default([]),
   /** Templates of its processes; set by `defineRole`. */
   processes: z.array(template).max(LIMITS.templatesMax).default([]),

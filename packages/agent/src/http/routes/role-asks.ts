@@ -5,6 +5,7 @@ import { checkAsker } from '@hivemind/control'
 import type { AnswerPart, RoleAsk } from '../../roles/reach/answers.ts'
 import { ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
+import { askerOf } from '../authorisation.ts'
 import { problemOf } from '../problem.ts'
 import { accepts, type Call, type Handler, one, Streamed } from '../service.ts'
 import { catchUp, memberNamed } from '../write-commands.ts'
@@ -68,7 +69,7 @@ async function answer (call: AnyCall, request: Request) {
 
 async function partsOf (call: AnyCall, { on, ...request }: Request, signal: AbortSignal): Promise<Parts> {
   const { node, deadlineMs, params: { name: role, ask } } = call
-  const input = { role, ask, ...request, right: rightOf(call.caller) }
+  const input = { role, ask, ...request, asker: askerOf(call) }
   const name = request.reason === undefined && request.dryRun !== true ? 'role-ask' : ASK_WITH_TERMS
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()
@@ -79,9 +80,6 @@ async function partsOf (call: AnyCall, { on, ...request }: Request, signal: Abor
   const { id } = await memberNamed(call, on)
   return reach.askNode(id, name, input, deadlineMs, signal)
 }
-
-const rightOf = ({ isLocal, permission }: AnyCall['caller']): RoleAsk['right'] =>
-  isLocal === true ? 'local' : permission === 'admin' || permission === 'operator' ? permission : 'none'
 
 const writtenOf = ({ written }: Pick<AnswerPart, 'written'> = {}): Pick<RoleAnswer, 'written'> =>
   written === undefined ? {} : { written: { ...written, txid: written.txid ?? '' } }

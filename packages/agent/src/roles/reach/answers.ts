@@ -1,7 +1,7 @@
 /** Answers of the roles that work on this node, to its own callers and to those of other agents. */
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import {
-  type AskTerms, END_STREAM, type LogPosition, NEXT_VALUES, roleErrorOf, type StreamPage
+  type Asker, type AskTerms, END_STREAM, type LogPosition, NEXT_VALUES, PERMISSIONS, roleErrorOf, type StreamPage
 } from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
 
@@ -70,14 +70,13 @@ export async function * answerHere (
 
 /** Names of requests that roles define. Others are the agent's own. */
 const ASK = /^[a-z][a-z0-9-]{0,62}$/
-const RIGHTS = ['none', 'operator', 'admin', 'local'] as const
 
 /** Why another node may not do something here; null when it may. */
 export interface Denials {
   /** Have a role change anything. */
   readonly ofRole: (from: NodeId, role: string) => ErrorDetails | null
   /** Speak for operators and admins. */
-  readonly ofRights: (from: NodeId, role: string) => ErrorDetails | null
+  readonly ofRights: (from: NodeId) => ErrorDetails | null
 }
 
 /** Answer the call `role-ask`. That of another agent is not trusted to be well-formed. */
@@ -87,28 +86,32 @@ export const answerAsks = (
   const request = readAsk(given)
   const isOwn = from === self
   const denied = isOwn || request.readsOnly ? null : denials.ofRole(from, request.role)
-  const untrusted = isOwn ? null : denials.ofRights(from, request.role)
+  const untrusted = denials.ofRights(from)
   // Root on another node is not root here, and only a voter's word about its caller counts.
-  const right = untrusted !== null ? 'none' : !isOwn && request.right === 'local' ? 'admin' : request.right
+  const asker = isOwn ? request.asker : { permission: untrusted === null ? request.asker.permission : 'viewer' }
   try {
-    yield * answerHere(askProcess, { ...request, right, readsOnly: request.readsOnly || denied !== null }, signal)
+    yield * answerHere(askProcess, { ...request, asker, readsOnly: request.readsOnly || denied !== null }, signal)
   } catch (error) {
     // With HIVE_WRITE_DENIED, the other node has a voter try it for a caller who is signed in.
     const { code = '' } = error instanceof HivemindError ? error : {}
-    const reason = code === 'HIVE_ROLE_ASK' ? denied : code === 'HIVE_ROLE_FORBIDDEN' ? untrusted : null
+    const isForNode = code === 'HIVE_ROLE_FORBIDDEN' && asker.permission === 'viewer' && untrusted !== null
+    const reason = code === 'HIVE_ROLE_ASK' ? denied
+      : isForNode ? { ...untrusted, message: `${untrusted.message}: ${(error as Error).message}` } : null
     throw reason === null ? error : new HivemindError(reason, { cause: error })
   }
 }
 
-function readAsk (given: unknown): RoleAsk {
-  const { role, ask, input, readsOnly, passedOn, deadlineMs, right, reason, dryRun } =
+function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
+  const { role, ask, input, readsOnly, passedOn, deadlineMs, asker, reason, dryRun } =
     (given ?? {}) as Partial<Record<string, unknown>>
   if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))
-  // Agents of 0.1.1 name no right: their callers who may write are operators at least.
-  const named = RIGHTS.find(one => one === right) ?? (readsOnly === false ? 'operator' : 'none')
+  const { permission: named, isLocal } = Object(asker) as Partial<Record<string, unknown>>
+  // Agents of 0.1.1 name no permission: their callers who may write are operators at least.
+  const permission = PERMISSIONS.find(one => one === named) ?? (readsOnly === false ? 'operator' : 'viewer')
   return {
     role, ask, input, deadlineMs: Number(deadlineMs), readsOnly: readsOnly !== false, passedOn: passedOn === true,
-    right: named, dryRun: dryRun === true, reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
+    asker: { permission, isLocal: isLocal === true }, dryRun: dryRun === true,
+    reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
   }
 }

@@ -34,7 +34,7 @@ const askHandler = ({ roles, self, control }: HandlerNeeds): CallHandler => answ
   self, // What a role on this node writes for its own callers is checked by the leader.
   {
     ofRole: (from, role) => checkRemoteAsker(control(), from, role),
-    ofRights: (from, role) => checkVoterOnly(control(), from, `have role ${role} of another node do that`)
+    ofRights: from => checkVoterOnly(control(), from, 'ask for that without a token')
   }
 )
 

@@ -1,6 +1,7 @@
 /** Makes a command of `hivemind` from one of a role, with the options that commands of its kind have in the core. */
 import type { RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
+import { commandPermission } from '@hivemind/catalogue'
 import { checkOption, reasonOption, yesOption } from '../../output/reply.ts'
 import { showOrWatch } from '../../output/watch.ts'
 import type { AnyCommand, Operand, OptionTable } from '../command.ts'
@@ -29,7 +30,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
   const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
   return {
-    name, about, role, ...details !== undefined && { details },
+    name, about, role, permission: commandPermission(command), ...details !== undefined && { details },
     examples: examples.length > 0 ? examples : [`hivemind ${name}`],
     operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
     options: { ...listed, ...standard },

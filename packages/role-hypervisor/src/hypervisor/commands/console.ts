@@ -10,6 +10,9 @@ const PART_BYTES = 32_768
 /** Bytes that a guest has not taken yet. */
 const TYPED_BYTES_MAX = 1_048_576
 
+/** A console may be a shell, in which what is typed runs. */
+const SHELL = { local: true, needs: 'admin', ownNode: true } as const
+
 /** A guest that runs on this node. */
 export interface ConsoleGuest {
   readonly id: string
@@ -22,9 +25,9 @@ export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Recor
   const consoles = new Consoles()
   return {
     console: defineAsk(z.strictObject({ vm: z.string().max(63) }),
-      ({ vm }, { signal }) => consoles.watch(find(vm), signal), { local: true }),
+      ({ vm }, { signal }) => consoles.watch(find(vm), signal), { ...SHELL, audit: ({ vm }) => vm }),
     'console-input': defineAsk(z.strictObject({ id: z.uuid(), text: z.string().max(65_536) }),
-      ({ id, text }) => consoles.write(id, text), { local: true })
+      ({ id, text }) => consoles.write(id, text), { ...SHELL, audit: false })
   }
 }
 

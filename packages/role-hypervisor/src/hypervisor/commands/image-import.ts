@@ -37,7 +37,11 @@ export const imageImportAsk = (store: Pick<ImageStore, 'import'>): Ask => define
       await Promise.race([done, delay(SAY_MS)])
     }
     yield { name, ...await work }
-  }, { local: true, needs: input => readsFile(input) ? 'local' : 'operator' })
+  }, {
+    // An image is a program that nodes run.
+    local: true, needs: 'admin', ownNode: true, stricter: { needs: 'root', about: 'with a file', when: readsFile },
+    audit: ({ name }) => name
+  })
 
 export const imageImportCommand: CommandInput = {
   about: 'Import an image for guests from a file of this node, or a URL.',

@@ -60,7 +60,9 @@ async function * change (
 export function snapshotAsks (find: (vm: string) => SnapshotGuest): Readonly<Record<string, Ask>> {
   const changeAsk = (changeOf: (snapshot: string) => Change): Ask =>
     defineAsk(z.strictObject({ vm: z.string(), snapshot }), ({ vm, snapshot }, { dryRun }) =>
-      change(() => find(vm), snapshot, changeOf(snapshot), dryRun), { local: true, dryRun: true })
+      change(() => find(vm), snapshot, changeOf(snapshot), dryRun), {
+      local: true, needs: 'operator', ownNode: true, dryRun: true, audit: ({ vm, snapshot }) => `${vm} ${snapshot}`
+    })
   return {
     snapshots: defineAsk(z.strictObject({ vm: z.string() }), async ({ vm }) => {
       const { place, snapshots } = find(vm)

@@ -7,3 +7,6 @@ export type PlacementAsk = Ask<Config, PlacementView>
 export type PlacementAskContext = AskContext<Config, PlacementView>
 export type Asks = Readonly<Record<string, PlacementAsk>>
 export type Commands = Readonly<Record<string, CommandInput>>
+
+/** Options of an ask that writes. The role works only on voters, and on nodes that an admin trusts with guests. */
+export const WRITE = { needs: 'operator', ownNode: true, dryRun: true } as const

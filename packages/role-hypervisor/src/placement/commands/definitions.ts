@@ -8,7 +8,7 @@ import { resourceProblem } from '../checks/resources.ts'
 import { expectVm, findVms, guestName, guestNames, rowsOf, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
-import type { Asks, Commands, PlacementAskContext } from './asks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE } from './asks.ts'
 import {
   definitionOptionStyles,
   definitionOptions,
@@ -66,7 +66,13 @@ export const definitionAsks: Asks = {
     if (row.version === before.version) return { name, state: 'unchanged', note: '', removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
     return { name, state: 'changed', note: noteOf(before, options.image, context.view), removed }
-  }, { dryRun: true }),
+  }, {
+    ...WRITE,
+    stricter: {
+      needs: 'admin', about: 'with a command, an environment or user data',
+      when: input => 'command' in input || 'environment' in input || 'user-data' in input
+    }
+  }),
   'vm-undefine': defineAsk(z.strictObject({ names: guestNames }), async ({ names }, context) => {
     await context.refresh()
     const { view } = context
@@ -81,7 +87,7 @@ export const definitionAsks: Asks = {
         note: !installed || host === undefined ? '' : `its disks are kept on ${host.name} for ${days} days`
       }
     })
-  }, { dryRun: true })
+  }, WRITE)
 }
 
 export const definitionCommands: Commands = {

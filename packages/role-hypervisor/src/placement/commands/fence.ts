@@ -3,7 +3,7 @@
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { confirmFence, orderFence } from '../fencing.ts'
-import type { Asks, Commands, } from './asks.ts'
+import { type Asks, type Commands, WRITE } from './asks.ts'
 
 export const fenceAsks: Asks = {
   'vm-fence': defineAsk(z.strictObject({
@@ -20,7 +20,7 @@ export const fenceAsks: Asks = {
     if (!context.dryRun) await confirmFence(ordered, reason, context)
     const note = 'guests with --when-lost restart and a shared storage start elsewhere'
     return { node: host.name, state: 'fenced', note }
-  }, { dryRun: true })
+  }, WRITE)
 }
 
 export const fenceCommands: Commands = {

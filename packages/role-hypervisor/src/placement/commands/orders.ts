@@ -12,7 +12,7 @@ import { awaitGuests, describeProgress, type Progress } from '../orders/progress
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
-import type { Asks, Commands, PlacementAsk, PlacementAskContext } from './asks.ts'
+import { type Asks, type Commands, type PlacementAsk, type PlacementAskContext, WRITE } from './asks.ts'
 
 const waitOptions = {
   detach: z.boolean().default(false).describe('Give the order, and do not wait for its result.'),
@@ -54,7 +54,7 @@ function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string
 
 const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
   defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context: PlacementAskContext) =>
-    carryOut(input, context, prepare), { dryRun: true })
+    carryOut(input, context, prepare), WRITE)
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
@@ -75,16 +75,14 @@ export const orderAsks: Asks = {
   'vm-migrate': defineAsk(z.strictObject({
     names: guestNames, to: z.string().min(1).max(128).optional().describe('Next node; by default the best one.'),
     ...waitOptions
-  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))), {
-    dryRun: true
-  }),
+  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))), WRITE),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => carryOut(input, context, (_, vms) => {
     checkConfirmed(vms, name, 'provision')
     return provision
-  }), { dryRun: true }),
+  }), WRITE),
   'vm-deprovision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
@@ -92,7 +90,7 @@ export const orderAsks: Asks = {
     for (const vm of vms) if (vm.installed && vm.parent !== '') expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision
-  }), { dryRun: true })
+  }), WRITE)
 }
 
 const progress = { arguments: ['names'], columns: ['message'] }

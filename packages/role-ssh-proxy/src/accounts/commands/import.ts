@@ -34,7 +34,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
     ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
     problems: refused.sort((one, other) => one.line - other.line).slice(0, REFUSED_MAX)
   }
-}, { dryRun: true })
+}, { needs: 'operator', ownNode: true, dryRun: true })
 
 /** A user that somebody else changes at the same time is refused, and taken by the next import. */
 function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {

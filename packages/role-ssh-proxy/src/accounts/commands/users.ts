@@ -56,7 +56,8 @@ function removedBy ({ groups, keys }: Partial<UserDefinition>, user: User): read
   ]
 }
 
-const WRITE = { dryRun: true } as const
+/** The role works only on voters, and on nodes that an admin trusts with users. */
+const WRITE = { needs: 'operator', ownNode: true, dryRun: true } as const
 
 export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-import': importAsk,
