@@ -5,6 +5,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { newAccessToken } from '@hivemind/api'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run } from './fleet.ts'
 
@@ -56,6 +57,52 @@ t.test('an operator creates what roles act on, but gives no rights, whatever the
       code: 4,
       stderr: /HIVE_API_FORBIDDEN: person:otto has the permission operator/
     })
+})
+
+t.test('a command says when the socket permits it, and not the token', async t => {
+  const withToken = async (permission: string, node: string, ...words: readonly string[]): Promise<CommandResult> => {
+    const token = await admin('access-token', 'create', `${permission}-${node}`, '--permission', permission)
+    return expectOk(await fleet.run(node, words, { env: { HIVEMIND_TOKEN: token } }))
+  }
+  const warning = /the token is not what permits this: account:\S+ may open the socket/
+  t.match((await withToken('viewer', 'a', 'node', 'tag', 'a', 'rack=1')).stderr, warning)
+  t.match((await withToken('viewer', 'b', 'resource', 'create', 'shelf', 'left')).stderr, warning)
+  t.equal((await withToken('operator', 'b', 'resource', 'create', 'shelf', 'right')).stderr, '')
+  t.equal((await withToken('admin', 'a', 'node', 'tag', 'a', 'rack=2')).stderr, '')
+  t.match(
+    await admin('log', 'tail', '-o', 'ndjson'),
+    /"rack":"1".*"actor":"account:[\s\S]*"rack":"2".*"actor":"token:admin-a@a"/
+  )
+})
+
+t.test('a lower permission limits the tokens that a person has', async t => {
+  t.match(await admin('person', 'change', 'otto', '--permission', 'viewer'), /changed otto from operator to viewer/)
+  t.match(await as('otto', ['node', 'drain', 'a']), { code: 4, stderr: /person:otto has the permission viewer/ })
+})
+
+const signIn = async (person: string, home = person): Promise<void> => {
+  const { item: { link } } = JSON.parse(await admin('person', 'link', person, '-o', 'json'))
+  expectOk(await as(home, ['auth', 'login', link]))
+}
+
+t.test('a person revokes all of her own sessions', async t => {
+  await admin('person', 'add', 'ida', '--admin')
+  for (const home of ['ida', 'ida-laptop']) await signIn('ida', home)
+  expectOk(await as('ida', ['access-token', 'revoke', '--person', 'ida']))
+  t.notMatch(await admin('access-token', 'list'), /ida/)
+})
+
+t.test('a person removes herself, and a new one of that name gets none of her tokens', async t => {
+  await signIn('ida')
+  t.match(await as('ida', ['person', 'remove', 'ida']), { code: 0, stdout: /^removed ida/ })
+  t.notMatch(await admin('resource', 'list', 'access-token'), /ida/)
+  // As release 0.1.1 left it: a token whose person is gone.
+  const { text, hash } = newAccessToken('left')
+  const definition = { hash, permission: 'admin', owner: 'ida', expiresAt: Date.now() + 600_000 }
+  await fleet.agent('a').client.call('resource-create', { body: { kind: 'access-token', name: 'left', definition } })
+  await admin('person', 'add', 'ida', '--admin')
+  for (const env of [{ HOME: join(homes, 'ida') }, { HIVEMIND_TOKEN: text }])
+    t.match(await fleet.run('b', ['node', 'tag', 'a', 'x=y'], { env }), { code: 4, stderr: /UNAUTHENTICATED/ })
 })
 
 t.test('a token ends when it is revoked, or with its person', async t => {

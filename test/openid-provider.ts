@@ -10,9 +10,12 @@ interface Library {
 
 export interface OpenIdProvider { readonly issuer: string, readonly close: () => Promise<unknown> }
 
-/** @param groups - of each person; everybody can sign in, with any password */
+/**
+ * @param groups - of each person; everybody can sign in, with any password
+ * @param names - user names that differ from the login, which is the subject
+ */
 export async function openProvider (
-  port: number, groups: Readonly<Record<string, readonly string[]>>
+  port: number, groups: Readonly<Record<string, readonly string[]>>, names: Readonly<Record<string, string>> = {}
 ): Promise<OpenIdProvider> {
   const { default: Provider } = await import('oidc-provider' as string) as Library
   const issuer = `http://127.0.0.1:${port}`
@@ -26,7 +29,7 @@ export async function openProvider (
     conformIdTokenClaims: false,
     cookies: { keys: ['only for tests'] },
     findAccount: async (_context: unknown, id: string): Promise<Account> => ({
-      accountId: id, claims: async () => ({ sub: id, preferred_username: id, groups: groups[id] ?? [] })
+      accountId: id, claims: async () => ({ sub: id, preferred_username: names[id] ?? id, groups: groups[id] ?? [] })
     })
   })
   const server = provider.listen(port, '127.0.0.1')

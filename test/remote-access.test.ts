@@ -26,6 +26,9 @@ const admin = async (...words: readonly string[]): Promise<string> =>
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
   await run(words, undefined, { env: { HOME: join(homes, person) }, ...input === undefined ? {} : { input } })
 
+const withToken = async (person: string, token: string, ...words: readonly string[]): Promise<CommandResult> =>
+  await run(words, undefined, { env: { HOME: join(homes, person), HIVEMIND_TOKEN: token } })
+
 /** Opens the HTTPS port of a node. @returns the link to it */
 async function openPort (name: string): Promise<string> {
   const words = ['agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`, '-o', 'json']
@@ -141,20 +144,30 @@ t.test('every route asks every caller for its permission, on every node', async 
 })
 
 t.test('people sign in at a real OpenID provider, and their groups give them a permission', async t => {
-  const provider = await openProvider(await freePort(), { ida: ['ops', 'all'], max: ['guests'] })
+  const groups = { ida: ['ops', 'all'], max: ['/admins', 'guests'], u1: ['ops'], u2: ['ops'] }
+  const names = { u1: 'zoë@example.org', u2: 'ann' }
+  const provider = await openProvider(await freePort(), groups, names)
   t.teardown(provider.close)
   await admin('auth', 'provider', provider.issuer, '--groups', 'ops=operator,admins=admin')
-  const signOn = async (person: string): Promise<CommandResult> => {
-    expectOk(await as(person, ['context', 'add', 'prod', link]))
-    const { child, written, ended } = startCommand(['auth', 'login', '--sso'], 'pipe', { HOME: join(homes, person) })
+  const signOn = async (person: string, home = person): Promise<CommandResult> => {
+    expectOk(await as(home, ['context', 'add', 'prod', link]))
+    const { child, written, ended } = startCommand(['auth', 'login', '--sso'], 'pipe', { HOME: join(homes, home) })
     const url = await until('the page of the provider', async () => /open (http\S+)/.exec(written())?.[1])
     await signInAs(person, url)
     await ended
     return { code: child.exitCode, stdout: written(), stderr: '' }
   }
-  t.match(await signOn('ida'), { code: 0 })
+  const [ida, max] = await Promise.all(['ida', 'max', 'u1', 'u2'].map(person => signOn(person)))
+  t.match(ida, { code: 0 })
   t.match(await as('ida', ['auth', 'whoami']), { stdout: /actor +person:ida\npermission +operator\n/ })
-  t.match(await signOn('max'), { code: 4, stdout: /max is in none of the groups/ })
+  t.match(max, { code: 4, stdout: /max is in none of the groups.*the provider sent "\/admins", "guests"/ })
+  t.match(await as('u2', ['auth', 'whoami']), { stdout: /actor +person:ann-[0-9a-f]{8}\n/ }, 'she is not the other ann')
+  names.u1 = 'zoe.smith@example.org'
+  await signOn('u1', 'renamed')
+  for (const home of ['u1', 'renamed'])
+    t.match(await as(home, ['auth', 'whoami']), { stdout: /actor +person:zoe-example\.org\n/ }, home)
+  await admin('auth', 'provider', provider.issuer, '--groups', 'ops=operator', '--client-id', 'unknown')
+  t.match(await as('max', ['auth', 'login', '--sso']), { stderr: /invalid_client: client authentication failed/ })
 })
 
 t.test('people see what they may do, and why', async t => {
@@ -206,4 +219,51 @@ t.test('a token that is revoked ends at once, also on an open connection', async
   for (let calls = 0; calls < 40; calls++) await client.status() // It has upgraded to NDJSON RPC by then.
   await admin('access-token', 'revoke', 'short')
   await t.rejects(client.status(), { code: 'HIVE_API_UNAUTHENTICATED' })
+})
+
+t.test('a restore ends all tokens and login links, and says how an admin gets in', async t => {
+  const token = await admin('access-token', 'create', 'stolen', '--permission', 'admin')
+  await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/stolen') // It prevents a removal.
+  const login = JSON.parse(await admin('person', 'link', 'ann', '-o', 'json')).item.link
+  const backup = join(fleet.directory, 'monday.hivebak')
+  await admin('backup', 'save', backup)
+  const { address } = await fleet.addAgent('new')
+  t.match(await fleet.run('new', ['backup', 'restore', backup, '--name', 'new', '--listen', address]), {
+    code: 0, stderr: /tokens and login links have ended.*hivemind person link NAME/
+  })
+  await fleet.start('new')
+  expectOk(await as('thief', ['context', 'add', 'new', await openPort('new')]))
+  t.match(await withToken('thief', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
+  t.match(await as('thief', ['auth', 'login', login]), { code: 4, stderr: /was used, has expired/ })
+  const left = expectOk(await fleet.run('new', ['resource', 'list', 'access-token', '-o', 'json']))
+  t.match(JSON.parse(left.stdout).items.map(({ name }: { name: string }) => name).join(), /^sign-on-provider,stolen$/)
+  const { item } = JSON.parse(expectOk(await fleet.run('new', ['person', 'link', 'ann', '-o', 'json'])).stdout)
+  t.match(await as('ann', ['context', 'add', 'new', item.link]), { code: 0, stdout: /as ann, admin/ })
+})
+
+t.test('a node that is cut off lets a token only read, and a recovery from its older log ends the token', async t => {
+  const token = await admin('access-token', 'create', 'late', '--permission', 'admin')
+  expectOk(await as('late', ['context', 'add', 'b', await openPort('b')]))
+  expectOk(await withToken('late', token, 'state', 'export'))
+  await fleet.kill('b')
+  await admin('access-token', 'revoke', 'late')
+  await fleet.kill('a')
+  await fleet.start('b')
+  const backup = join(fleet.directory, 'late.hivebak')
+  for (const words of [['backup', 'save', backup], ['state', 'export'], ['agent', 'https', 'off']]) {
+    t.match(await withToken('late', token, ...words), {
+      code: 7, stderr: /a token only reads what a viewer may.*\n.*nothing was changed/
+    }, words.join(' '))
+  }
+  t.match(await withToken('late', token, 'auth', 'whoami'), { code: 0, stdout: /permission +viewer/ })
+  expectOk(await fleet.run('b', ['backup', 'save', backup]))
+
+  const { dataDir } = fleet.agent('b')
+  await fleet.kill('b')
+  const { item: { hash } } = JSON.parse(expectOk(await run(['recover', 'plan', dataDir, '-o', 'json'])).stdout)
+  const apply = ['recover', 'apply', dataDir, '--plan', hash, '--yes']
+  t.match(await run(apply), { code: 0, stderr: /tokens and login links have ended/ })
+  t.match(await run(apply), { code: 0, stdout: /already been applied/ })
+  await fleet.start('b')
+  t.match(await withToken('late', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
 })

@@ -1,7 +1,9 @@
-export { PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
+export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {
   type Authority,
+  allTokens,
   authorityOf,
+  endOfToken,
   findLogin,
   givesRights,
   includesPermission,

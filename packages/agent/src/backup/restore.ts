@@ -17,6 +17,7 @@ import { chooseAddresses } from '../addresses/node-addresses.ts'
 import { errorOf } from '../errors.ts'
 import { CODE_DIRECTORY } from '../processes/account.ts'
 import { type ForcedEntry, forceConfiguration } from '../recovery/forced-configuration.ts'
+import { accessRevocations } from '../recovery/revocations.ts'
 import { ArchiveStore } from '../roles/code/archive-store.ts'
 import { type RestoredSecrets, restoreSecrets } from '../secrets/restored-secrets.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
@@ -157,9 +158,8 @@ async function buildIn (
       survivor: { id, name, addresses: addresses.advertise, version: VERSION },
       lineage: nextLineage(control.lineage, mark),
       term: toTerm(control.appliedTerm + 1),
-      reason,
-      actor,
-      at
+      revocations: accessRevocations(now), // The entry of a restore drops the join tokens itself.
+      reason, actor, at
     })
     const settings = { name, listen, advertise, start: { type: 'init', cluster: cluster.name } }
     writeFileSync(directory.file('agent.json'), `${JSON.stringify(settings, null, 2)}\n`, { mode: 0o600, flush: true })

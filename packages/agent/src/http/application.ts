@@ -25,6 +25,7 @@ import { auditError } from './refused-calls.ts'
 import { addRoutes, carryOut, parseDeadline } from './routing.ts'
 import type { HttpChoices } from './server.ts'
 import type { Log, Service } from './service.ts'
+import { TokenAuthority } from './token-authority.ts'
 import { TokenUses } from './token-use.ts'
 import { readIndexOnce } from './write-commands.ts'
 
@@ -56,8 +57,10 @@ export async function openApplication (
   const delegation = peers === undefined
     ? async (_call: DelegatedCall, denied: HivemindError) => { throw denied }
     : async (call: DelegatedCall, denied: HivemindError) => await delegate(peers, call, denied)
-  const service: Service =
-    { node, log, tickMs, logPages: new LogPages(node), readIndex, delegate: delegation, https, stopping }
+  const service: Service = {
+    node, log, tickMs, logPages: new LogPages(node), readIndex, tokens: new TokenAuthority(node, readIndex),
+    delegate: delegation, https, stopping
+  }
   const app = application(log, audit)
   logAccess(app, log)
   const uses = new TokenUses({ node, tellVoter: async call => await delegation(call, NO_VOTER) })

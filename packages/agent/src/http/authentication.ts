@@ -24,6 +24,8 @@ export interface Caller {
   readonly permission: Permission | null
   /** An access token with which a voter may do what this node may not; empty for none. */
   readonly token: string
+  /** Set for a caller whom an access token permits: what is needed to check it again. */
+  readonly shown?: { readonly token: string, readonly address: string | undefined }
   /** Set for a caller on this machine who has the rights of the agent's account. */
   readonly isLocal?: true
   /** Set for a caller whose network may read metrics and health without a token. */
@@ -87,7 +89,7 @@ export function tokenHolder (
   const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
   if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) return ANONYMOUS
   const { actor, permission } = found
-  return { actor, permission, name: actor, token: shown }
+  return { actor, permission, name: actor, token: shown, shown: { token: shown, address } }
 }
 
 /** The address of a node, at which a token counts as used there. */

@@ -56,11 +56,14 @@ type Given = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request' |
 export async function carryOut (
   name: RouteName, service: Service, handlers: Handlers, given: Given
 ): Promise<unknown> {
-  const call = parseCall(name, service, given)
+  const parsed = parseCall(name, service, given)
+  const { caller, deadlineMs } = given
+  const hasToken = caller.token !== '' || caller.shown !== undefined
+  const call = hasToken ? { ...parsed, caller: await service.tokens.callerOf(caller, name, deadlineMs) } : parsed
   try {
     return await (handlers[name] as (call: Call<RouteName>) => unknown)(call)
   } catch (error) {
-    const { caller: { token }, deadlineMs, params, query, body } = given
+    const { caller: { token }, params, query, body } = given
     const isHelped = token !== '' || permissionOf(name) === 'none'
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !isHelped) throw error
     return await service.delegate({ route: name, params, query, body, token, deadlineMs }, error)

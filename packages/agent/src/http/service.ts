@@ -9,6 +9,7 @@ import type { HttpsPort } from './https/port.ts'
 import type { LocalNode } from './local-node.ts'
 import type { LogPages } from './log-pages.ts'
 import type { ReadIndexBatcher } from './read-index-batching.ts'
+import type { TokenAuthority } from './token-authority.ts'
 
 /** The part of pino that the server uses. */
 export interface Log {
@@ -25,6 +26,7 @@ export interface Service {
   readonly tickMs: number
   readonly logPages: LogPages
   readonly readIndex: ReadIndexBatcher
+  readonly tokens: TokenAuthority
   readonly https: HttpsPort
   /** Have a voter carry out a call that this node may not. @throws {HivemindError} its error, or `denied` */
   readonly delegate: (call: DelegatedCall, denied: HivemindError) => Promise<unknown>

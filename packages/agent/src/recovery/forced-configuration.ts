@@ -1,7 +1,8 @@
 /**
  * The forced configuration: two entries with which a cluster continues after it lost its quorum.
  *
- * Both are appended to one log in a single write, so either the new history begins or nothing has changed.
+ * They are appended to one log in a single write, with the revocations of tokens,
+ * so either the new history begins or nothing has changed.
  */
 import { randomBytes } from 'node:crypto'
 import {
@@ -23,6 +24,8 @@ export interface ForcedConfiguration {
   readonly lost: readonly NodeId[]
   readonly lineage: number
   readonly term: Term
+  /** Entries that end tokens. They follow in the same write, so no agent starts with a token that was revoked. */
+  readonly revocations: ReadonlyArray<Pick<Envelope, 'type' | 'body'>>
   readonly reason: string
   readonly actor: string
   readonly at: WallMs
@@ -34,6 +37,8 @@ export interface ForcedEntry {
   readonly epoch: Epoch
   readonly lineage: number
   readonly txid: string
+  /** Number of tokens that it ended. */
+  readonly revoked: number
 }
 
 /**
@@ -47,23 +52,21 @@ export async function forceConfiguration (
 ): Promise<ForcedEntry> {
   const { term, survivor } = forced
   const first = toIndex(wal.last().index + 1)
-  const last = toIndex(first + 1)
   const txid = randomBytes(8).toString('hex')
   const envelopes = envelopesOf(control.epoch, forced, txid)
   const after = tryApply(control, first, term, envelopes)
-  const [configuration, recovered] = envelopes.map(encodeEnvelope)
-  if (configuration === undefined || recovered === undefined) throw new Error('a forced configuration has two entries')
   await wal.append({
-    hard: { term, votedFor: survivor.id }, truncateFrom: null, commit: last,
-    entries: [
-      { index: first, term, kind: 'configuration', payload: configuration },
-      { index: last, term, kind: 'command', payload: recovered }
-    ]
+    hard: { term, votedFor: survivor.id }, truncateFrom: null, commit: after.appliedIndex,
+    entries: envelopes.map((envelope, at) =>
+      ({ index: toIndex(first + at), term, kind: kindAt(at), payload: encodeEnvelope(envelope) }))
   })
-  return { index: last, term, epoch: after.epoch, lineage: after.lineage, txid }
+  const { epoch, lineage } = after
+  return { index: toIndex(first + 1), term, epoch, lineage, txid, revoked: forced.revocations.length }
 }
 
-function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): readonly [Envelope, Envelope] {
+const kindAt = (place: number): 'configuration' | 'command' => place === 0 ? 'configuration' : 'command'
+
+function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): readonly Envelope[] {
   const { how, plan, survivor, others, lost, lineage, reason, actor, at } = forced
   const metadata = { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0 }
   const voters = { voters: [survivor.id], learners: [...others].sort() }
@@ -71,17 +74,17 @@ function envelopesOf (from: Epoch, forced: ForcedConfiguration, txid: string): r
     { how, plan, from, lineage, survivor, voters: [survivor.id, ...others].sort(), lost }
   return [
     { ...metadata, type: 'voters-changed', body: voters },
-    { ...metadata, type: 'cluster-recovered', body: recovered }
+    { ...metadata, type: 'cluster-recovered', body: recovered },
+    ...forced.revocations.map(content => ({ ...metadata, txid: randomBytes(8).toString('hex'), ...content }))
   ]
 }
 
-/** Apply both entries to a copy of the state first, since they must not be refused later. */
-function tryApply (control: Control, first: Index, term: Term, envelopes: readonly [Envelope, Envelope]): Control {
+/** Apply the entries to a copy of the state first, since they must not be refused later. */
+function tryApply (control: Control, first: Index, term: Term, envelopes: readonly Envelope[]): Control {
   const copy = importState(exportState(control))
   if ('code' in copy) throw new HivemindError(copy)
   for (const [at, envelope] of envelopes.entries()) {
-    const kind = at === 0 ? 'configuration' as const : 'command' as const
-    const { error } = step(copy, { index: toIndex(first + at), term, kind, envelope })
+    const { error } = step(copy, { index: toIndex(first + at), term, kind: kindAt(at), envelope })
     if (error !== null) throw new HivemindError(error)
   }
   return copy

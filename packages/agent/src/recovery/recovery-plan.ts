@@ -13,7 +13,8 @@ import { clearQuarantine } from '../membership/quarantine.ts'
 import { VERSION } from '../version.ts'
 import { type ForcedEntry, forceConfiguration } from './forced-configuration.ts'
 import { readReport } from './report-file.ts'
-import { openSurvivor, rowsOf, type Survivor } from './survivor.ts'
+import { accessRevocations, joinRevocations } from './revocations.ts'
+import { openSurvivor, type Survivor } from './survivor.ts'
 
 /** A plan and its hash: SHA-256 of its canonical JSON, hexadecimal. */
 export interface NamedPlan {
@@ -32,8 +33,6 @@ export interface Applied {
 
 /** Digits of a plan's hash that are enough to name it. */
 const PREFIX_MIN = 12
-/** An applied plan is searched in this many last entries. */
-const LOOK_BACK = 1_000
 
 /** @param sources - data directories of stopped agents, and report files from other nodes */
 export async function planFromSources (
@@ -90,10 +89,12 @@ async function writePlan (
   const member = control.members.get(identity.id)
   if (member === undefined) throw new HivemindError(errorOf('HIVE_RECOVER_UNUSABLE', `${identity.id} is no member`))
   const { id, name, addresses } = member
+  const at = wallMs(Date.now())
+  const revocations = plan.maybeLost.possible ? [...accessRevocations(control), ...joinRevocations(control, at)] : []
   const written = await forceConfiguration(wal, control, {
     how: 'recovery', plan: hash, survivor: { id, name, addresses, version: VERSION }, lineage: plan.lineage.to,
     others: plan.voters.map(one => one.id).filter(one => one !== id), lost: plan.lost.map(one => one.id),
-    term: plan.term, reason, actor, at: wallMs(Date.now())
+    term: plan.term, revocations, reason, actor, at
   })
   // The plan accounts for entries that the damaged log has lost, so the log counts as repaired.
   if (wal.restored.repair !== null) await wal.setRepaired()
@@ -106,9 +107,10 @@ async function writePlan (
 async function appliedBefore (survivors: readonly Survivor[], wanted: string): Promise<Applied | null> {
   if (wanted.length < PREFIX_MIN) return null
   for (const { wal, control, directory, identity } of survivors) {
-    const { index } = wal.last()
-    for await (const row of rowsOf(wal, Math.max(wal.first(), index - LOOK_BACK) as typeof index, index)) {
-      const envelope = row.kind === 'command' ? decodeEnvelope(row.payload) : null
+    // Each recovery begins an epoch. Any number of revocations may follow its entry.
+    for (const { index } of control.epochs.filter(({ index }) => index >= wal.first())) {
+      const [row] = await wal.read(index, index, 1)
+      const envelope = row?.kind === 'command' ? decodeEnvelope(row.payload) : null
       if (envelope?.type !== 'cluster-recovered') continue
       const { plan } = envelope.body as { readonly plan: string }
       const survivor = control.members.get(identity.id)?.name ?? identity.id

@@ -10,7 +10,13 @@ export const access = z.object({
   permission: permission.nullable(),
   node: z.string().meta({ description: 'The agent that answers.' }),
   votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
-  token: z.object({ name: z.string(), expiresAt: time }).nullable(),
+  token: z.object({
+    name: z.string(),
+    expiresAt: time,
+    permission: permission.nullable().optional().meta({
+      description: 'What the token itself permits, also on the socket; null if it is not valid.'
+    })
+  }).nullable(),
   decision: z.object({ allowed: z.boolean(), reason: z.string() }).nullable().meta({
     description: 'About the route in the query; null without one.'
   })

@@ -100,6 +100,7 @@ export const commands = {
   'cp transfer': () => import('./cp/transfer.ts').then(({ cpTransfer }) => any(cpTransfer)),
   'upgrade status': () => import('./upgrade/status.ts').then(({ upgradeStatus }) => any(upgradeStatus)),
   'person add': () => import('./person/add.ts').then(({ personAdd }) => any(personAdd)),
+  'person change': () => import('./person/change.ts').then(({ personChange }) => any(personChange)),
   'person link': () => import('./person/link.ts').then(({ personLink }) => any(personLink)),
   'person list': () => import('./person/list.ts').then(({ personList }) => any(personList)),
   'person remove': () => import('./person/remove.ts').then(({ personRemove }) => any(personRemove)),

@@ -8,6 +8,7 @@ import { errorOf } from '../errors.ts'
 import { type Form, type Output, outputTo } from '../output/output.ts'
 import { Progress } from '../output/progress.ts'
 import { type Sink, styleOf } from '../output/terminal.ts'
+import { CallRecord } from './call-record.ts'
 import { type GlobalValues, outputFormat } from './options.ts'
 
 /** Streams, environment and Ctrl-C, from the process or from a test. */
@@ -37,6 +38,7 @@ export interface Context {
   readonly progress: Progress
   /** Connects on the first call and returns the same client afterwards. */
   readonly client: () => Promise<Client>
+  readonly calls: CallRecord
   /** Called when the command ends. */
   readonly closing: Array<() => unknown>
 }
@@ -51,15 +53,18 @@ export function contextOf (io: CommandIo, globals: GlobalValues): Context {
   let found: AgentLocation | null = null
   // Commands that change contexts work even when the chosen one is gone.
   const locate = (): AgentLocation => found ??= findAgent(globals, env)
+  const calls = new CallRecord()
+  const open = async (location: AgentLocation): Promise<Client> => {
+    const credentials = credentialsFor(location, env)
+    const connected = await dial(location.addr, globals.timeout, credentials)
+    closing.push(() => connected.close())
+    const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
+    return await calls.watch(connected, await import('@hivemind/api'), showsToken)
+  }
   const connectOnce = async (): Promise<Client> => {
     const location = locate()
     if (client === null && location.from === 'lab') progress.hint(`(using the lab agent at ${location.addr})`)
-    client ??= dial(location.addr, globals.timeout, credentialsFor(location, env)).then(
-      connected => {
-        closing.push(() => connected.close())
-        return connected
-      }
-    )
+    client ??= open(location)
     return await client
   }
   return {
@@ -69,6 +74,7 @@ export function contextOf (io: CommandIo, globals: GlobalValues): Context {
     output: outputTo(io.stdout, form, styleOf(io.stdout, styleOptions)),
     progress,
     client: connectOnce,
+    calls,
     closing
   }
 }

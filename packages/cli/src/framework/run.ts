@@ -48,9 +48,12 @@ async function perform (argv: readonly string[], io: CommandIo): Promise<ExitCod
   for (const name of overridden.filter(name => !(name in globalOptions)))
     io.stderr.write(`warning: --${name} is given more than once; only its last value is used\n`)
   try {
-    return await command.run({ options: options as never, operands }, context)
-  } catch (error) {
-    throw await explainUnreachable(error, context.location)
+    const exit = await command.run({ options: options as never, operands }, context)
+    if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
+    return exit
+  } catch (cause) {
+    const error = await explainUnreachable(cause, context.location)
+    throw error instanceof HivemindError ? new HivemindError(context.calls.withWrites(error.details), { cause }) : error
   } finally {
     context.progress.clear()
     for (const close of context.closing) await close()

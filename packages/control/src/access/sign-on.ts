@@ -28,9 +28,11 @@ export function readProvider ({ resources, keys }: Pick<Control, 'resources' | '
   return found?.definition as unknown as SignOnProvider
 }
 
+/** The groups in a claim, which is a list or a single name. */
+export const groupsIn = (claim: unknown): readonly string[] => [claim ?? []].flat().map(String)
+
 /** The highest permission of the groups in a claim; null when none of them has one. */
 export function permissionOfGroups ({ groups }: Pick<SignOnProvider, 'groups'>, claim: unknown): Permission | null {
-  const names = Array.isArray(claim) ? claim.map(String) : [String(claim)]
-  const given = names.filter(name => Object.hasOwn(groups, name)).map(name => groups[name])
+  const given = groupsIn(claim).filter(name => Object.hasOwn(groups, name)).map(name => groups[name])
   return PERMISSIONS.findLast(one => given.includes(one)) ?? null
 }

@@ -4,7 +4,8 @@
  *
  * Pure.
  */
-import type { Draft, EntryBodies } from '../entries/envelope.ts'
+import type { Draft, EntryBodies, RoleWrite } from '../entries/envelope.ts'
+import { childrenOf } from '../registry/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
 import type { Control, Resource } from '../state.ts'
 
@@ -55,6 +56,25 @@ function found ({ resources, keys }: Registry, kind: string, name: string): Reso
   return holder?.kind === kind && holder.name === name ? holder : undefined
 }
 
+/** The person of a token or login. One who was added later has only the name of its owner. */
+function ownerOf (control: Registry, { definition: { owner }, createdIndex }: Resource): Resource | undefined {
+  const person = found(control, PERSON_KIND, String(owner))
+  return person !== undefined && person.createdIndex < createdIndex ? person : undefined
+}
+
+/** All access tokens and logins. The provider for single sign-on is of their kind too, and has no owner. */
+export const allTokens = ({ resources }: Pick<Control, 'resources'>): readonly Resource[] =>
+  [...resources.values()].filter(({ kind, definition }) => kind === TOKEN_KIND && 'owner' in definition)
+
+/** The entry that ends a token. One with resources below it cannot be removed, so it expires. */
+export function endOfToken (control: Pick<Control, 'resources' | 'children'>, token: Resource): TokenEnd {
+  const { id, name, tags, parent, keys, version: from } = token
+  if (childrenOf(control, id).length === 0) return { type: 'resource-removed', body: { id, from } }
+  const definition = { ...token.definition, expiresAt: 0 }
+  return { type: 'resource-changed', body: { id, name, tags, parent, keys, from, definition } }
+}
+type TokenEnd = RoleWrite & { readonly type: 'resource-removed' | 'resource-changed' }
+
 const isPermission = (value: unknown): value is Permission => PERMISSIONS.some(one => one === value)
 
 /**
@@ -70,7 +90,7 @@ export function findLogin (
   const { login, permission, owner, expiresAt, tokenMs } = resource?.definition ?? {}
   if (resource === undefined || login !== hash || !isPermission(permission) || typeof owner !== 'string') return null
   if (typeof expiresAt !== 'number' || now >= expiresAt || !Number.isSafeInteger(tokenMs)) return null
-  if (found(control, PERSON_KIND, owner) === undefined) return null
+  if (ownerOf(control, resource) === undefined) return null
   return { resource, login: { login: hash, permission, owner, expiresAt, tokenMs: tokenMs as number } }
 }
 
@@ -96,12 +116,12 @@ export function readAccessToken ({ definition }: Pick<Resource, 'definition'>): 
 export function authorityOf (control: Registry, name: string, hash: string, now: number): Authority | string {
   const resource = found(control, TOKEN_KIND, name)
   const token = resource === undefined ? null : readAccessToken(resource)
-  if (token === null) return 'there is no such token'
+  if (resource === undefined || token === null) return 'there is no such token'
   if (token.hash !== hash) return 'its secret is wrong'
   if (now >= token.expiresAt) return 'it has expired'
   const from = token.from === undefined ? {} : { from: token.from }
   if (token.owner === '') return { actor: `token:${name}`, permission: token.permission, ...from }
-  const own = found(control, PERSON_KIND, token.owner)?.definition['permission']
+  const own = ownerOf(control, resource)?.definition['permission']
   if (!isPermission(own)) return `its owner ${token.owner} was removed`
   const permission = includesPermission(own, token.permission) ? token.permission : own
   return { actor: `person:${token.owner}`, permission, ...from }

@@ -2,9 +2,10 @@
 import { type CallerAccess, PATHS, permissionOf, type RouteName, readAccessToken } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Control, checkVoterOnly, checkWriter, readToken, TOKEN_KIND } from '@hivemind/control'
-import { type Caller, hostOf, tokenHolder } from '../authentication.ts'
+import type { Caller } from '../authentication.ts'
 import { checkAccess, checkDraft } from '../authorisation.ts'
 import { type Call, type Handler, one, timeText } from '../service.ts'
+import { holderHere } from '../token-authority.ts'
 import { draft } from '../write-commands.ts'
 import { resourceNamed } from './resources.ts'
 
@@ -25,22 +26,22 @@ export const showAccess: Handler<'access-show'> = call => {
   })
 }
 
-function tokenOf ({ node }: AccessCall, text: string): CallerAccess['token'] {
+function tokenOf ({ node, caller }: AccessCall, text: string): CallerAccess['token'] {
   const name = readAccessToken(text)?.name ?? ''
   const found = name === '' ? undefined : resourceNamed(node.control(), TOKEN_KIND, name)
   const token = found === undefined ? null : readToken(found)
-  return token === null ? null : { name, expiresAt: timeText(token.expiresAt) }
+  if (token === null) return null
+  const { permission } = caller.isLocal === true ? holderHere(node, text) : caller
+  return { name, expiresAt: timeText(token.expiresAt), permission }
 }
 
 function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['decision']> {
   const { caller, node } = call
-  const control = node.control()
-  const { self } = node.view()
   try {
     check(call, caller, route)
     const denied = PATHS[route].access === 'write' && !OWN.has(route) ? deniedHere(call, route) : null
     if (denied === null) return { allowed: true, reason: `${caller.actor} has the permission ${caller.permission}` }
-    const holder = tokenHolder(caller.token, control, node.now(), hostOf(control.members.get(self)))
+    const holder = holderHere(node, caller.token)
     if (caller.token === '') return { allowed: false, reason: `${denied}; sign in with: hivemind auth login` }
     check(call, holder, route)
     return { allowed: true, reason: `${holder.actor} has the permission ${holder.permission}, and a voter does it` }

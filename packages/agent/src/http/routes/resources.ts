@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { errorOf, type Resource as Shown } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, selects, type Tags } from '@hivemind/base'
-import { type Control, nameKey, type Resource } from '@hivemind/control'
+import { allTokens, type Control, endOfToken, nameKey, PERSON_KIND, type Resource } from '@hivemind/control'
 import { observationsOf } from '../observations.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
-import { catchUp, checkOne, draft, findMember, proposeOne, proposeRepeatable } from '../write-commands.ts'
+import { catchUp, checkOne, draft, findMember, propose, proposeOne, proposeRepeatable } from '../write-commands.ts'
 
 type Writing = 'resource-create' | 'resource-change' | 'resource-remove'
 type AnyCall = Pick<Call<Writing>, 'node' | 'deadlineMs' | 'request' | 'stopping' | 'readIndex' | 'caller'>
@@ -98,8 +98,22 @@ export const removeResource: Handler<'resource-remove'> = async call => {
   const { id, kind, name, version: now } = requireResource(call, call.params.name)
   const from = version ?? now
   const written = await proposeOne(call, draft(call, 'resource-removed', { id, from }, { reason }))
-  await waitForApplied(call, written.index)
+  await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
   return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
+}
+
+/**
+ * Tidy up the tokens of a removed person, who may be the caller. They have ended anyway, so a failure is no error.
+ *
+ * @returns the index of the last entry
+ */
+async function removeTokens (call: Call<'resource-remove'>, person: string, removal: number): Promise<number> {
+  const control = call.node.control()
+  const drafts = allTokens(control).filter(({ definition }) => definition['owner'] === person)
+    .map(token => endOfToken(control, token))
+    .map(({ type, body }) => draft(call, type, body, { reason: call.query.reason, cause: String(removal) }))
+  const results = drafts.length === 0 ? [] : await propose(call, drafts).catch(() => [])
+  return Math.max(removal, ...results.map(result => result.type === 'applied' ? result.index : 0))
 }
 
 /** Wait until this agent has applied an entry, so that a caller can read its own writes. Gives up after a second. */

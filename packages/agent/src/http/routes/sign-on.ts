@@ -8,16 +8,15 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import {
-  type Control, checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type Resource, readProvider,
+import {checkVoterOnly, PERSON_KIND, type Permission, permissionOfGroups, type Resource, readProvider,
   type SignOnProvider, TOKEN_KIND
 } from '@hivemind/control'
 import type { Configuration } from 'openid-client'
 import { type Call, type Handler, one, timeText } from '../service.ts'
-import { draft, proposeOne } from '../write-commands.ts'
-import { resourceNamed, waitForApplied } from './resources.ts'
+import { type Claims, failureText, groupsText, identify, userNameOf } from '../sign-on-claims.ts'
+import { catchUp, draft, proposeOne } from '../write-commands.ts'
+import { waitForApplied } from './resources.ts'
 
-type Claims = Readonly<Record<string, unknown>>
 interface Pending {
   readonly name: string
   readonly provider: SignOnProvider
@@ -120,12 +119,13 @@ async function configure (oidc: typeof import('openid-client'), provider: SignOn
 async function admit (call: Call<'sign-on-finish'>, { name, provider }: Pending, claims: Claims, hash: string) {
   const { node } = call
   const permission = permissionOfGroups(provider, claims[provider.claim])
-  const person = String(claims['preferred_username'] ?? claims['email'] ?? claims['sub'])
-  if (permission === null) throw forbidden(`${person} is in none of the groups that may use this cluster`)
-  const subject = `${provider.issuer} ${String(claims['sub'])}`
-  const before = resourceNamed(node.control() as Control, PERSON_KIND, person)
-  if (before !== undefined && before.definition['subject'] !== subject)
-    throw forbidden(`${person} is a person of this cluster who does not sign in with ${provider.issuer}`)
+  if (permission === null) {
+    const message = `${userNameOf(claims).slice(0, 200)} is in none of the groups that may use this cluster`
+    const hint = 'An admin names groups exactly as they come: hivemind auth provider ISSUER --groups GROUP=PERMISSION.'
+    throw forbidden(`${message}; ${groupsText(provider, claims)}`, hint)
+  }
+  await catchUp(call)
+  const { subject, name: person, person: before } = identify(node.control(), provider.issuer, claims)
   if (before === undefined) await write(call, person, PERSON_KIND, person, { permission, subject })
   else if (before.definition['permission'] !== permission) await change(call, before, person, { permission, subject })
   const expiresAt = node.now() + SESSION_MS
@@ -161,4 +161,4 @@ const forbidden = (message: string, hint?: string): HivemindError =>
   new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, hint === undefined ? {} : { hint }))
 
 const providerError = ({ issuer }: SignOnProvider, cause: unknown): HivemindError =>
-  new HivemindError(errorOf('HIVE_SIGN_ON', `${issuer}: ${(cause as Error).message}`), { cause })
+  new HivemindError(errorOf('HIVE_SIGN_ON', `${issuer}: ${failureText(cause)}`), { cause })

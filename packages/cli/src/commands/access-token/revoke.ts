@@ -1,4 +1,5 @@
 /** `hivemind access-token revoke NAME`. */
+import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
@@ -27,13 +28,20 @@ export const accessTokenRevoke = defineCommand({
 async function revokeAll (context: Context, person: string, reason: string | undefined): Promise<ExitCode> {
   const client = await context.client()
   await client.call('resource-show', { params: { name: `person/${person}` } })
-  const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
-  const revoked = items.filter(({ definition }) => definition['owner'] === person)
-  for (const { id } of revoked) await client.call('resource-remove', { params: { name: id }, query: reasonOf(reason) })
-  const names = revoked.map(({ name }) => name)
+  const names = await revokeTokensOf(client, person, reason)
   context.output.show({
     kind: 'SessionsEnded', item: { person, tokens: names },
     text: () => names.length === 0 ? `${person} was not signed in` : `revoked ${names.join(', ')}`
   })
   return EXIT.ok
+}
+
+/** Revoke the tokens of a person; the caller's own last, since the others need it. @returns their names */
+export async function revokeTokensOf (client: Client, person: string, reason: string | undefined): Promise<string[]> {
+  const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
+  const tokens = items.filter(({ definition }) => definition['owner'] === person)
+  const own = tokens.length < 2 ? undefined : (await client.call('access-show')).item.token?.name
+  for (const { id } of tokens.toSorted((one, other) => Number(one.name === own) - Number(other.name === own)))
+    await client.call('resource-remove', { params: { name: id }, query: reasonOf(reason) })
+  return tokens.map(({ name }) => name)
 }

@@ -1,5 +1,5 @@
 /** `hivemind auth whoami` and `hivemind auth can VERB OBJECT`. */
-import { type Client, PATHS, type RouteName } from '@hivemind/api'
+import { type CallerAccess, type Client, PATHS, type RouteName } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { usageError } from '../../framework/options.ts'
@@ -16,12 +16,15 @@ export const authWhoami = defineCommand({
     const { actor, permission, token, node, votes } = reply.item
     showReply(context, reply, style => fields(style, [
       ['actor', actor], ['permission', permission ?? 'none'],
-      ['token', token === null ? '-' : `${token.name}, expires ${ageText(style, token.expiresAt)}`],
+      ['token', token === null ? '-' : `${token.name}, ${permits(token)}expires ${ageText(style, token.expiresAt)}`],
       ['node', votes ? `${node}, a voter` : `${node}, which does not vote: with a token, a voter does what it may not`]
     ]))
     return EXIT.ok
   }
 })
+
+const permits = ({ permission }: NonNullable<CallerAccess['token']>): string =>
+  permission === undefined ? '' : `${permission ?? 'not valid'}, `
 
 export const authCan = defineCommand({
   name: 'auth can',

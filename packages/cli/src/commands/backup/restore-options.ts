@@ -4,6 +4,7 @@ import { checkedName, defaultName } from '../../agent/first-start.ts'
 import { operator, runOffline } from '../../agent/offline.ts'
 import type { Context } from '../../framework/context.ts'
 import { fields, reasonOption } from '../../output/reply.ts'
+import { explainRevoked } from '../person/login.ts'
 import { dryRunOption } from '../process/process-options.ts'
 import { readRecoveryKey } from '../secret/secret-input.ts'
 
@@ -20,7 +21,13 @@ export interface Restored {
   readonly work: { readonly roles: readonly string[], readonly jobs: readonly string[] }
   readonly paused: boolean
   readonly secrets: { readonly readable: number, readonly unreadable: readonly string[] }
-  readonly written: { readonly index: number, readonly term: number, readonly epoch: number, readonly txid: string }
+  readonly written: {
+    readonly index: number
+    readonly term: number
+    readonly epoch: number
+    readonly txid: string
+    readonly revoked: number
+  }
 }
 
 export const restoreOptions = {
@@ -86,6 +93,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
   if (context.output.form !== 'table') return
   if (dryRun) return context.progress.hint('(dry run: nothing was changed)')
   context.progress.hint(`next: hivemind agent start --data-dir ${dataDir}`)
+  explainRevoked(context, written.revoked, dataDir)
   if (secrets.unreadable.length > 0)
     context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')
   if (work.roles.length + work.jobs.length === 0) return

@@ -8,8 +8,9 @@ export const backupRestore = defineCommand({
   name: 'backup restore',
   about: 'Create a cluster with one node from a backup.',
   details: 'The new cluster has the complete log and starts a new epoch. The data directory must be new or empty; a ' +
-    'damaged backup leaves it unchanged. The old nodes and tokens become invalid: an old node must join again with ' +
-    'an empty data directory. Roles that run on every node and scheduled jobs start with the agent, unless you use ' +
+    'damaged backup leaves it unchanged. The old nodes, join tokens, access tokens and login links become invalid: an ' +
+    'old node must join again with an empty data directory, and people need a new link. ' +
+    'Roles that run on every node and scheduled jobs start with the agent, unless you use ' +
     '--paused.',
   examples: [
     'hivemind backup restore monday.hivebak --data-dir ./new --name n1 --listen 10.0.0.5:7400',

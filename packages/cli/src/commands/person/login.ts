@@ -54,3 +54,10 @@ export function explainLogin ({ progress, output }: Pick<Context, 'progress' | '
     : 'valid for 10 minutes, and once, with "hivemind auth login" on any node. ' +
       'For links that work elsewhere: hivemind agent https on')
 }
+
+/** Say how people get in after a restore or a recovery has ended their tokens. */
+export function explainRevoked ({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
+  if (tokens === 0) return
+  progress.hint(`All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
+    `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${dataDir}`)
+}

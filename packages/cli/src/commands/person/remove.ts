@@ -2,6 +2,7 @@
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { revokeTokensOf } from '../access-token/revoke.ts'
 
 export const personRemove = defineCommand({
   name: 'person remove',
@@ -11,12 +12,10 @@ export const personRemove = defineCommand({
   options: { reason: reasonOption },
   async run ({ operands: [name = ''], options: { reason } }, context) {
     const client = await context.client()
-    const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
     const params = { name: `person/${name}` }
     const reply = await client.call('resource-remove', { params, query: reasonOf(reason) })
-    // Without the person they are not valid; this tidies up, and a person of the same name later gets none of them.
-    for (const token of items.filter(({ definition }) => definition['owner'] === name))
-      await client.call('resource-remove', { params: { name: token.id }, query: reasonOf(reason) })
+    // Agents before 0.1.2 leave the tokens. They have ended, and the caller's own may be among them.
+    await revokeTokensOf(client, name, reason).catch(() => {})
     showWritten(context, reply, `removed ${name}`)
     return EXIT.ok
   }

@@ -6,6 +6,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOption, yesOption } from '../../output/reply.ts'
+import { explainRevoked } from '../person/login.ts'
 
 interface Applied {
   readonly hash: string
@@ -17,6 +18,7 @@ interface Applied {
     readonly term: number
     readonly epoch: number
     readonly txid: string
+    readonly revoked: number
   } | null
 }
 
@@ -67,9 +69,10 @@ export const recoverApply = defineCommand({
         : `${survivor} continues in epoch ${written.epoch}\nindex ${written.index}  term ${written.term}  epoch ` +
           `${written.epoch}  txid ${written.txid}`
     })
-    if (context.output.form === 'table')
-      context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, with --peer ` +
-        `and the address of ${survivor}`)
+    if (context.output.form !== 'table') return EXIT.ok
+    context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, with --peer ` +
+      `and the address of ${survivor}`)
+    explainRevoked(context, written?.revoked ?? 0, directory)
     return EXIT.ok
   }
 })

@@ -94,7 +94,8 @@ export function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: 
   const why = sentence(maybeLost.why)
   return [
     maybeLost.possible
-      ? `MAY BE LOST: writes acknowledged after entry ${maybeLost.after}${since}. ${why}`
+      ? `MAY BE LOST: writes acknowledged after entry ${maybeLost.after}${since}. ${why} ` +
+        'A revocation may be among them, so all access tokens, login links and join tokens end.'
       : why,
     ...(undecided === null
       ? ['All remaining entries are known to be committed.']

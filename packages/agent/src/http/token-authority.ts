@@ -1,0 +1,79 @@
+/**
+ * What an access token counts for in a call. A node that is cut off does not learn of revocations, so a token permits
+ * more than reading only while a quorum has recently confirmed that this node is up to date.
+ */
+import { permissionOf, type RouteName } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { includesPermission } from '@hivemind/control'
+import { type Caller, hostOf, tokenHolder } from './authentication.ts'
+import { checkAccess } from './authorisation.ts'
+import type { LocalNode } from './local-node.ts'
+import type { ReadIndexBatcher } from './read-index-batching.ts'
+
+/** For so long a revoked token may still work on a node that was cut off. */
+const CONFIRMED_MS = 2_000
+
+export class TokenAuthority {
+  readonly #node: LocalNode
+  readonly #readIndex: ReadIndexBatcher
+  /** When the last confirmation was requested that came. */
+  #confirmedAt = -Infinity
+  #requestedAt = -Infinity
+
+  constructor (node: LocalNode, readIndex: ReadIndexBatcher) {
+    this.#node = node
+    this.#readIndex = readIndex
+  }
+
+  /**
+   * The caller as the route must see it.
+   *
+   * @param caller - one who showed a token
+   * @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT; the errors of `checkAccess` if the token has changed
+   */
+  async callerOf (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
+    const needed = permissionOf(route)
+    if (needed === 'none') return caller
+    if (caller.shown === undefined) return needed === 'viewer' ? caller : this.#named(caller, route)
+    if (needed === 'viewer') return this.#hasLeader() ? caller : { ...caller, permission: 'viewer' }
+    await this.#confirm(deadlineMs)
+    const { permission } = tokenHolder(caller.shown.token, this.#node.control(), this.#node.now(), caller.shown.address)
+    const confirmed = { ...caller, permission }
+    checkAccess(confirmed, route)
+    return confirmed
+  }
+
+  /** The socket permits the call. The log names the owner of the token if that would permit it too. */
+  #named (caller: Caller, route: RouteName): Caller {
+    const needed = permissionOf(route) === 'admin' ? 'admin' : 'operator'
+    const { actor, permission } = holderHere(this.#node, caller.token)
+    return permission !== null && includesPermission(permission, needed) ? { ...caller, actor } : caller
+  }
+
+  #hasLeader (): boolean { return this.#node.clusterStatus().leader !== null }
+
+  /** A series of writes does not wait: the confirmation is renewed beside them when half of its time is over. */
+  async #confirm (deadlineMs: number): Promise<void> {
+    const now = performance.now()
+    const isConfirmed = now - this.#confirmedAt < CONFIRMED_MS && this.#hasLeader()
+    if (isConfirmed && now - this.#requestedAt < CONFIRMED_MS / 2) return
+    this.#requestedAt = now
+    const renewed = this.#readIndex.read(deadlineMs)
+      .then(() => { this.#confirmedAt = Math.max(this.#confirmedAt, now) })
+    if (isConfirmed) renewed.catch(() => {})
+    else await renewed.catch(unconfirmed)
+  }
+}
+
+/** The call itself was not begun, even if the confirmation timed out. */
+function unconfirmed (cause: unknown): never {
+  if (!(cause instanceof HivemindError)) throw cause
+  const message = `without a quorum, a token only reads what a viewer may: ${cause.message}`
+  throw new HivemindError({ ...cause.details, message, changed: 'no' }, { cause })
+}
+
+/** The owner of a token that is shown on the socket of this node. */
+export function holderHere (node: LocalNode, token: string): Caller {
+  const control = node.control()
+  return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
+}

@@ -1,0 +1,71 @@
+/** What a command has done through its client, so that it reports no more than it knows. */
+import type { Client, RouteName, RoutePermission } from '@hivemind/api'
+import type { ErrorDetails } from '@hivemind/base'
+
+type Access = Pick<typeof import('@hivemind/api'), 'permissionOf'>
+
+const RANKS: readonly RoutePermission[] = ['none', 'viewer', 'operator', 'admin']
+
+export class CallRecord {
+  /** The highest rank of permission that a successful call needed. */
+  #needed = 0
+  /** The last entry that the command wrote; 0 for none. */
+  #written = 0
+  /** Set when a token is shown on a socket, where the account has rights of its own. */
+  #socket: { readonly account: string, readonly node: string, readonly votes: boolean, readonly rank: number } | null =
+    null
+
+  /** The same client, whose calls are recorded. @param showsToken - on the socket of the agent */
+  async watch (client: Client, { permissionOf }: Access, showsToken: boolean): Promise<Client> {
+    if (showsToken) await this.#askAccess(client)
+    const note = (route: RouteName): void => {
+      this.#needed = Math.max(this.#needed, RANKS.indexOf(permissionOf(route)))
+    }
+    return {
+      ...client,
+      call: async (route, ...args) => {
+        const reply = await client.call(route, ...args)
+        note(route)
+        this.#written = writtenBy(reply) || this.#written
+        return reply
+      },
+      backup: options => {
+        note('backup-save')
+        return client.backup(options)
+      }
+    }
+  }
+
+  async #askAccess (client: Client): Promise<void> {
+    // The command itself reports an agent that does not answer.
+    const reply = await client.call('access-show', {}, { deadlineMs: ACCESS_MS }).catch(() => null)
+    if (reply === null) return
+    const { actor: account, node, votes, token } = reply.item
+    if (token !== null && token.permission === undefined && !votes) return // Agents of 0.1.1 do not tell.
+    this.#socket = { account, node, votes, rank: RANKS.indexOf(token?.permission ?? 'none') }
+  }
+
+  /** For a command that succeeded although its token may not permit it; otherwise null. */
+  get tokenWarning (): string | null {
+    if (this.#socket === null) return null
+    const { account, node, votes, rank } = this.#socket
+    if (rank >= (votes ? RANKS.indexOf('admin') : this.#needed)) return null
+    return `warning: the token is not what permits this: ${account} may open the socket of ${node}. To test a token, ` +
+      'use it over HTTPS: hivemind context add.'
+  }
+
+  /** An error that says "nothing was changed" knows only its own call, and not the earlier ones of the command. */
+  withWrites (error: ErrorDetails): ErrorDetails {
+    if (error.changed !== 'no' || this.#written === 0) return error
+    return { ...error, message: `${error.message} (the command had written entry ${this.#written})`, changed: 'unknown' }
+  }
+}
+
+const ACCESS_MS = 2_000
+
+/** Dry runs and repeated writes have no entry of their own. */
+function writtenBy (reply: unknown): number {
+  const { kind, item } = Object(reply) as { readonly kind?: string, readonly item?: unknown }
+  const { index, txid, unchanged } = Object(item) as { index?: number, txid?: string | null, unchanged?: boolean }
+  return kind !== 'LogRow' && txid && unchanged !== true ? index ?? 0 : 0
+}
