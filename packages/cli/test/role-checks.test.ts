@@ -58,6 +58,9 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
   ['an unreachable holder', answers({ holding: [...WELL.holding, AWAY] }), /unreachable: c/, 0],
   ['a crash loop', answers({ here: LOOPS }),
     /crashes +4; the last: it ended with code 1; last output: oh/, 1],
+  ['a crash loop on the holder', {
+    ...answers({ here: null }), 'role-nodes': () => ({ items: [{ node: 'b', here: LOOPS }] })
+  }, /crashes +on b: 4; the last/, 1],
   ['a reconcile that never returns', answers({ here: { ...HERE, state: 'working', reconcilingMs: 90_000 } }),
     /reconcile +running for 1 m 30 s[\s\S]*may never return/, 1],
   ['high memory use', answers({ here: { ...HERE, rssBytes: 500_000_000 } }), /memory[\s\S]*kills it at 512 MiB/, 0],

@@ -28,12 +28,16 @@ export interface ProgramsNeeds {
   readonly changed: () => void
 }
 
+export interface ProgramOutput { readonly name: string, readonly lines: string[] }
+
 interface Program {
   state: ProgramState
   readonly supervisor: ProcessSupervisor
   lastExit: string
 }
 
+/** As many as are kept of the role itself. */
+const OUTPUT_LINES = 20
 const TICK_MS = 250
 /** A request to follow a program is answered after this time, even if nothing happened. */
 const WATCH_MS = 30_000
@@ -62,6 +66,12 @@ export class Programs {
 
   /** Roles with programs on this node. */
   get roles (): readonly string[] { return [...new Set([...this.#programs.values()].map(({ state }) => state.role))] }
+
+  /** The last lines that each program of a role has written. */
+  outputOf (role: string): readonly ProgramOutput[] {
+    return [...this.#programs].filter(([, { state }]) => state.role === role)
+      .map(([id, { state: { name } }]) => ({ name, lines: [...readOutputLog(this.#homeOf(id), OUTPUT_LINES)] }))
+  }
 
   isOnline (role: string, name: string): boolean { return this.#statusOf(programId({ role, name })).state === 'ONLINE' }
 

@@ -11,7 +11,7 @@ import { cleanUp } from './cleanup.ts'
 import { CleanupRecords } from './cleanup-records.ts'
 import type { DesiredState, RoleSupervisorNeeds } from './desired-state.ts'
 import { ObservationFeed } from './observation-feed.ts'
-import { Programs, type ProgramsNeeds } from './programs.ts'
+import { type ProgramOutput, Programs, type ProgramsNeeds } from './programs.ts'
 import { RoleFacts, type RoleFactsNeeds } from './role-facts.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 import type { RoleSupervisor } from './role-supervisor.ts'
@@ -77,6 +77,8 @@ export class RoleFootprint {
 
   /** A process of a role that cleans up begins to work. */
   begin (role: Role, fence: Index): void { this.#cleanups.record({ role, fence }) }
+
+  programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
 
   /** Why a role that this node lost could not clean up; empty for no reason. */
   problemOf (role: string): string { return this.#cleanups.problemOf(role) }

@@ -24,6 +24,7 @@ import { HeldRoles, releasedFence } from './held-roles.ts'
 import type { Sourced } from './launch-preparation.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import { type MembershipNeeds, membershipRequests } from './membership.ts'
+import type { ProgramOutput } from './programs.ts'
 import { checkWrites } from './proposals.ts'
 import { ResourceChecks } from './resource-checks.ts'
 import { resourceRequests } from './resource-requests.ts'
@@ -175,6 +176,8 @@ export class Roles {
     const status = this.#supervisors.get(name)?.localStatus()
     return status === undefined ? null : { ...status, missingSecrets: this.#secrets.missing(name) }
   }
+
+  programOutput (name: string): readonly ProgramOutput[] { return this.#footprint.programOutput(name) }
 
   cleanupProblem (name: string): string { return this.#footprint.problemOf(name) }
 

@@ -140,6 +140,8 @@ export type RoleAnswer = z.output<typeof roleAnswer>
 export const roleNode = z.object({
   node: z.string().meta({ description: 'Name of the member.' }),
   here: roleHere.nullable().meta({ description: 'Its state there; null if it does not run.' }),
+  programs: z.array(z.object({ name: z.string(), lines: z.array(z.string()) })).optional()
+    .meta({ description: 'The latest output of the programs that the role runs there.' }),
   problem: z.string().optional().meta({ description: 'Why the member did not answer.' })
 }).meta({ id: 'RoleNode' })
 export type RoleNode = z.output<typeof roleNode>

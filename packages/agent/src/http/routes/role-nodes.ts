@@ -27,17 +27,21 @@ const timeLimit = ({ deadlineMs }: AnyCall): number => Math.min(deadlineMs, NODE
 export const hereOf = ({ words, missingPackages = [], missingSecrets = [], ...status }: LocalRoleStatus): RoleHere =>
   ({ ...status, words: [...words], missingPackages: [...missingPackages], missingSecrets: [...missingSecrets] })
 
+/** Agents of 0.1.1 send no programs. */
+type NodeStatus = LocalRoleStatus & Pick<RoleNode, 'programs'>
+
 export const listRoleNodes: Handler<'role-nodes'> = async call => {
   const { params: { name }, query: { on }, node } = call
   if (!node.control().roles.has(name)) await catchUp(call)
   const reach = await node.roleReach()
+  const input = { role: name, withPrograms: true }
   const answers = on === undefined
-    ? reach.askAll<LocalRoleStatus | null>(name, 'role-status', { role: name }, timeLimit(call), never)
-    : reach.askNode<LocalRoleStatus | null>(
-      (await memberNamed(call, on)).id, 'role-status', { role: name }, timeLimit(call), never)
+    ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), never)
+    : reach.askNode<NodeStatus | null>((await memberNamed(call, on)).id, 'role-status', input, timeLimit(call), never)
   const rows: RoleNode[] = []
   for await (const { node: id, part, error } of answers) {
-    const row = { node: nameOf(call, id), here: part == null ? null : hereOf(part) }
+    const { programs = [], ...status } = part ?? {}
+    const row = { node: nameOf(call, id), here: part == null ? null : hereOf(status as LocalRoleStatus), programs }
     rows.push(error === undefined ? row : { ...row, problem: error.message })
   }
   return list(call, 'RoleNodeList', rows.sort(byNode))

@@ -10,7 +10,7 @@ import { parseFacts } from '../state-updates.ts'
 import { answerAsks } from './answers.ts'
 import { ASK_WITH_TERMS } from './call-names.ts'
 
-interface AboutRole { readonly role: string, readonly lines?: number, readonly topic?: string }
+interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
 
 export interface NodeFacts {
   /** When the node published them, by its clock. */
@@ -55,8 +55,14 @@ export const roleCallHandlers = (
   'role-ask': askHandler(needs),
   [ASK_WITH_TERMS]: askHandler(needs),
 
-  /** The status of its process, with its latest output; null when it does not run here. */
-  async * 'role-status' (input) { yield (await needs.roles()).localStatus((input as AboutRole).role) },
+  /**
+   * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
+   */
+  async * 'role-status' (input) {
+    const [{ role, withPrograms }, roles] = [input as AboutRole, await needs.roles()]
+    const status = roles.localStatus(role)
+    yield status !== null && withPrograms === true ? { ...status, programs: roles.programOutput(role) } : status
+  },
 
   async * 'role-commands' (input) { yield await listedCommands(needs, (input as AboutRole).role) },
 

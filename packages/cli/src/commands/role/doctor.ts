@@ -1,4 +1,5 @@
 /** `hivemind role doctor NAME`. */
+import type { Role, RoleNode } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
@@ -9,7 +10,7 @@ export const roleDoctor = defineCommand({
   name: 'role doctor',
   about: 'Check a role on this node and show how to fix problems.',
   details: 'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
-    'without a quorum, and the process on this node (state, crashes, memory). It changes nothing. Exit code 1 means ' +
+    'without a quorum, and its process (state, crashes, memory) on this node, or else on one that holds it. It changes nothing. Exit code 1 means ' +
     'that a check failed, 5 that there is no such role.',
   examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
@@ -18,11 +19,19 @@ export const roleDoctor = defineCommand({
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const status = await client.status()
-    const items = roleChecks(role, await examined(context, name), status)
+    const items = roleChecks(role, await examined(context, name), status, await holderOf(context, role))
     context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
     return items.some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
   }
 })
+
+/** The process on a node that holds the role; null if this one does, or none. */
+async function holderOf (context: Context, { name, here, holding }: Role): Promise<RoleNode | null> {
+  const holder = holding.find(({ reachable }) => reachable)
+  if (holder === undefined || (here !== null && here.fence !== null)) return null
+  const client = await context.client()
+  return (await client.call('role-nodes', { params: { name }, query: { on: holder.name } })).items[0] ?? null
+}
 
 /** The role's description by its own code. An error is a finding, too. */
 async function examined (context: Context, name: string): Promise<Examined> {

@@ -1,5 +1,5 @@
 /** Health checks of a role for `hivemind role doctor`. */
-import type { Reply, Role, Status } from '@hivemind/api'
+import type { Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, type HivemindError } from '@hivemind/base'
 import { formatDuration } from '../../output/units.ts'
 import { type Check, check, type Row } from '../cluster/checks.ts'
@@ -12,10 +12,11 @@ const RSS_WARNING_BYTES = 384 * 1024 * 1024
 /** Most roles finish in seconds. */
 const RECONCILE_WARNING_MS = 60_000
 
-export const roleChecks = (role: Role, examined: Examined, status: Status): Check[] =>
+/** @param holder - the process on another node, if this one does not hold the role */
+export const roleChecks = (role: Role, examined: Examined, status: Status, holder: RoleNode | null): Check[] =>
   [
     ...codeChecks(role, examined), ...kindChecks(role), ...holderChecks(role), degradedCheck(role, status),
-    ...processChecks(role)
+    ...holder === null ? processChecks(role) : holderProcessChecks(holder)
   ].map(row => check('local', row))
 
 /** Whether the schemas of its resource kinds match its code; an aborted update may leave others. */
@@ -80,8 +81,19 @@ function degradedCheck ({ degraded, here }: Role, status: Status): Row {
   return ['degraded', kept ? 'ok' : 'failing', `${declared}; there is no quorum, and it is ${here.state}`, remedy]
 }
 
-/** The process on this node. */
-function processChecks ({ here }: Role): Row[] {
+function holderProcessChecks ({ node, here, problem }: RoleNode): Row[] {
+  if (here === null)
+    return [['here', 'failing', `on ${node}: ${problem ?? 'it does not run'}`, `Run hivemind doctor on ${node}.`]]
+  return processChecks({ here }).map(([name, verdict, found, ...rest]) => [
+    name,
+    verdict,
+    `on ${node}: ${found}`,
+    ...rest
+  ])
+}
+
+/** The process on one node. */
+function processChecks ({ here }: Pick<Role, 'here'>): Row[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
   const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
   const bad = state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
