@@ -16,9 +16,10 @@ const client = connect({ addr: process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/
 const directory = mkdtempSync(join(tmpdir(), 'run-a-program-'))
 
 // The program: any server that stays in the foreground. It knows nothing of hivemind.
+// Other nodes connect to the address of this node, so it must not listen on 127.0.0.1 only.
 const server = join(directory, 'server.js')
 writeFileSync(server, `require('node:http').createServer((_, answer) => answer.end(String(process.pid)))
-  .listen(process.env.PORT_HTTP, '127.0.0.1')`)
+  .listen(process.env.PORT_HTTP)`)
 
 const path = join(directory, 'greeter.ts')
 writeFileSync(path, `import { defineRole } from '@hivemind/role'

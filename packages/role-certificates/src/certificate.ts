@@ -39,12 +39,6 @@ export function stateOf (
   return failures > 0 ? 'failed' : ordering ? 'ordering' : 'waiting'
 }
 
-/** Which certificates have expired; null for none. */
-export function expiryProblem (certificates: readonly Certificate[], agreed: boolean, now: number): string | null {
-  const expired = certificates.filter(one => stateOf(one, agreed, now) === 'expired').map(({ name }) => name)
-  return expired.length === 0 ? null : `expired: ${expired.join(', ').slice(0, 200)}; see hivemind certificate list`
-}
-
 const HOST = /^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
 
 /** Why a CA gives no certificate for a name; null when it may. */

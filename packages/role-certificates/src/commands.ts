@@ -16,6 +16,7 @@ import {
 import type { Config } from './config.ts'
 import { type CertificatesContext, change, create, remove } from './orders.ts'
 import { readCertificateFile } from './pem.ts'
+import { AGREE, problemOf } from './problems.ts'
 import type { View } from './view.ts'
 
 const certificate = z.string().min(1).max(253).describe('Name of the certificate, or a host that it is for.')
@@ -23,12 +24,13 @@ const file = z.string().min(1).max(262_144)
 
 type Asks = Readonly<Record<string, Ask<Config, View>>>
 
-function describe (one: Certificate, { config }: CertificatesContext) {
+function describe (one: Certificate, { config, view }: CertificatesContext) {
   const { name, names, source, issuer, issuedAt, expiresAt, nextAt, problem, failures, fingerprint, automatic } = one
   const isOrdered = source === 'acme' && config.agreed
+  const found = problemOf(one, view, config.agreed, Date.now())?.cause ?? problem
   return {
     name, names, state: stateOf(one, config.agreed, Date.now()), issuer, expires: expiresAt,
-    next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? NOT_AGREED : problem,
+    next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? AGREE : found,
     source, automatic, issued: issuedAt, failures, fingerprint
   }
 }
@@ -39,8 +41,6 @@ function describeWritten (row: ResourceRow, context: CertificatesContext) {
   if (typeof written === 'string') throw new Error(written)
   return describe(written, context)
 }
-
-const NOT_AGREED = 'agree to the terms of the CA first: hivemind role update certificates --set agreed=true'
 
 function find (text: string, { view: { certificates } }: CertificatesContext): Certificate {
   const host = text.toLowerCase()
@@ -84,7 +84,7 @@ const writes: Asks = {
     async ({ certificate: text }, context) => {
       const found = find(text, context)
       if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
-      if (!context.config.agreed) throw new Error(NOT_AGREED)
+      if (!context.config.agreed) throw new Error(AGREE)
       return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
     },
     { needs: 'operator', dryRun: true }
@@ -136,7 +136,7 @@ const EXAMPLE = 'shop.example.com'
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   'certificate list': {
-    about: 'List certificates, when they expire, and why an order has failed.', columns: row,
+    about: 'List certificates, when they expire, and what is wrong with them.', columns: row,
     examples: ['hivemind certificate list']
   },
   'certificate show': {

@@ -6,10 +6,12 @@
 import { existsSync } from 'node:fs'
 import { CERTIFICATE, logSchemas, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
-import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, expiryProblem, readCertificate } from './certificate.ts'
+import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
 import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
+import { certificateMetrics } from './metrics.ts'
 import { Holder } from './orders.ts'
+import { certificateProblems } from './problems.ts'
 import { selectView } from './view.ts'
 
 const holder = new Holder()
@@ -34,7 +36,8 @@ export const role = defineRole({
     return typeof read === 'string' && read !== '' ? read : null
   },
   reconcile: async (view, context) => await holder.reconcile(view, context),
-  health: ({ view, config }) => expiryProblem(view.certificates, config.agreed, Date.now()),
+  problems: ({ view, config }) => certificateProblems(view, config.agreed, Date.now()),
+  metrics: ({ view }) => certificateMetrics(view.certificates),
   asks,
   commands,
   samples: [{ state: {} }]

@@ -43,7 +43,8 @@ export const role = defineRole({
   checkResource: (row, { directory }) => directory.problemOf(row, holder.isServing),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   ready: () => holder.isServing,
-  health: () => holder.problem,
+  problems: () => holder.problems(),
+  metrics: () => holder.metrics(),
   asks: asksOf(holder),
   samples: SAMPLES
 })

@@ -1,9 +1,9 @@
 /** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
 
 import { randomBytes } from 'node:crypto'
-import type { Provider } from '@hivemind/clouds'
+import { type Provider, ProviderError } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
-import { BudgetWatch } from './budgets/budget-watch.ts'
+import { BudgetWatch, usesOf } from './budgets/budget-watch.ts'
 import type { Notifier } from './budgets/notifier.ts'
 import { affordable, budgetsOf } from './budgets/spending.ts'
 import type { Config } from './config.ts'
@@ -11,6 +11,7 @@ import { deletionStateOf, enterState } from './machines/machine-records.ts'
 import { PriceList } from './machines/price-list.ts'
 import { type FleetContext, Provisioner } from './machines/provisioner.ts'
 import { MACHINES, type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
+import { type Failure, type PoolSituation, poolProblems, type Situation } from './problems.ts'
 import { announcedAt, startMsOf } from './scaling/announcements.ts'
 import {
   DECISION_EVENT, DecisionFilter, decideOn, type Inputs, isChange, readDecision, recordOf
@@ -49,6 +50,8 @@ export class Fleet {
   readonly #supplies: ReadonlyMap<ProviderName, Supply>
   readonly #filter = new DecisionFilter()
   readonly #budgetWatch: BudgetWatch
+  /** Why the last turn at a provider has failed. */
+  readonly #failures = new Map<ProviderName, Failure>()
   #lastTurn: Promise<unknown> = Promise.resolve()
 
   constructor (needs: FleetNeeds, { reportSeconds, budget }: Pick<Config, 'reportSeconds' | 'budget'>) {
@@ -95,13 +98,50 @@ export class Fleet {
     const machines = view.machines.filter(({ provider }) => provider === name)
     const pools = view.pools.filter(({ provider }) => provider === name)
     if (machines.length + pools.length === 0) return
-    const provider = await this.#needs.openProvider(name, context)
+    const fail = (error: Error, isProviders = error instanceof ProviderError): never => {
+      this.#failures.set(name, { message: error.message, isProviders })
+      throw error
+    }
+    const provider = await this.#needs.openProvider(name, context).catch((error: Error) => fail(error, true))
     for (const { price, size, region } of pools) {
       if (price === 0) await prices.read(provider, size, region).catch((error: Error) => {
         context.log('warn', `the price of ${size} at ${name} cannot be read: ${error.message}`)
       })
     }
-    await provisioner.advance(machines, provider, context)
+    await provisioner.advance(machines, provider, context).catch(fail)
+    if (provisioner.refusal === null) this.#failures.delete(name)
+    else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
+  }
+
+  /** All that problems and metrics are made from. */
+  situation ({ view, config }: Pick<FleetContext, 'view' | 'config'>): Situation {
+    const now = this.#needs.now()
+    const isServed = ({ provider }: PoolRow): boolean => config.providers[provider] !== undefined
+    const pools = view.pools.filter(isServed)
+    const exhausted = pools.filter(pool => this.decide(pool, view).decision.isOverBudget)
+      .flatMap(pool => this.#exhausted(pool, view))
+    const unserved = view.pools.filter(pool => !isServed(pool))
+      .map(({ name, provider }) => ({ name, problem: `the settings of the role have no provider ${provider}` }))
+    return {
+      pools: pools.map(pool => this.#situationOf(pool, view)), invalid: [...view.invalid, ...unserved],
+      budgets: usesOf({ view, config }, new Set(exhausted), now), now
+    }
+  }
+
+  /** The first problem of a pool, for lists; empty for none. */
+  problemOf (pool: PoolRow, view: FleetView): string {
+    return poolProblems(this.#situationOf(pool, view), this.#needs.now())[0]?.cause ?? ''
+  }
+
+  #situationOf (pool: PoolRow, view: FleetView): PoolSituation {
+    const { name, provider, minimum } = pool
+    return {
+      name, provider, minimum, reasons: this.decide(pool, view).decision.reasons,
+      machines: view.machines.filter(one => one.pool === name)
+        .map(one => ({ name: one.name, ...this.conditionOf(one, view) })),
+      failure: this.#failures.get(provider) ?? null,
+      startFailure: this.#supplies.get(provider)?.provisioner.startFailureOf(pool) ?? null
+    }
   }
 
   /** Price of a machine of a pool a month, in cents; null while it is not known. */

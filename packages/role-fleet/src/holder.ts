@@ -4,6 +4,7 @@ import { notify } from './budgets/notifier.ts'
 import { Fleet, type FleetNeeds } from './fleet.ts'
 import { local } from './local/local.ts'
 import type { FleetContext } from './machines/provisioner.ts'
+import type { Situation } from './problems.ts'
 
 const REAL: FleetNeeds = {
   now: Date.now,
@@ -32,6 +33,9 @@ export class FleetHolder {
 
   /** @returns null when only the log is known: this process answers in place of the holder, or is starting */
   find ({ isHolder }: { readonly isHolder: boolean }): Fleet | null { return isHolder ? this.#fleet : null }
+
+  /** @returns null while it is starting */
+  situation (context: FleetContext): Situation | null { return this.#fleet?.situation(context) ?? null }
 
   require (): Fleet {
     if (this.#fleet === null) throw new Error('the fleet is starting; try again in a moment')

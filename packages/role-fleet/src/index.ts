@@ -10,7 +10,9 @@ import { poolAsks, poolCommands } from './commands/pool.ts'
 import { scaleAsks, scaleCommands } from './commands/scale.ts'
 import { config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
+import { fleetMetrics } from './metrics.ts'
 import { MACHINES, POOLS, poolRowProblem } from './pool.ts'
+import { fleetProblems } from './problems.ts'
 import { DECISION_EVENT } from './scaling/decision-log.ts'
 import { SPENDING_KIND, selectView } from './view.ts'
 
@@ -35,6 +37,14 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   select: selectView,
   checkResource: (row, { pools }) => row.kind === POOLS.name ? poolRowProblem(row, pools) : null,
   reconcile: async (_view, context) => await holder.reconcile(context),
+  problems (context) {
+    const situation = holder.situation(context)
+    return situation === null ? [] : fleetProblems(situation)
+  },
+  metrics (context) {
+    const situation = holder.situation(context)
+    return situation === null ? [] : fleetMetrics(situation, context.view)
+  },
   asks: { ...fleetAsks(holder), ...poolAsks(holder), ...scaleAsks(holder), ...announceAsks(holder) },
   commands: { ...fleetCommands, ...poolCommands, ...scaleCommands, ...announceCommands },
   samples: [{ state: {} }]

@@ -34,9 +34,17 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
   ['an empty pool gets its minimum', '', 'create 2: 0 machines, below the minimum', { minimum: 2 }],
   ['the minimum needs no reports', 'ready ?', 'create 1: 1 machines, below the minimum', { minimum: 2 }],
   ['a full pool grows', 'ready 9', 'create 1: 1 free connections, below 5'],
-  ['machines on their way count', 'ready 9, booting', 'nothing: 11 free connections'],
-  ['several machines are created at once', 'ready 10',
-    'create 3: 0 free connections, below 25', { freeLow: 25, freeHigh: 30 }],
+  [
+    'machines on their way count',
+    'ready 9, booting',
+    'nothing: 11 free connections, 10 of them on machines that are not ready'
+  ],
+  [
+    'several machines are created at once',
+    'ready 10',
+    'create 3: 0 free connections, below 25',
+    { freeLow: 25, freeHigh: 30 }
+  ],
   ['a late report prevents a decision', 'ready 10, ready ?', 'nothing: no current report from m1'],
   ['a silent machine has no free connections', 'ready 8, ready 8, ready -', 'create 1: 4 free connections, below 5'],
   ['silence of most machines prevents a decision', 'ready 10, ready -, ready -',
@@ -64,10 +72,23 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
   ['a lower maximum drains the least used', 'ready 5, ready 3, ready 4',
     'drain m1: 3 machines, and 2 are allowed', { maximum: 2 }],
   ['an idle pool shrinks', 'ready 1, ready 0', 'drain m1: 19 free connections, and 8 are enough'],
-  ['a machine that the provider refuses does not keep a pool from shrinking', 'ready 1, ready 0, wanted',
-    'drain m1: 19 free connections, and 8 are enough'],
-  ['a machine that may never arrive replaces none', 'ready 0, wanted', 'nothing: 20 free connections', { freeHigh: 0 }],
-  ['the last machines stay', 'ready 0, ready 0', 'nothing: 20 free connections', { minimum: 2 }],
+  [
+    'a machine that the provider refuses does not keep a pool from shrinking',
+    'ready 1, ready 0, wanted',
+    'drain m1: 19 free connections, and 8 are enough'
+  ],
+  [
+    'a machine that may never arrive replaces none',
+    'ready 0, wanted',
+    'nothing: 20 free connections, 10 of them on machines that are not ready',
+    { freeHigh: 0 }
+  ],
+  [
+    'the last machines stay',
+    'ready 0, ready 0',
+    'nothing: 20 free connections, 10 of them on machines that are not ready',
+    { minimum: 2 }
+  ],
   ['users of a drained machine must fit on the others', 'ready 5, ready 3', 'nothing: 12 free connections']
 ]
 

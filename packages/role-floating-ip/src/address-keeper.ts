@@ -66,11 +66,14 @@ export class AddressKeeper {
   /** By IP address. */
   readonly #known = new Map<string, Knowledge>()
   readonly #holders = new HolderWatch(bootMs)
-  readonly #assignments = new Assignments()
+  readonly #assignments: Assignments
   #context: KeeperContext | null = null
   #running: Promise<void> | null = null
 
-  constructor (readiness: ReadinessReports) { this.#readiness = readiness }
+  constructor (readiness: ReadinessReports) {
+    this.#readiness = readiness
+    this.#assignments = new Assignments(readiness.refusals)
+  }
 
   /** Act on the present view. A call during a run leads to one more run. @throws when an interface cannot be changed */
   async run (context: KeeperContext): Promise<void> {
@@ -108,6 +111,7 @@ export class AddressKeeper {
       ...gone.map(async ip => {
         await removeAddress(ip)
         this.#known.delete(ip)
+        this.#assignments.forget(ip)
       })
     ])
     for (const result of results) if (result.status === 'rejected') throw result.reason

@@ -11,9 +11,16 @@ const RETRY_MS = 1_000
 export class Assignments {
   /** When the provider is asked next, by IP address; `Infinity` while it is asked. */
   readonly #dueMs = new Map<string, number>()
+  readonly #refusals: Map<string, string>
+
+  /** @param refusals - gets why the last request has failed, by IP address */
+  constructor (refusals: Map<string, string>) { this.#refusals = refusals }
 
   /** This node does not have an address any more. */
-  forget (ip: string): void { this.#dueMs.delete(ip) }
+  forget (ip: string): void {
+    this.#dueMs.delete(ip)
+    this.#refusals.delete(ip)
+  }
 
   /**
    * This node has an address. Does not wait for the provider, which may take seconds.
@@ -24,10 +31,12 @@ export class Assignments {
     if (provider === '' || performance.now() < (this.#dueMs.get(ip) ?? 0)) return
     this.#dueMs.set(ip, Infinity)
     void assignAddress(provider, context, ip, context.self.name, confirm).then(() => {
+      this.#refusals.delete(ip)
       context.report('')
       return CHECK_MS
     }, (error: Error) => {
       const text = `cannot assign ${ip}: ${error.message}`
+      if (this.#dueMs.has(ip)) this.#refusals.set(ip, error.message.slice(0, 200))
       context.report(text)
       context.log('error', text)
       return RETRY_MS

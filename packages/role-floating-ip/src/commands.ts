@@ -6,6 +6,7 @@ import * as z from 'zod'
 import { ADDRESSES, parseAddress, storedCheck } from './address.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
+import { problemOf } from './problems.ts'
 import { type AddressView, type View, writeProblem } from './view.ts'
 
 type ViewContext = AskContext<Config, View>
@@ -36,12 +37,10 @@ function stateOf ({ address: { holder, former }, isHolderPresent }: AddressView)
 }
 
 async function describe (one: AddressView, context: ViewContext) {
-  const { address: { name, ip, prefix, reason, since }, holderName, candidates } = one
+  const { address: { name, ip, prefix, reason, since }, holderName } = one
   const state = stateOf(one)
   // In place of a holder, the reports of the nodes may be missing.
-  const problem = !context.isHolder || candidates.some(({ ready }) => ready)
-    ? ''
-    : `no node is ready: ${candidates[0]?.problem ?? 'none of them runs the role'}`
+  const problem = context.isHolder ? problemOf(one, false)?.cause ?? '' : ''
   return {
     name, address: `${ip}/${prefix}`, node: holderName, state, 'expires-ms': await expiryMs(one, context),
     since: since === 0 ? null : new Date(since).toISOString(), reason: problem || reason

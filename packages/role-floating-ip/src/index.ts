@@ -10,6 +10,9 @@ import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
 import { addressAsks, commands } from './commands.ts'
 import { config } from './config.ts'
+import { isPresent } from './interfaces.ts'
+import { addressMetrics } from './metrics.ts'
+import { addressProblems } from './problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView, writeProblem } from './view.ts'
 
@@ -44,6 +47,9 @@ export const role = defineRole({
     // A new version continues at once, and the address outlasts the restart.
     if (reason !== 'updating') await keeper.release(context, `${context.self.name} stopped`)
   },
+  problems: ({ view, self }) =>
+    addressProblems(view, ({ address }) => address.holder === self.id && !isPresent(address.ip)),
+  metrics: ({ view }) => addressMetrics(view, isPresent),
   asks: addressAsks,
   commands
 })

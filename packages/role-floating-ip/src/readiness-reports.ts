@@ -22,6 +22,8 @@ export class ReadinessReports {
   readonly #failures = new Map<string, number>()
   /** Until when, and why this node cannot have an address. */
   readonly #rejected = new Map<string, { readonly untilMs: number, readonly problem: string }>()
+  /** Why the provider does not assign an address to this node, by IP address. */
+  readonly refusals = new Map<string, string>()
   #round = 0
   #published = ''
 
@@ -49,7 +51,8 @@ export class ReadinessReports {
       const problem = this.isRejected(address.ip)
         ? this.#rejected.get(address.ip)?.problem ?? ''
         : interfaceProblem(address) || (problems.get(address.check) ?? '')
-      this.#reports.set(address.ip, { ready: problem === '', problem })
+      const refusal = this.refusals.get(address.ip)
+      this.#reports.set(address.ip, { ready: problem === '', problem, ...refusal === undefined ? {} : { refusal } })
     }
     this.#forget(addresses)
     const text = JSON.stringify([...this.#reports])

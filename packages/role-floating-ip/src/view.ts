@@ -8,7 +8,12 @@ import { ADDRESSES, type Address, readAddress } from './address.ts'
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
 
-export interface Readiness { readonly ready: boolean, readonly problem: string }
+export interface Readiness {
+  readonly ready: boolean
+  readonly problem: string
+  /** Why the provider does not send the address to the node, which has it. */
+  readonly refusal?: string
+}
 
 /** A node that may have an address. */
 export interface Candidate extends Readiness { readonly id: string, readonly name: string }
@@ -57,8 +62,9 @@ const mayHave = ({ id, name }: Pick<MemberRow, 'id' | 'name'>, { nodes }: Addres
   nodes.length === 0 || nodes.includes(name) || nodes.includes(id)
 
 function candidateOf ({ id, name, isDraining }: MemberRow, fact: unknown): Candidate {
-  const { ready, problem } = (fact ?? { ready: false, problem: 'it has not reported yet' }) as Readiness
-  return isDraining === true ? { id, name, ready: false, problem: 'it is drained' } : { id, name, ready, problem }
+  const { ready, problem, refusal } = (fact ?? { ready: false, problem: 'it has not reported yet' }) as Readiness
+  const node = { id, name, ...typeof refusal === 'string' ? { refusal } : {} }
+  return isDraining === true ? { ...node, ready: false, problem: 'it is drained' } : { ...node, ready, problem }
 }
 
 /** As the address lists them; otherwise each address has an order of its own, so that they are spread. */

@@ -1,13 +1,17 @@
 /**
  * The role `host`: service discovery. Each node registers its services, runs their health checks, and publishes the
- * results, which other roles such as `dns` use. It has no settings, and reads nothing from the log.
+ * results, which other roles such as `dns` use. It has no settings.
  */
-import { defineRole, SERVICES } from '@hivemind/role'
+import { addressesOf, defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
+import { LoopbackCheck } from './loopback-check.ts'
+import { serviceMetrics } from './metrics.ts'
+import { serviceProblems } from './problems.ts'
 import { RegistryHolder } from './service-registry.ts'
 
 const holder = new RegistryHolder()
+const loopback = new LoopbackCheck()
 
 export const role = defineRole({
   name: 'host',
@@ -16,9 +20,12 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // Services are published by feed, which needs no quorum.
   performs: ['host.services/1'],
+  watches: { members: true },
   publishes: [SERVICES],
   config: z.strictObject({}),
-  select: ({ self }) => self.id,
-  reconcile: async (_id, context) => await holder.start(context),
+  select: ({ self, members }) => members.filter(({ id }) => id === self.id).flatMap(addressesOf),
+  reconcile: async (_addresses, context) => await holder.start(context),
+  problems: async ({ view, self }) => serviceProblems(await loopback.examine(holder.services, view), self.name),
+  metrics: () => serviceMetrics(holder.services),
   asks: asksOf(holder)
 })

@@ -106,9 +106,13 @@ export class RegistryHolder {
   #registry: ServiceRegistry | null = null
 
   async start (context: RegistryNeeds): Promise<void> {
+    if (this.#registry !== null) return
     this.#registry = await ServiceRegistry.start(context)
     context.signal.addEventListener('abort', () => { this.#registry = null }, { once: true })
   }
+
+  /** None while they are not loaded. */
+  get services (): ReturnType<ServiceRegistry['list']> { return this.#registry?.list() ?? [] }
 
   /** @throws while it is not loaded */
   get registry (): ServiceRegistry {

@@ -6,6 +6,9 @@
 --
 -- The content of a bucket is the time when it is full again. That is one number, and reports are in seconds too, so
 -- others need not know the limit of a route.
+--
+-- Another balancer may lie. So a bucket owes at most what all balancers together can admit at once, and the nodes that
+-- have taken from it are named when its client is refused.
 
 local cjson = require 'cjson.safe'
 local time = require 'resty.core.time'
@@ -24,6 +27,9 @@ local REPORTED_SECONDS = 0.05
 local REPORTED_WITHIN_SECONDS = 2
 --- Clients in a report, which fits into a broadcast.
 local REPORTED_MAX = 400
+--- Between two lines in the log about a route, and the length of the names in one.
+local LOG_SECONDS = 60
+local REPORTERS_MAX = 200
 --- Against errors of rounding.
 local NEARLY_ZERO = 1e-6
 
@@ -42,6 +48,16 @@ local function take(key, seconds, now)
   if (full_at:get(key) or 0) < now then full_at:set(key, now + seconds) else full_at:incr(key, seconds) end
 end
 
+--- Ends a request over the limit. @param wait seconds until it may be repeated
+local function refuse(route, key, wait)
+  local reporters = full_at:get('by|' .. key)
+  statistics.limited(route, reporters)
+  if reporters and full_at:add('logged|' .. route, true, LOG_SECONDS) then
+    ngx.log(ngx.WARN, 'route ', route, ' limits a client, also for requests that these nodes report: ', reporters)
+  end
+  return error_page.limited(math.ceil(wait))
+end
+
 --- Answers with 429 when the client has used up its limit.
 --
 -- @param variable of nginx that names the client; nil if all share a bucket
@@ -54,8 +70,9 @@ function M.check(variable, seconds, burst, lifted_until)
   local key = ngx.md5(route .. '|' .. client_of(variable)):sub(1, 16)
   local wait = (full_at:get(key) or 0) - now - (burst - 1) * seconds
   if wait > NEARLY_ZERO then
-    statistics.limited(route)
-    return error_page.limited(math.ceil(wait))
+    local longest = ((full_at:get('balancers') or 2) - 1) * burst * seconds + seconds
+    if wait > longest then full_at:incr(key, longest - wait) end
+    return refuse(route, key, math.min(wait, longest))
   end
   take(key, seconds, now)
   admitted:incr(key, seconds, 0, REPORTED_WITHIN_SECONDS)
@@ -77,11 +94,23 @@ function M.report()
   ngx.say(cjson.encode(report))
 end
 
---- Answers the PUT of what another balancer has admitted.
+--- Remembers that a node has taken from a bucket, until that is full again.
+local function note_reporter(key, node, now)
+  local known = full_at:get('by|' .. key)
+  local is_new = known and #known < REPORTERS_MAX and not (',' .. known .. ','):find(',' .. node .. ',', 1, true)
+  full_at:set('by|' .. key, is_new and known .. ',' .. node or known or node, (full_at:get(key) or now) - now + 1)
+end
+
+--- Answers the PUT of what another balancer has admitted, with `?node=NAME&balancers=NUMBER`.
 function M.put()
   ngx.req.read_body()
   local now = time.monotonic_time()
-  for key, seconds in pairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do take(key, seconds, now) end
+  local arguments = ngx.req.get_uri_args()
+  full_at:set('balancers', tonumber(arguments.balancers))
+  for key, seconds in pairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do
+    take(key, seconds, now)
+    if arguments.node then note_reporter(key, arguments.node, now) end
+  end
   ngx.say('stored')
 end
 

@@ -20,13 +20,18 @@ end
 --- Counts a request. @param route its name @param ms time until its end
 function M.count(route, status, ms)
   shared:incr(route .. '|requests', 1, 0)
-  if status >= 500 then shared:incr(route .. '|errors', 1, 0) end
+  if status >= 500 then
+    shared:incr(route .. '|errors', 1, 0)
+    shared:set(route .. '|status', status)
+  end
   shared:incr(route .. '|ms', ms, 0)
   shared:incr(route .. '|' .. class_of(ms), 1, 0)
 end
 
 --- Counts a request that was over the limit of its route.
-function M.limited(route)
+-- @param reporters other nodes whose reports have counted against its client; nil for none
+function M.limited(route, reporters)
+  shared:set(route .. '|reporters', reporters)
   shared:incr(route .. '|limited', 1, 0)
 end
 
@@ -40,6 +45,17 @@ function M.answer()
     if tonumber(what) then route.times[what] = shared:get(key) else route[what] = shared:get(key) end
   end
   ngx.say(cjson.encode({ classes = CLASSES, routes = routes }))
+end
+
+--- Answers the PUT of names of routes with `{ requests, errors, status }` for each, the last status of an error.
+function M.errors()
+  ngx.req.read_body()
+  local routes = {}
+  for _, name in ipairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do
+    local function get(what) return shared:get(name .. what) or 0 end
+    routes[name] = { errors = get('|errors'), requests = get('|requests'), status = get('|status') }
+  end
+  ngx.say(cjson.encode(routes))
 end
 
 return M

@@ -20,7 +20,7 @@ import { purgeTopics } from './cache/purge.ts'
 import { commands, routeAsks } from './commands/routes.ts'
 import { config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
-import { ADMITTED, admittedElsewhere, reportAdmitted } from './limits/shared-limits.ts'
+import { ADMITTED, reportAdmitted } from './limits/shared-limits.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
@@ -72,7 +72,10 @@ export const role = defineRole({
   reconcile: async (view, context) => await proxy.reconcile(view, context),
   release: reason => { if (reason === 'removed') cleanUp() },
   broadcasts: [ADMITTED, ...purgeTopics],
-  receives: { [ADMITTED]: admittedElsewhere, ...proxy.purges.receives },
+  receives: {
+    [ADMITTED]: async (value, from, context) => await proxy.admitted.receive(value, from, context),
+    ...proxy.purges.receives
+  },
   every: {
     limits: { ms: 250, run: reportAdmitted },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
@@ -83,6 +86,8 @@ export const role = defineRole({
       }
     }
   },
+  problems: async context => await proxy.problems(context),
+  metrics: async context => await proxy.metrics(context),
   asks: routeAsks(proxy),
   commands
 })

@@ -4,24 +4,30 @@ import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { publishFacts, ROUTE, ROUTES } from '@hivemind/contracts'
+import type { Metric, Problem } from '@hivemind/role'
 import { InstanceTests } from './baselines/instance-tests.ts'
 import { WaitReporter } from './baselines/wait-reporter.ts'
 import { BucketKeySender } from './buckets/bucket-keys.ts'
 import { CachePurge } from './cache/purge.ts'
 import { purgePatterns } from './cache/purge-list.ts'
 import { addressOf, portOf } from './config.ts'
+import { AdmittedElsewhere } from './limits/shared-limits.ts'
+import { proxyMetrics } from './metrics.ts'
+import { RouteMonitor } from './monitoring/route-monitor.ts'
 import { ConfigLoader } from './nginx/config-loader.ts'
 import { testConfig } from './nginx/config-test.ts'
 import { renderConfig } from './nginx/config-text.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { FILES } from './nginx/files.ts'
-import { InstanceSender, readSaved } from './nginx/instance-sender.ts'
+import { InstanceSender, keepUnknown, readSaved } from './nginx/instance-sender.ts'
 import { ServerAddresses } from './nginx/server-addresses.ts'
+import { proxyProblems, type Situation } from './problems.ts'
+import { readCounts } from './routes/inspection.ts'
 import { KEY_PREFIX, keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { Https } from './tls/https.ts'
-import type { InvalidRoute, Pools, ProxyContext, View } from './view.ts'
+import { type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
 
 /** The program in `processes`. */
 export const PROGRAM = 'nginx'
@@ -44,6 +50,9 @@ export class WebProxy {
   /** Whether instances may get traffic, and how long they take. */
   readonly tests = new InstanceTests()
   readonly purges = new CachePurge(async context => await this.send(context))
+  readonly admitted = new AdmittedElsewhere()
+  readonly #monitor = new RouteMonitor()
+  #bucketProblem = ''
   #hasStarted = false
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
@@ -80,7 +89,8 @@ export class WebProxy {
     await serve(config.service, {
       port: portOf(config), process: PROGRAM, ...address === undefined ? {} : { address }
     })
-    this.#report(context, await this.#bucketKeys.send(context, (await program.status()).pid))
+    this.#bucketProblem = await this.#bucketKeys.send(context, (await program.status()).pid)
+    this.#report(context)
     await claimKeys(context)
   }
 
@@ -97,6 +107,35 @@ export class WebProxy {
       return reason === null ? [] : [{ id: route.id, name: route.name, ...definitionText({ ...route }), reason }]
     })]
   }
+
+  /** All that problems are made from. */
+  situation (view: View): Situation {
+    const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
+    return {
+      routes: this.#servedRoutes(view)
+        .map(route => this.#monitor.situationOf(route, pools, this.tests.problemOf(route, candidates))),
+      invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
+      exaggerating: this.admitted.exaggerating
+    }
+  }
+
+  async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
+    await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
+    return proxyProblems(this.situation(view))
+  }
+
+  async metrics ({ view }: ProxyContext): Promise<readonly Metric[]> {
+    const pools = this.#servedPools(view)
+    const instances = new Map(this.#servedRoutes(view).map(route => [route.name, instancesOf(route, pools).length]))
+    return proxyMetrics(instances, await readCounts())
+  }
+
+  #servedRoutes ({ routes }: View): readonly Route[] {
+    return routes.filter(route => this.#loader.refusal(route) === null)
+  }
+
+  /** With the instances that nginx keeps of nodes that have not reported yet. */
+  #servedPools (view: View): Pools { return keepUnknown(this.poolsOf(view), this.#instances.sent, view.unknownNodes) }
 
   /** @returns why nginx refuses a route, or null */
   async testRoute (route: Route, { config, self }: ProxyContext): Promise<string | null> {
@@ -131,15 +170,14 @@ export class WebProxy {
     })
   }
 
-  /** @param problem - with what is not a route; empty for none */
-  #report ({ view, report, publish, observe }: ProxyContext, problem: string): void {
+  #report ({ view, report, publish, observe }: ProxyContext): void {
     const invalid = this.invalidRoutes(view)
     const served = view.routes.length + view.invalid.length - invalid.length
     publishFacts({ publish }, ROUTES, { routes: { served, invalid: invalid.length }, certificates: this.#https.facts })
     observe(Object.fromEntries(invalid.slice(0, OBSERVED_MAX).map(({ id, reason }) =>
       [id, { state: 'left out', reason: reason.slice(0, 120) }])))
     const leftOut = invalid.length === 0 ? '' : `, ${invalid.length} left out: hivemind route list`
-    const problems = [problem, this.#https.problem].filter(text => text !== '').map(text => `; ${text}`)
+    const problems = [this.#bucketProblem, this.#https.problem].filter(text => text !== '').map(text => `; ${text}`)
     report(`${served} routes${leftOut}${problems.join('')}`)
   }
 }

@@ -99,6 +99,12 @@ const scaledServices = ({ resources }: RoleState): readonly string[] =>
   [...new Set(readRows(POOL_SERVICE, resources).map(({ definition }) => definition.service))]
     .filter(service => service !== '').sort()
 
+/** The instances that a route sends requests to. */
+export function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools): readonly Instance[] {
+  const proxied = targets.filter(isProxied)
+  return proxied.length === 0 ? [] : pools[poolOf(proxied)] ?? []
+}
+
 const usesTcp = ({ protocol }: ServiceInstance): boolean => protocol === 'tcp'
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
   target.type === 'service' ? [] : [{ host: target.host, port: target.port }]

@@ -2,6 +2,7 @@
 import t from 'tap'
 import { parseUntil } from '../src/commands/lift-limits.ts'
 import { clientVariable, parseRate } from '../src/limits/rate.ts'
+import { isPossible, longestBucket } from '../src/limits/shared-limits.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
@@ -59,4 +60,23 @@ t.test('requests over the limit get 429 with the time of a retry', { skip }, asy
   t.same(await statuses(second, 'key.test', 2, 'c'), [503, 429])
   for (const host of ['path.test', 'bucket.test'])
     t.same(await statuses(first, host, 3), [503, 503, 429], `${host}, although its path is replaced`)
+
+  await t.test('a false report blocks only as long as true ones can, and its node is named', async t => {
+    const year = Object.fromEntries(Object.keys(JSON.parse(report) as object).map(client => [client, 365 * 86_400]))
+    const put = { socket: FILES.control, method: 'PUT', body: JSON.stringify(year) }
+    for (const node of ['px-1', 'px-2', 'px-1'])
+      await second.ask('', `/admitted-elsewhere?node=${node}&balancers=3`, put)
+    const { status, headers } = await second.ask('all.test', '/')
+    t.same([status, headers['retry-after']], [429, String(2 * 3_600 + 1_800)])
+    const { routes } = JSON.parse((await second.ask('', '/statistics', { socket: FILES.control })).text)
+    t.equal(routes['all.test-'].reporters, 'px-1,px-2')
+  })
+})
+
+t.test('a report is false if no limit admits so much', async t => {
+  const seconds = longestBucket([{ rate: '', burst: 0 }, { rate: '100/s', burst: 0 }, { rate: '10/m', burst: 5 }])
+  t.equal(seconds, 30)
+  t.ok(isPossible({ a: 30, b: 0.1 }, seconds))
+  t.notOk(isPossible({ a: 65 }, seconds))
+  t.notOk(isPossible(Object.fromEntries(Array.from({ length: 401 }, (_, at) => [at, 1])), seconds))
 })

@@ -7,6 +7,8 @@ import { defineRole } from '@hivemind/role'
 import { asksOf, commands } from './commands.ts'
 import { config } from './config.ts'
 import { PackageHolder } from './holder.ts'
+import { packageMetrics } from './metrics.ts'
+import { packageProblems } from './problems.ts'
 import { selectView } from './view.ts'
 
 const holder = new PackageHolder()
@@ -26,6 +28,9 @@ export const role = defineRole({
   select: selectView,
   reconcile: async (view, context) => await holder.reconcile(view, context),
   release: () => holder.close(),
+  // With the setting "file", each node serves its own.
+  problems: ({ view, config }) => config.file === undefined ? packageProblems(view, holder.served) : [],
+  metrics: () => packageMetrics(holder.served),
   asks: asksOf(holder),
   commands
 })

@@ -79,7 +79,7 @@ t.test('the holder adds up what all nodes report, and suspends with the cause', 
   cluster.apply({ feeds: [feed('a', GB / 2), feed('b', GB / 2)] })
   await cluster.run('every.usage')
   t.match(cluster.written.slice(1).map(({ fact }) => fact.body), [
-    { name: 'ada', definition: { suspended: 'quota of 1GB/day used up: 1GB' } }
+    { name: 'ada', definition: { suspended: 'quota of 1GB/day used up: 1GB, reported by a (500MB), b (500MB)' } }
   ])
   t.same(cluster.broadcasts.map(({ topic, value }) => [topic, value]), [
     [WITHDRAWN, [{ id: 'Rcyd', version: 2 }]], [WITHDRAWN, [{ id: 'Rada', version: 2 }]]
@@ -88,6 +88,31 @@ t.test('the holder adds up what all nodes report, and suspends with the cause', 
   t.equal(cluster.written.length, 2, 'and not again')
   t.match(await cluster.ask('user-usage', { name: 'ada' }), { used: '1GB', bytes: GB, quota: '1GB/day', left: '0B' })
   t.match(await cluster.ask('user-usage'), [{ name: 'ada' }, { name: 'bob' }])
+})
+
+t.test('a node that reports more than it can carry blocks nobody before its time, and is named', async t => {
+  let now = NOW
+  t.intercept(Date, 'now', { value: () => now })
+  const cluster = harness(role, { config: { megabitsMax: 8 } }) // A megabyte a second.
+  t.teardown(() => cluster.stop())
+  const honest = feed('a', 1_000_000)
+  cluster.apply({ resources: [row('ada', { quota: '1GB/day' })], members: [member('a'), member('b')], feeds: [honest] })
+  await cluster.grant().settled()
+  t.match(await cluster.problems(), [{ type: 'usage-unknown', object: 'node/b' }])
+  const suspendedAfter = async (seconds: number): Promise<unknown> => {
+    now += seconds * 1_000
+    await cluster.run('every.usage')
+    return cluster.resources.find(({ name }) => name === 'ada')?.definition['suspended']
+  }
+  cluster.apply({ feeds: [honest, feed('b', 0)] })
+  await suspendedAfter(10_000) // An idle node saves nothing up.
+  await cluster.apply({ feeds: [honest, feed('b', GB)] }).settled()
+  t.equal(await suspendedAfter(1_900), '', 'two users have moved a gigabyte each')
+  t.match(await cluster.problems(), [{ type: 'false-report', object: 'node/b', cause: /than 8 megabits/ }])
+  t.match(await suspendedAfter(100), /used up: .*, reported by b \(1GB\), a \(1MB\)$/)
+  t.same(await cluster.problems(), [])
+  t.match(await cluster.ask('user-usage', { name: 'ada' }), { 'reported-by': 'b (1GB), a (1MB)' })
+  t.match(await cluster.metrics(), [{ samples: [[{ state: 'allowed' }, 0], [{ state: 'suspended' }, 1]] }])
 })
 
 t.test('what a node has counted outlives the node, and its holder', async t => {

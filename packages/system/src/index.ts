@@ -5,10 +5,11 @@
  * milliseconds at its start, and the agent memory.
  */
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
+export { ConnectProbes, type Endpoint } from './connect-probes.ts'
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory } from './files.ts'
 export { type Probe, type ProbeOptions, type ProbeResult, parseProbe, runProbe } from './probe.ts'
 export {
   commandLineOf, environmentOf, identityOf, isAlive, type ProcessIdentity, type ProcessStat, processIds, sendSignal,
-  statOf
+  statOf, usageOf
 } from './processes.ts'
 export { findProgram, ProgramError, type ProgramOutput, type RunOptions, run, runSync } from './programs.ts'

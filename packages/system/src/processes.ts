@@ -14,15 +14,30 @@ function read (path: string): string {
   try { return readFileSync(`/proc/${path}`, 'utf8') } catch { return '' }
 }
 
+/** The fields after the name of the program, which is in parentheses and may contain anything. */
+function statFields (pid: number): readonly string[] {
+  const text = read(`${pid}/stat`)
+  return text.slice(text.lastIndexOf(')') + 2).split(' ')
+}
+
 /** @returns null when no such process runs; one that has exited and was not reaped does not */
 export function statOf (pid: number): ProcessStat | null {
-  const text = read(`${pid}/stat`)
-  // The name of the program is in parentheses and may contain anything.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
+  const fields = statFields(pid)
   const [state, parent, group] = fields
   const start = fields[19]
   if (start === undefined || state === 'Z' || state === 'X') return null
   return { parent: Number(parent), group: Number(group), start }
+}
+
+/** USER_HZ, which is the same on all architectures that Node runs on. */
+const TICKS_A_SECOND = 100
+
+/** CPU time since its start, and resident memory. @returns null when no such process runs */
+export function usageOf (pid: number): { readonly cpuSeconds: number, readonly memoryBytes: number } | null {
+  const [user, system] = statFields(pid).slice(11)
+  const [, kiB] = /^VmRSS:\s+(\d+)/m.exec(read(`${pid}/status`)) ?? []
+  if (system === undefined || kiB === undefined) return null
+  return { cpuSeconds: (Number(user) + Number(system)) / TICKS_A_SECOND, memoryBytes: Number(kiB) * 1_024 }
 }
 
 /** Identity of a running process; null when there is none. Without `/proc` it is the pid alone. */

@@ -26,6 +26,8 @@ const HOUR_MS = 3_600_000
 /** Providers charge by the hour until the price of a month is reached, after 28 days. */
 const HOURS = 672
 
+export const amountText = (cents: number): string => (cents / 100).toFixed(2)
+
 export const monthOf = (now: number): string => new Date(now).toISOString().slice(0, 7)
 const monthStart = (now: number, later = 0): number => {
   const date = new Date(now)

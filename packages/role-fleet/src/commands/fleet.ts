@@ -60,11 +60,11 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   },
   list: {
     about: 'List the machines of the fleet.', examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
-    columns: ['name', 'state', 'connections', 'capacity', 'since', 'reason']
+    columns: ['name', 'state', 'connections', 'capacity', 'since', 'reason', 'problem']
   },
   pool: {
     about: 'List the pools, and what their policy decides now.', examples: ['hivemind fleet pool'],
-    columns: ['name', 'provider', 'machines', 'limit', 'price', 'change', 'reason']
+    columns: ['name', 'provider', 'machines', 'limit', 'price', 'change', 'reason', 'problem']
   },
   orphans: {
     about: 'List machines at the providers that have the label of this cluster, and that the log does not contain.',
@@ -83,6 +83,7 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
 export function listMachines (holder: FleetHolder, context: CommandContext, pool?: string) {
   const { view } = context
   const fleet = holder.find(context)
+  const problems = new Map(view.pools.map(one => [one.name, fleet?.problemOf(one, view) ?? '']))
   return view.machines.filter(machine => pool === undefined || machine.pool === pool).map(machine => {
     const { name, provider, instance } = machine
     const { state, since, reason } = fleet?.conditionOf(machine, view) ?? machine
@@ -90,7 +91,8 @@ export function listMachines (holder: FleetHolder, context: CommandContext, pool
     const { active = null, capacity = 0 } = typeof statistic === 'string' ? {} : statistic
     return {
       name, pool: machine.pool, provider, instance, state, connections: active,
-      capacity: capacity === 0 ? null : capacity, since: new Date(since).toISOString(), reason
+      capacity: capacity === 0 ? null : capacity, since: new Date(since).toISOString(), reason,
+      problem: state === 'ready' ? '' : problems.get(machine.pool) ?? ''
     }
   })
 }
@@ -99,7 +101,8 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.poo
   const { inputs: { policy }, decision: { change, reasons } } = fleet.decide(pool, view)
   return {
     name: pool.name, provider: pool.provider, machines: view.machines.filter(one => one.pool === pool.name).length,
-    limit: limitOf(policy), price: fleet.priceOf(pool), change: changeText(change), reason: reasons.join('; ')
+    limit: limitOf(policy), price: fleet.priceOf(pool), change: changeText(change), reason: reasons.join('; '),
+    problem: fleet.problemOf(pool, view)
   }
 })
 

@@ -4,11 +4,12 @@ import { publicUrl } from '@hivemind/clouds'
 import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { amountText } from '../budgets/spending.ts'
 import type { FleetHolder } from '../holder.ts'
 import { type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem } from '../pool.ts'
 import { limitOf } from '../scaling/policy.ts'
 import { listMachines } from './fleet.ts'
-import { amountText, type CommandContext, type FleetAsks, poolName, unknownPool } from './shared.ts'
+import { type CommandContext, type FleetAsks, poolName, unknownPool } from './shared.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
 const amount = (mostCents: number, about: string) => z.number().min(0).max(mostCents / 100)

@@ -3,7 +3,7 @@
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { usesOf } from '../budgets/budget-watch.ts'
-import { spendingOf } from '../budgets/spending.ts'
+import { amountText, spendingOf } from '../budgets/spending.ts'
 import type { FleetHolder } from '../holder.ts'
 import { type PoolRow, poolProblem } from '../pool.ts'
 import {
@@ -12,7 +12,7 @@ import {
 import type { Decision } from '../scaling/policy.ts'
 import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
 import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
-import { amountText, type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
 const HISTORY_MAX = 1_000
 const limit = z.int().min(0).max(1_000_000)
@@ -37,8 +37,9 @@ const simulationInput = z.strictObject({
 
 export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
   'scale-status': defineAsk(z.strictObject({}), (_input, { view }) => view.pools.map(pool => {
-    const { inputs, decision } = holder.require().decide(pool, view)
-    return { pool: pool.name, ...numbersOf(inputs), ...textOf(decision), inputs }
+    const fleet = holder.require()
+    const { inputs, decision } = fleet.decide(pool, view)
+    return { pool: pool.name, ...numbersOf(inputs), ...textOf(decision), problem: fleet.problemOf(pool, view), inputs }
   }), { reads: true }),
   'scale-history': defineAsk(historyInput, async ({ pool, count }, context) =>
     (await readHistory(context, pool)).slice(-count).map(replay), { fromLog: true }),
@@ -57,7 +58,7 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Show what each pool decides now, why, and from what.',
     details: 'With -o json, inputs has the policy, and each machine with its report and the age of that.',
     examples: ['hivemind scale status'],
-    columns: ['pool', 'machines', 'connections', 'capacity', 'reported', 'missing', 'change', 'reason']
+    columns: ['pool', 'machines', 'connections', 'capacity', 'reported', 'missing', 'change', 'reason', 'problem']
   },
   'scale history': {
     about: 'Show decisions from the log, and whether this release decides the same again.',

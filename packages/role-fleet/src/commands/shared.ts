@@ -20,5 +20,3 @@ export function findPool (view: FleetView, name: string): PoolRow {
   if (invalid === undefined) throw unknownPool(view, name)
   throw new Error(`pool ${name} cannot be used: ${invalid.problem}; correct it with hivemind pool change`)
 }
-
-export const amountText = (cents: number): string => (cents / 100).toFixed(2)

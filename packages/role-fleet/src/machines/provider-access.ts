@@ -4,24 +4,31 @@ import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
 /** The machines with the label of the cluster, as they were at some time. */
 export interface Listing { readonly at: number, readonly instances: readonly Instance[] }
 
-/** How old a listing may be while machines are created or deleted, and otherwise. */
+/** How old a listing may be while machines are created or deleted. */
 const BUSY_MS = 5_000
-const IDLE_MS = 60_000
+/** A small fleet notices soon that its token was revoked. A large one needs a request for each page. */
+const IDLE_MS = { least: 10_000, perMachine: 200, most: 60_000 } as const
 
 export class ProviderAccess {
   readonly #now: () => number
   #listing: Listing | null = null
   #pausedUntil = 0
+  #refusal: string | null = null
 
   constructor (now: () => number) { this.#now = now }
 
   /** Whether the provider takes no requests for now. */
   get isPaused (): boolean { return this.#now() < this.#pausedUntil }
 
+  /** The answer with which the provider has asked for a pause; null once it has taken a request again. */
+  get refusal (): string | null { return this.#refusal }
+
   /** @returns null while the provider takes no requests */
   async list (provider: Provider, cluster: string, isBusy: boolean): Promise<Listing | null> {
     const at = this.#now()
-    if (this.#listing !== null && at - this.#listing.at < (isBusy ? BUSY_MS : IDLE_MS)) return this.#listing
+    const { least, perMachine, most } = IDLE_MS
+    const idleMs = Math.min(most, Math.max(least, perMachine * (this.#listing?.instances.length ?? 0)))
+    if (this.#listing !== null && at - this.#listing.at < (isBusy ? BUSY_MS : idleMs)) return this.#listing
     const instances = await this.call(async () => await provider.list(cluster))
     this.#listing = instances === null ? null : { at, instances }
     return this.#listing
@@ -42,10 +49,13 @@ export class ProviderAccess {
   async call<Value> (request: () => Promise<Value>): Promise<Value | null> {
     if (this.isPaused) return null
     try {
-      return await request()
+      const value = await request()
+      this.#refusal = null
+      return value
     } catch (error) {
       if (!(error instanceof ProviderError) || error.retryMs === null) throw error
       this.#pausedUntil = this.#now() + error.retryMs
+      this.#refusal = error.message
       return null
     }
   }

@@ -22,18 +22,27 @@ const NEEDS_LISTING: ReadonlySet<MachineState> = new Set(['requested', 'failed',
 const STARTING: ReadonlySet<MachineState> = new Set(['booting', 'joined'])
 /** For machines whose pool was removed. */
 const DRAIN_SECONDS = 15
+/** How the reason of a machine begins that the provider has refused. */
+export const REFUSED = 'refused: '
 
 export class Provisioner {
   readonly #now: () => number
   readonly #reports: ReportLog
   readonly #access: ProviderAccess
   readonly #backoff = new StartBackoff()
+  /** Why the last machine did not start, by the version of its pool. */
+  readonly #startFailures = new Map<string, string>()
 
   constructor (now: () => number, reports: ReportLog) {
     this.#now = now
     this.#reports = reports
     this.#access = new ProviderAccess(now)
   }
+
+  /** Why the provider takes no requests for now; null if it does. */
+  get refusal (): string | null { return this.#access.refusal }
+
+  startFailureOf (pool: PoolRow): string | null { return this.#startFailures.get(versionOf(pool)) ?? null }
 
   /** @throws the first error, when each machine has had its turn */
   async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
@@ -58,7 +67,7 @@ export class Provisioner {
       case 'enter': {
         const { type: _type, ...change } = step // The definition of a machine has no other fields.
         await enterState(machine, change, now, context)
-        return this.#learn(machine, step.state, context)
+        return this.#learn(machine, step, context)
       }
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
@@ -87,11 +96,17 @@ export class Provisioner {
 
   /** Remember whether the machines of a pool start. */
   #learn (
-    { name, pool: poolName, state: before, ordered }: MachineRow, state: MachineState, context: FleetContext
+    { name, pool: poolName, state: before, ordered }: MachineRow,
+    { state, reason }: Pick<MachineRow, 'state' | 'reason'>, context: FleetContext
   ): void {
     const pool = context.view.pools.find(({ name }) => name === poolName)
     if (pool === undefined) return
-    if (state === 'ready') this.#backoff.ready(versionOf(pool))
+    if (state === 'ready') {
+      this.#backoff.ready(versionOf(pool))
+      this.#startFailures.delete(versionOf(pool))
+    }
+    if (state === 'failed' && before !== 'ready')
+      this.#startFailures.set(versionOf(pool), `machine ${name} did not start: ${reason}`)
     if (state !== 'failed' || !STARTING.has(before)) return
     const delayMs = this.#backoff.failed(versionOf(pool), ordered, this.#now())
     context.log('warn', `machine ${name} did not start; pool ${poolName} waits for ${delayMs / 60_000} minutes`)
@@ -122,7 +137,7 @@ export class Provisioner {
       if (!(error instanceof ProviderError) || !error.refused) throw error
       this.#backoff.refused(versionOf(pool), this.#now())
       context.log('warn', `${machine.name}: ${error.message}`)
-      await enter('wanted', `refused: ${error.message}`.slice(0, 512))
+      await enter('wanted', `${REFUSED}${error.message}`.slice(0, 512))
     }
   }
 }

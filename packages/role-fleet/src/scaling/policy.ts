@@ -125,7 +125,8 @@ function followConnections (
   }
   const surplus = isIdle ? surplusOf(loads, sumFree(loads) - policy.freeHigh) : []
   const spared = surplus.slice(0, Math.max(0, loads.length - least))
-  if (spared.length === 0) return nothing(`${free} free connections`)
+  const unready = expected === 0 ? '' : `, ${expected * policy.connections} of them on machines that are not ready`
+  if (spared.length === 0) return nothing(`${free} free connections${unready}`)
   return drain(spared, `${sumFree(loads)} free connections, and ${policy.freeHigh} are enough`)
 }
 

@@ -1,9 +1,9 @@
 /** Connects the guests of this node with what the role is told and tells others. */
-import { mkdirSync, statfsSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Context } from '@hivemind/role'
+import type { Context, Metric, Problem } from '@hivemind/role'
 import {
   factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact, MOVES, storageProblem
 } from '../shared/facts.ts'
@@ -17,13 +17,15 @@ import { Directories } from './guests/directories.ts'
 import { Guests } from './guests/guests.ts'
 import type { MovePeer, NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
+import { guestMetrics } from './metrics.ts'
 import { NodeNetworks } from './networks/node-networks.ts'
+import { hypervisorProblems } from './problems.ts'
+import { MIB, measureStorages } from './storages.ts'
 import { type DiskCopy, type OfferedDisks, PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
 
 export type HypervisorContext = Context<Config, View>
 
-const MIB = 1_048_576
 /** Changes of many guests at a time are told together. */
 const TELL_MS = 20
 const RETRY_MS = 1_000
@@ -64,6 +66,7 @@ export class Hypervisor {
     return { cluster: cluster.id, self: self.id, networks, networkNodes }
   })
   readonly #snapshotting = new Set<string>()
+  #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
   #guests: Guests | null = null
   /** Ends the work of `#guests`. */
@@ -125,30 +128,31 @@ export class Hypervisor {
 
   /** Tell `placement` what this node has for guests. */
   publishOffer ({ config, publish }: HypervisorContext): void {
-    const problems = { ...this.#drivers.problems }
+    const { storages, failures } = measureStorages(this.#storageNames, name => this.#storage(name))
+    this.#storageProblems = failures
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
-      storages: Object.fromEntries(
-        this.#storageNames.flatMap(name => {
-          try {
-            const { path, isShared } = this.#storage(name)
-            const { bavail, bsize } = statfsSync(path)
-            // Rounded, so that not every written block is news.
-            return [[name, { freeMiB: Math.floor((bavail * bsize) / MIB / 256) * 256, shared: isShared }]]
-          } catch (error) {
-            problems[storageProblem(name)] = (error as Error).message
-            return []
-          }
-        })
-      ),
+      storages,
       drivers: [...this.#drivers.working],
-      problems,
+      problems: {
+        ...this.#drivers.problems,
+        ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
+      },
       keepRemovedDays: config.keepRemovedDays,
       images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
     }
     publish(HYPERVISORS, { node: offer })
   }
+
+  /** The guests of this node, and why storages cannot be used. */
+  problems ({ self }: HypervisorContext): readonly Problem[] {
+    const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
+      ({ name, failure, shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
+    return hypervisorProblems(guests, this.#storageProblems, self.name)
+  }
+
+  metrics (): readonly Metric[] { return guestMetrics(this.#guests?.usage() ?? []) }
 
   async checkDrivers (context: HypervisorContext): Promise<void> {
     await this.#drivers.check()

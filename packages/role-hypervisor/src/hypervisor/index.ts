@@ -34,6 +34,8 @@ export const role = defineRole({
   track: trackView,
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },
+  problems: context => hypervisor.problems(context),
+  metrics: () => hypervisor.metrics(),
   asks: {
     ...consoleAsks(id => hypervisor.findRunning(id)), ...snapshotAsks(id => hypervisor.findSnapshots(id)),
     'image-import': imageImportAsk(hypervisor.images)

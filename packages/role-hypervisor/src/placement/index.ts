@@ -26,7 +26,9 @@ import { orderAsks, orderCommands } from './commands/orders.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { snapshotAsks, snapshotCommands } from './commands/snapshots.ts'
 import { config } from './config.ts'
+import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
+import { placementProblems } from './problems.ts'
 import { trackPlacement } from './view.ts'
 
 /** With descriptions of their fields, for the reference. */
@@ -55,6 +57,8 @@ export const role = defineRole({
   track: trackPlacement,
   checkResource: resourceProblem,
   reconcile: async (view, context) => await placement.reconcile(view, context),
+  problems: ({ view }) => placementProblems(view, Date.now()),
+  metrics: ({ view }) => placementMetrics(view),
   actions,
   asks: {
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,

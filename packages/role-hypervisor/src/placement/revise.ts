@@ -70,6 +70,9 @@ function restartElsewhere (
   }
 }
 
+/** Guests leave a drained node a few at a time. */
+export const WAITS_TO_LEAVE = 'it waits to leave its node'
+
 /**
  * Why `reviseVm` does not do what is necessary; empty if nothing is. It is not in the log, because it changes with
  * every other guest.
@@ -86,7 +89,7 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
       `hivemind resource change vm/${vm.name} --parent NODE`
   }
   if (host?.reachable !== true || !host.isDraining || vm.moveTo !== '') return ''
-  if (capacity.rank(vm).some(({ id, score }) => score !== null && id !== vm.parent)) return 'it waits to leave its node'
+  if (capacity.rank(vm).some(({ id, score }) => score !== null && id !== vm.parent)) return WAITS_TO_LEAVE
   return `it cannot leave ${host.name}: ${capacity.explainRefusal(vm)}`
 }
 

@@ -3,13 +3,13 @@ import { ROUTE } from '@hivemind/contracts'
 import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
+import { routeProblem } from '../problems.ts'
 import type { WebProxy } from '../proxy.ts'
 import { splitDirectives } from '../routes/directive.ts'
 import { explainRequest, readStatistics } from '../routes/inspection.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from '../routes/match.ts'
-import { definitionText, type Route, readRoute, settings } from '../routes/route.ts'
-import { isProxied, poolOf } from '../routes/target.ts'
-import { directoryProblem, type Instance, type Pools, type ProxyContext, type View } from '../view.ts'
+import { definitionText, readRoute, settings } from '../routes/route.ts'
+import { directoryProblem, instancesOf, type ProxyContext, type View } from '../view.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
 import { purgeAsks, purgeCommands } from './purge.ts'
@@ -71,17 +71,13 @@ function testsOf (name: string, proxy: WebProxy, { view, isHolder }: RouteContex
   return { baseline: proxy.tests.baselineOf(route, candidates), tests: proxy.tests.resultsOf(route, candidates) }
 }
 
-function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools): readonly Instance[] {
-  const proxied = targets.filter(isProxied)
-  return proxied.length === 0 ? [] : pools[poolOf(proxied)] ?? []
-}
-
 function listRoutes (proxy: WebProxy, { view, isHolder }: RouteContext) {
-  const [pools, candidates, invalid] = [proxy.poolsOf(view), proxy.candidatesOf(view), proxy.invalidRoutes(view)]
-  const leftOut = new Set(invalid.map(({ id }) => id))
-  const served = view.routes.filter(({ id }) => !leftOut.has(id)).map(route => ({
-    name: route.name, ...definitionText({ ...route }), instances: isHolder ? instancesOf(route, pools).length : null,
-    problem: isHolder ? proxy.tests.problemOf(route, candidates) : ''
+  const { routes, invalid } = proxy.situation(view)
+  const served = routes.map(situation => ({
+    name: situation.route.name,
+    ...definitionText({ ...situation.route }),
+    instances: isHolder ? situation.instances.length : null,
+    problem: isHolder ? (routeProblem(situation)?.cause ?? '') : ''
   }))
   const others = invalid.map(({ name, match, to, reason }) => ({ name, match, to, instances: 0, problem: reason }))
   return [...served, ...others].sort((one, other) => one.match < other.match ? -1 : 1)
@@ -134,7 +130,8 @@ function reads (proxy: WebProxy): RouteAsks {
       const row = await findRow(text, context)
       const { host: _host, path: _path, to: _to, ...rest } = row.definition
       const key = row.keys.find(key => key.startsWith(KEY_PREFIX)) ?? ''
-      return { ...describe(row, proxy, context), ...rest, key, ...testsOf(row.name, proxy, context) }
+      const problem = listRoutes(proxy, context).find(({ name }) => name === row.name)?.problem ?? ''
+      return { ...describe(row, proxy, context), problem, ...rest, key, ...testsOf(row.name, proxy, context) }
     }, { fromLog: true }),
     'route-test': defineAsk(z.strictObject({
       url: z.string().min(1).max(8_192).describe('An address, such as http://shop.example.com/api/orders.')
@@ -184,7 +181,7 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: [`hivemind route remove ${EXAMPLE}`]
   },
   'route list': {
-    about: 'List routes, and why some are left out.', columns: ['name', 'match', 'to', 'instances', 'problem'],
+    about: 'List routes, and what is wrong with them.', columns: ['name', 'match', 'to', 'instances', 'problem'],
     examples: ['hivemind route list']
   },
   'route show': {
@@ -196,7 +193,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   },
   'route stats': {
     about: 'Show requests, errors and times of each route on a node.',
-    columns: ['route', 'requests', 'errors', 'limited', 'mean-ms', 'p50-ms', 'p99-ms'],
+    columns: ['route', 'requests', 'errors', 'limited', 'mean-ms', 'p50-ms', 'p99-ms', 'limited-by'],
+    details: 'limited-by names the other nodes whose reports have counted against the last client that was limited.',
     examples: ['hivemind route stats --on all']
   }
 }

@@ -133,6 +133,7 @@ const controlServer = (): string => `  server {
     location = /admitted-elsewhere { content_by_lua_block { require('rate_limit').put() } }
     location = /bucket-keys { content_by_lua_block { require('bucket').put() } }
     location = /statistics { content_by_lua_block { require('statistics').answer() } }
+    location = /errors { content_by_lua_block { require('statistics').errors() } }
     location = /waits { content_by_lua_block { require('waits').take() } }
   }`
 

@@ -30,16 +30,18 @@ export async function explainRequest (text: string, { view, self }: ProxyContext
   return { ...found, reason: `${found.reason}; ${reason}`, instance: chosen, sticky: route.sticky, instances }
 }
 
-interface Counts {
+export interface Counts {
   readonly requests: number
   readonly errors: number
   /** Requests over the rate limit, which are not among the others. */
   readonly limited: number
+  /** Other nodes whose reports have counted against the last client that was limited. */
+  readonly reporters?: string
   readonly ms: number
   /** Number of requests by class of their times. */
   readonly times: Readonly<Record<string, number>>
 }
-interface Statistics {
+export interface Statistics {
   /** Upper end of each class in milliseconds. */
   readonly classes: readonly number[]
   readonly routes: Readonly<Record<string, Counts>>
@@ -55,12 +57,16 @@ export function quantile ({ requests, times }: Counts, classes: readonly number[
   return classes.at(-1) ?? 0
 }
 
+export const readCounts = async (): Promise<Statistics> =>
+  JSON.parse((await askNginx('GET', '/statistics')).text) as Statistics
+
 /** Requests of each route since nginx has started. */
 export async function readStatistics () {
-  const { classes, routes } = JSON.parse((await askNginx('GET', '/statistics')).text) as Statistics
+  const { classes, routes } = await readCounts()
   return Object.entries(routes).map(([route, counts]) => ({
     route, requests: counts.requests, errors: counts.errors, limited: counts.limited,
     'mean-ms': Math.round(counts.ms / Math.max(1, counts.requests)),
-    'p50-ms': quantile(counts, classes, 0.5), 'p99-ms': quantile(counts, classes, 0.99)
+    'p50-ms': quantile(counts, classes, 0.5), 'p99-ms': quantile(counts, classes, 0.99),
+    'limited-by': counts.reporters ?? ''
   })).sort((one, other) => other.requests - one.requests)
 }

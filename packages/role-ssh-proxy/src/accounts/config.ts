@@ -1,4 +1,10 @@
-/** The role has no settings. */
+/** Settings of the role. */
 import * as z from 'zod'
+import { MEGABITS_MAX } from './report-limit.ts'
 
-export const config = z.strictObject({})
+export const config = z.strictObject({
+  megabitsMax: z.number().min(1).max(1_000_000).optional()
+    .describe(`Megabits a second that one node can carry; by default ${MEGABITS_MAX}. What it reports beyond that ` +
+      'counts later.')
+})
+export type Config = z.output<typeof config>

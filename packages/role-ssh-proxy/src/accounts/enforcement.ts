@@ -13,7 +13,10 @@ const WRITES_MAX = 16
 /** Users that are compared with their quotas before messages of the agent are read: it must not wait for thousands. */
 const CHECKED_AT_ONCE = 200
 
-export const checkAll = async (context: AccountsContext): Promise<void> => await checkUsers(context.view.users, context)
+export async function checkAll (context: AccountsContext): Promise<void> {
+  context.view.present.admitHeld()
+  await checkUsers(context.view.users, context)
+}
 
 /** A change of one user must not cost adding up what thousands have moved. */
 export async function checkChanged ({ users }: AccountsView, context: AccountsContext): Promise<void> {
@@ -47,7 +50,8 @@ async function change (id: string, isComplete: boolean, context: AccountsContext
   const cause = view.rows.get(id)?.changedIndex
   const row = await resources.change({ id }, present => {
     const user = userOf(present)
-    const fields = suspensionChange(user, usageFor(user, view), isComplete, Date.now())
+    const fields = suspensionChange(user, usageFor(user, view), isComplete, Date.now(), period =>
+      view.present.reportersOf(user, period, Date.now()))
     return fields === null ? null : { definition: { ...present.definition, ...fields } }
   }, { cause })
   const { name, suspended } = userOf(row)

@@ -11,6 +11,8 @@ import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
 import { checkAll, checkChanged, compactUsage, saveUsage } from './enforcement.ts'
+import { userMetrics } from './metrics.ts'
+import { usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage-log.ts'
 import { trackAccounts } from './view.ts'
 
@@ -33,6 +35,8 @@ export const role = defineRole({
     compaction: { ms: 600_000, run: compactUsage }
   },
   schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
+  problems: ({ view }) => usageProblems(view.present.situation()),
+  metrics: ({ view }) => userMetrics(view.users, Date.now()),
   asks: userAsks,
   commands: userCommands
 })

@@ -97,20 +97,24 @@ function freeName (node: string, taken: Set<string>): string {
 const isRecent = (days: DailyBytes, now: number): boolean => Object.keys(sumsByPeriod(days, now)).length > 0
 
 /**
- * What a user has moved on all nodes, by day.
+ * What a user has moved on each node, by its id; the empty one stands for nodes that are gone, and were added up.
  *
  * @param saved - resources that contain the user
  * @param published - what nodes have published about the user
  */
-export function addUp (
+export function usageByNode (
   user: string, saved: readonly SavedUsage[], published: ReadonlyArray<readonly [node: string, UserBytes]>
-): DailyBytes {
+): NodeUsage {
   const added = new Set(saved.find(({ node }) => node === '')?.added)
   const byNode = new Map<string, UserBytes>()
   for (const [node, usage] of [...saved.map(({ node, users }) => [node, users.get(user)] as const), ...published])
     if (!added.has(node)) byNode.set(node, larger(usage, byNode.get(node)))
-  return sumOfDays([...byNode.values()].map(({ days }) => days))
+  return byNode
 }
+
+/** The same for all nodes together, by day. */
+export const addUp = (...given: Parameters<typeof usageByNode>): DailyBytes =>
+  sumOfDays([...usageByNode(...given).values()].map(({ days }) => days))
 
 /** The counts of a node only grow, so the larger ones are newer. */
 const larger = (one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes =>

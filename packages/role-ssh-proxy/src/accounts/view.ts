@@ -13,9 +13,12 @@ import {
 } from '@hivemind/role'
 import * as z from 'zod'
 import type { TargetSettings } from '../shared/access.ts'
-import { USAGE, usageFact } from '../shared/accounting.ts'
-import type { DailyBytes } from '../shared/quota.ts'
+import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
+import { bytesIn, type DailyBytes, type Period } from '../shared/quota.ts'
 import { USERS, type User, userOf } from '../shared/user.ts'
+import type { Config } from './config.ts'
+import type { Situation } from './problems.ts'
+import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
 import {
   addUp,
   type Compaction,
@@ -25,7 +28,8 @@ import {
   readUsage,
   type SavedUsage,
   USAGE_KIND,
-  type UserBytes
+  type UserBytes,
+  usageByNode
 } from './usage-log.ts'
 
 export interface AccountsView {
@@ -38,11 +42,18 @@ export interface AccountsView {
 
 export type AccountsContext = Context<unknown, AccountsView>
 
+export interface Reporter { readonly node: string, readonly bytes: number }
+
 export interface PresentUsage {
   /** Settings in which the same users have targets as in those of the proxies. */
   readonly targets: () => TargetSettings
   /** What a user has moved on all nodes, by day. */
   readonly usageOf: (user: Pick<User, 'name'>) => DailyBytes
+  /** The nodes that have reported it in a period, and their bytes; the one with most first. */
+  readonly reportersOf: (user: Pick<User, 'name'>, period: Period, now: number) => readonly Reporter[]
+  /** Count the reports that were held back, if their time has come. */
+  readonly admitHeld: () => void
+  readonly situation: () => Situation
   /** Nodes whose usage is unknown or may be out of date. */
   readonly missing: () => readonly MissingFacts[]
   /** What to write to the log now, so that usage outlives its node: one node after the other, since each takes time. */
@@ -50,13 +61,16 @@ export interface PresentUsage {
   readonly compaction: (now: number) => Compaction
 }
 
-export const trackAccounts = (): StateTracker<AccountsView> => new AccountsTracker()
+export const trackAccounts = ({ megabitsMax = MEGABITS_MAX }: Config = {}): StateTracker<AccountsView> =>
+  new AccountsTracker(megabitsMax)
 
 class AccountsTracker implements StateTracker<AccountsView> {
   readonly #users = new Map<string, User>()
   readonly #rows = new Map<string, ResourceRow>()
-  readonly #usage = new UsageTable(this.#users)
+  readonly #usage: UsageTable
   #view: AccountsView | null = null
+
+  constructor (megabits: number) { this.#usage = new UsageTable(this.#users, megabits) }
 
   apply (changes: StateChanges): void {
     this.#usage.apply(changes)
@@ -95,16 +109,22 @@ class UsageTable implements PresentUsage {
   #savedByUser: ReadonlyMap<string, readonly SavedUsage[]> | null = null
   readonly #proxies = new Map<string, FeedRow>()
   #targets: { readonly text: string, readonly settings: TargetSettings } | null = null
+  readonly #megabits: number
+  readonly #limit: ReportLimit
 
-  constructor (users: ReadonlyMap<string, User>) { this.#users = users }
+  constructor (users: ReadonlyMap<string, User>, megabits: number) {
+    this.#users = users
+    this.#megabits = megabits
+    this.#limit = new ReportLimit(megabits)
+  }
 
   apply ({ members, resources, feeds }: StateChanges): void {
     for (const { topic, origin } of feeds.drop) (topic === USERS ? this.#proxies : this.#published).delete(origin)
-    for (const row of feeds.put) {
-      if (row.topic === USERS) this.#proxies.set(row.origin, row)
-      else for (const rows of [this.#published, this.#last]) rows.set(row.origin, row)
+    for (const row of feeds.put) (row.topic === USERS ? this.#proxies : this.#published).set(row.origin, row)
+    for (const id of members.drop) {
+      this.#members.delete(id)
+      this.#limit.forget(id)
     }
-    for (const id of members.drop) this.#members.delete(id)
     for (const row of members.put) this.#members.set(row.id, row)
     for (const id of resources.drop) if (this.#saved.delete(id)) this.#savedByUser = null
     for (const row of resources.put) {
@@ -113,7 +133,32 @@ class UsageTable implements PresentUsage {
       this.#saved.set(row.id, saved)
       this.#savedByUser = null
     }
+    for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
   }
+
+  #admit (row: FeedRow): void {
+    const { origin } = row
+    const last = this.#last.get(origin)
+    const saved = last === undefined ? [...this.#saved.values()].filter(({ node }) => node === origin) : []
+    const before = last?.facts ??
+      Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
+    const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
+    const now = Date.now()
+    if (this.#limit.admits(origin, growthOf(before, row.facts, now), savedAt, now)) this.#last.set(origin, row)
+  }
+
+  readonly admitHeld = (): void => {
+    for (const row of this.#heldRows()) this.#admit(row)
+  }
+
+  #heldRows (): readonly FeedRow[] { return [...this.#limit.held].flatMap(node => this.#published.get(node) ?? []) }
+
+  readonly situation = (): Situation => ({
+    missing: [...this.#users.values()].some(({ quota }) => quota !== '') ? this.missing().map(({ name }) => name) : [],
+    exaggerating: this.#heldRows().map(({ origin }) => this.#nameOf(origin)), megabits: this.#megabits
+  })
+
+  #nameOf (node: string): string { return this.#members.get(node)?.name ?? (node || 'removed nodes') }
 
   readonly targets = (): TargetSettings => {
     const groups = [...this.#proxies.values()].map(({ facts }) => groupsWithTargets.safeParse(facts['targets']).data)
@@ -128,12 +173,19 @@ class UsageTable implements PresentUsage {
     return this.#targets.settings
   }
 
-  readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes => {
+  readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes => addUp(...this.#knownAbout(name))
+
+  readonly reportersOf = ({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] =>
+    [...usageByNode(...this.#knownAbout(name))]
+      .map(([node, { days }]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
+      .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
+
+  #knownAbout (name: string): Parameters<typeof addUp> {
     const published = [...this.#last].flatMap(([node, row]): Array<[string, UserBytes]> => {
       const usage = publishedBy(row, name)
       return usage === undefined ? [] : [[node, usage]]
     })
-    return addUp(name, this.#savedUsage().get(name) ?? [], published)
+    return [name, this.#savedUsage().get(name) ?? [], published]
   }
 
   #savedUsage (): ReadonlyMap<string, readonly SavedUsage[]> {
@@ -179,6 +231,16 @@ class UsageTable implements PresentUsage {
 
   readonly compaction = (now: number): Compaction =>
     planCompaction([...this.#saved.values()], node => !this.#members.has(node) && !this.#last.has(node), now)
+}
+
+/** The bytes that a report adds to an earlier one, on the days that a quota can still ask for. */
+function growthOf (before: FeedRow['facts'], facts: FeedRow['facts'], now: number): number {
+  const [first = ''] = periodStarts(now)
+  const bytesOf = (fact: unknown): number => Object.entries(userBytes.safeParse(fact).data?.days ?? {})
+    .reduce((sum, [day, bytes]) => day >= first ? sum + bytes : sum, 0)
+  // Facts that have not changed are the same objects as before.
+  return Object.entries(facts).filter(([name, fact]) => fact !== before[name])
+    .reduce((sum, [name, fact]) => sum + Math.max(0, bytesOf(fact) - bytesOf(before[name])), 0)
 }
 
 function publishedBy ({ facts }: FeedRow, name: string): UserBytes | undefined {

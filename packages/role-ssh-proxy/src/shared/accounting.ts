@@ -113,7 +113,7 @@ export function sumsByPeriod (days: DailyBytes, now: number): DailyBytes {
 }
 
 /** First days of the present month, week (from Monday) and day, in order. */
-function periodStarts (now: number): readonly string[] {
+export function periodStarts (now: number): readonly string[] {
   const today = dayOf(now)
   const sinceMonday = (new Date(now).getUTCDay() + 6) % 7
   return [`${today.slice(0, 8)}01`, dayOf(now - sinceMonday * DAY_MS), today].sort()

@@ -51,6 +51,8 @@ export const role = defineRole({
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
     usage: { ms: 5_000, run: async context => await proxy.publishUsage(context) }
   },
+  problems: context => proxy.problems(context),
+  metrics: () => proxy.metrics(),
   asks: reportAsks,
   commands: reportCommands
 })

@@ -7,13 +7,15 @@ import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
-import type { Context, Self } from '@hivemind/role'
+import type { Context, Metric, Problem, Self } from '@hivemind/role'
 import { readIfAny, replaceFileSync, run } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, type Config, groupsWithTargets } from './config.ts'
 import { GREP, SSH_KEYGEN, SSHD } from './config-check.ts'
+import { proxyMetrics } from './metrics.ts'
+import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, readState } from './sessions.ts'
 import { authorizedKeys, linesOf, linesOfPresentKeys, sshdConfigText } from './sshd-files.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
@@ -128,6 +130,16 @@ export class SshProxy {
   reportConnections (context: ProxyContext): void { if (this.#isServing) this.#statistics.reportConnections(context) }
 
   async publishUsage (context: ProxyContext): Promise<void> { await this.#statistics.publishUsage(context) }
+
+  problems ({ self, view, config }: ProxyContext): readonly Problem[] {
+    const { load } = this.#statistics
+    return proxyProblems({
+      node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
+      areAllFull: load !== null && view.candidates(load).length === 0
+    })
+  }
+
+  metrics (): readonly Metric[] { return proxyMetrics(this.#statistics.load, this.#statistics.bytes) }
 
   /** The host key stays, so that clients see no warning when the role is enabled again. */
   async cleanUp (): Promise<void> {

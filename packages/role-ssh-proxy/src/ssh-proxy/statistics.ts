@@ -26,6 +26,12 @@ export class Statistics {
   #publishedUsage = ''
   /** Bytes that were counted at several times, the oldest first. */
   #totals: ReadonlyArray<{ readonly ms: number, readonly bytes: number }> = []
+  #load: Load | null = null
+
+  /** How full the node was last; null before it has served. */
+  get load (): Load | null { return this.#load }
+  /** What all users have moved; null before it is counted. */
+  get bytes (): number | null { return this.#totals.at(-1)?.bytes ?? null }
 
   /** Publish everything again: facts are withdrawn when the role stops. */
   renew (): void { this.#published = this.#publishedUsage = '' }
@@ -41,6 +47,7 @@ export class Statistics {
     const percent = megabits / bandwidthOf(config, self.name) * 100
     this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
     const load: Load = { used, capacity, accepting: this.#hasRoom && this.#hasBandwidth && !view.isDraining }
+    this.#load = load
     const facts = { ...load, megabits: Math.round(megabits) }
     const standby = !chooseCandidates(view.candidates(load), config).has(self.id)
     const text = JSON.stringify({ facts, standby })

@@ -53,6 +53,9 @@ export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 
   readonly problem?: string
 }
 
+/** `cpuSeconds` since it has started. */
+export interface Usage { readonly cpuSeconds: number, readonly memoryBytes: number }
+
 /** How a guest that runs is moved. */
 export interface Peer {
   /** Address of the other node. */
@@ -111,6 +114,8 @@ export interface Driver {
   readonly status: (place: GuestPlace) => Promise<Process>
   /** Its console: what is written to it is typed. It ends with the guest, and closing it changes nothing. */
   readonly console: (place: GuestPlace) => Promise<Duplex>
+  /** What it uses of the node; null when it does not run. */
+  readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
   /** Absent if guests must be stopped to be moved. */
   readonly migration?: LiveMigration
   readonly snapshots?: Snapshots

@@ -19,6 +19,8 @@ export class GuestReport {
   #fact: GuestFact | null = null
   #move: MoveFact | null = null
   #problem = ''
+  /** The last text that only says how far something is. */
+  #progress = ''
 
   constructor (id: string, node: Pick<NodeServices, 'log' | 'changed'>) {
     this.name = id
@@ -30,6 +32,11 @@ export class GuestReport {
   /** What the other node of a move learns; null for nothing. */
   get move (): MoveFact | null { return this.#move }
   get problem (): string { return this.#problem }
+  /** The problem that others are told, unless it only takes time. */
+  get failure (): string {
+    const shown = this.#fact?.problem ?? ''
+    return shown === this.#progress ? '' : shown
+  }
 
   /** Its state has the time since which it has it. */
   publish (fact: GuestFact | null): void {
@@ -50,19 +57,25 @@ export class GuestReport {
     if (problem === this.#problem) return
     this.#problem = problem
     this.#node.log('warn', `${this.name}: ${problem}`)
-    this.show(problem)
+    this.#show(problem)
   }
 
   /** It was not even found out what is true here: unknown is not stopped. */
-  complainUnknown (problem: string): void {
+  complainUnknown (problem: string, takesTime = false): void {
+    if (takesTime) this.#progress = problem
     this.#fact ??= { ...NO_FACT, state: 'unknown', since: Date.now() }
     this.complain(problem)
   }
 
   solve (): void { this.#problem = '' }
 
-  /** Show a text for the moment. */
+  /** Show for the moment how far something is. */
   show (text: string): void {
+    this.#progress = text.slice(0, PROBLEM_MAX)
+    this.#show(text)
+  }
+
+  #show (text: string): void {
     if (this.#fact !== null) this.publish({ ...this.#fact, problem: text.slice(0, PROBLEM_MAX) })
   }
 }

@@ -6,12 +6,13 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs } from '@hivemind/system'
-import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import type { GuestFact } from '../../shared/facts.ts'
 import { isChangedSince, restoreVm, startDefinition, type Vm } from '../../shared/vm.ts'
-import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
+import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../drivers/driver.ts'
 import { GuestReport, NO_FACT, shortDefinition } from './guest-report.ts'
 import { Mover } from './mover.ts'
 import { GuestFile, type GuestRecord } from './record.ts'
+import { Restarts } from './restarts.ts'
 import type { NodeServices } from './services.ts'
 import { claimDisks, forgetInstallation, hasClaimed, sharedGuest, writeInstallation } from './shared-disks.ts'
 import { ShutdownRequests } from './shutdown.ts'
@@ -35,11 +36,12 @@ export class GuestWorker {
   readonly #file: GuestFile
   readonly #mover: Mover
   readonly #shutdown = new ShutdownRequests()
+  readonly #restarts = new Restarts()
   readonly #report: GuestReport
   /** Whether there may be network devices of it. */
   #isConnected = true
   #failures = 0
-  /** What the driver says about a guest that runs. */
+  /** What is wrong with a guest that runs. */
   #pause = ''
 
   /** @param directory - for the guests of this node */
@@ -53,10 +55,9 @@ export class GuestWorker {
     this.#mover = new Mover(this.#file, node, signal, async (...given) => await this.#prepare(...given))
   }
 
-  /** What `placement` learns; null for nothing. */
-  get fact (): GuestFact | null { return this.#report.fact }
-  /** What the other node of a move learns; null for nothing. */
-  get move (): MoveFact | null { return this.#report.move }
+  get report (): Pick<GuestReport, 'name' | 'failure'> { return this.#report }
+  get fact (): GuestReport['fact'] { return this.#report.fact }
+  get move (): GuestReport['move'] { return this.#report.move }
 
   /** Something that it depends on has changed. */
   wake (): void {
@@ -124,7 +125,7 @@ export class GuestWorker {
   async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#file.present
     const process = record === null ? NO_PROCESS : await driver.status(place)
-    this.#pause = process.problem ?? ''
+    this.#pause = process.problem ?? this.#restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
@@ -185,6 +186,7 @@ export class GuestWorker {
     this.#file.write(vm, { definition: startDefinition(vm), copy: '' })
     await driver.define(guest)
     await driver.start(guest)
+    this.#restarts.started(vm, performance.now())
     // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
     if (this.#file.present?.asked === vm.run) this.#file.write(vm, { asked: 0 })
     await this.#node.networks.announce(vm)
@@ -274,7 +276,7 @@ export class GuestWorker {
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
     if (vm === null) this.#report.complain(error.message)
-    else this.#report.complainUnknown(error.message)
+    else this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
     if (vm !== null && vm.moveTo !== '') this.#mover.noteFailure(vm, error)
     return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }

@@ -1,6 +1,8 @@
 /** All guests of this node: those that the log puts here, and those that were left by a crash or a removed resource. */
 import { mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
+import type { Usage } from '../drivers/driver.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
 import type { NodeServices } from './services.ts'
@@ -51,6 +53,16 @@ export class Guests {
       ? []
       : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]])
     return Object.fromEntries(known.slice(0, OBSERVED_MAX))
+  }
+
+  /** What those that run use, by name. */
+  usage (): ReadonlyArray<readonly [string, Usage]> {
+    return [...this.#workers].flatMap(([id, { fact }]) => {
+      const vm = fact?.state === 'running' ? this.#node.find(id) : null
+      const usage =
+        vm === null ? null : this.#node.driver(vm.driver).usage?.({ vm, directory: join(this.#directory, id) })
+      return vm === null || usage == null ? [] : [[vm.name, usage] as const]
+    })
   }
 
   /** @param changing - ids of guests that must not move now */

@@ -6,6 +6,7 @@ import { factName } from '../../shared/facts.ts'
 import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
 import { findVm, guestName, matcherOf, } from '../lookup.ts'
+import { problemOf } from '../problems.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { scorers } from '../scoring/scorers.ts'
 import type { Asks, Commands, PlacementAskContext } from './asks.ts'
@@ -19,7 +20,8 @@ const addressesOf = ({ networks }: Vm): string =>
 
 function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
-  return { name: vm.name, state, node, address: addressesOf(vm), problem }
+  const cause = problem === '' && isHolder ? problemOf(vm, view, Date.now())?.cause ?? '' : problem
+  return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
 }
 
 export const queryAsks: Asks = {

@@ -5,6 +5,7 @@ import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
 import { type User, unknownUser } from '../../shared/user.ts'
+import { reportersText } from '../suspension.ts'
 import type { AccountsView } from '../view.ts'
 
 /** What a user has moved, and how much is left. */
@@ -17,6 +18,7 @@ function usageRow (user: User, { present }: AccountsView, now: number) {
     name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota,
     left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
     until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
+    'reported-by': reportersText(present.reportersOf(user, period, now)),
     days: Object.fromEntries(Object.entries(days).sort())
   }
 }
@@ -35,6 +37,6 @@ export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
 
 export const usageCommand: CommandInput = {
   about: 'Show what users have moved, and their quotas.', arguments: ['name'],
-  columns: ['name', 'used', 'quota', 'left', 'until'],
+  columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
   examples: ['hivemind user usage', 'hivemind user usage ada -o json']
 }

@@ -31,7 +31,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
 }
 
 /** Several nodes can run on one machine, and a guest that moves is on two of them. */
-const cgroupOf = ({ vm, directory }: GuestPlace): string =>
+export const cgroupOf = ({ vm, directory }: Pick<GuestPlace, 'vm' | 'directory'>): string =>
   `/hivemind/${vm.id}-${createHash('sha256').update(directory).digest('hex').slice(0, 8)}`
 
 const written = z.object({

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
-import { readBundle, writeBundle } from './bundle.ts'
+import { cgroupOf, readBundle, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
 import { createDisk, originOf, unmount, usedImages } from './files.ts'
 import { UnpackedImages } from './images/unpack.ts'
@@ -18,6 +18,7 @@ import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
 import { handlesSignal } from './signals.ts'
+import { cgroupUsage } from './usage.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 
@@ -45,6 +46,7 @@ export const container: Driver = {
     await new UnpackedImages(unpackedOf(place)).keep(usedImages(place))
   },
   start, stop, shutdown, status,
+  usage: place => cgroupUsage(cgroupOf(place)),
   resume: async () => { throw new Error('a container does not move while it runs') },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
 }

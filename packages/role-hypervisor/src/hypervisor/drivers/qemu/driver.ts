@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findProgram, replaceFile, run } from '@hivemind/system'
+import { findProgram, replaceFile, run, usageOf } from '@hivemind/system'
 import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../driver.ts'
 import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
@@ -103,6 +103,7 @@ export const driver: Driver = {
   shutdown: async place => await execute(place, 'system_powerdown'),
   resume,
   status,
+  usage: place => usageOf(processId(place) ?? 0),
   console: openConsole,
   migration: liveMigration,
   snapshots

@@ -1,0 +1,63 @@
+/** Certificates that are missing, expired, or will be. Pure. */
+import type { Problem } from '@hivemind/role'
+import { type Certificate, covers } from './certificate.ts'
+import type { View } from './view.ts'
+
+export const AGREE = 'agree to the terms of the CA first: hivemind role update certificates --set agreed=true'
+
+const SOON_MS = 14 * 86_400_000
+/** A renewal begins when a third of the lifetime is left. With this part, it is long overdue. */
+const OVERDUE = 1 / 6
+
+type Known = Pick<View, 'certificates' | 'hosts'>
+
+export const certificateProblems = (view: Known & Pick<View, 'invalid'>, agreed: boolean, now: number): Problem[] => [
+  ...view.certificates.flatMap(one => problemOf(one, view, agreed, now) ?? []),
+  ...view.invalid.map(({ name, problem }): Problem => ({
+    type: 'invalid-certificate', object: `certificate/${name}`, severity: 'warning',
+    cause: `certificate ${name} cannot be used: ${problem}`,
+    remedy: `Remove it: hivemind resource remove certificate/${name}.`
+  }))
+]
+
+/** The worst that can be said about a certificate; null if all is well. */
+export function problemOf (one: Certificate, view: Known, agreed: boolean, now: number): Problem | null {
+  const found = findingOf(one, agreed, now)
+  if (found === null || isReplaced(one, view, agreed, now)) return null
+  const { name, names } = one
+  const isUsed = view.hosts.some(host => names.some(name => covers(name, host)))
+  const isUsable = Date.parse(one.expiresAt) > now
+  return {
+    type: found.type, object: `certificate/${name}`, severity: isUsed && !isUsable ? 'critical' : 'warning',
+    cause: found.cause, remedy: remedyOf(one, agreed)
+  }
+}
+
+function findingOf (one: Certificate, agreed: boolean, now: number): Pick<Problem, 'type' | 'cause'> | null {
+  const { name, source, fingerprint, issuedAt, expiresAt, failures, problem, automatic } = one
+  const isOrdered = source === 'acme' && agreed
+  const hasFailed = isOrdered && failures > 0
+  if (fingerprint === '') {
+    if (hasFailed) return { type: 'order-failed', cause: `the order for ${name} has failed: ${problem}` }
+    return isOrdered || automatic ? null : { type: 'order-failed', cause: `${name} is not ordered: ${AGREE}` }
+  }
+  const leftMs = Date.parse(expiresAt) - now
+  const lifetimeMs = Date.parse(expiresAt) - Date.parse(issuedAt)
+  const renewal = hasFailed ? `, and its renewal fails: ${problem}` : ''
+  if (!(leftMs > 0)) return { type: 'expired', cause: `the certificate for ${name} expired at ${expiresAt}${renewal}` }
+  const cause = `the certificate for ${name} expires at ${expiresAt}${renewal}`
+  if (leftMs < Math.min(SOON_MS, isOrdered ? lifetimeMs * OVERDUE : Infinity)) return { type: 'expires-soon', cause }
+  return hasFailed ? { type: 'renewal-failed', cause } : null
+}
+
+/** Whether other certificates that are in order have all its names, as when one was ordered for an imported one. */
+function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: boolean, now: number): boolean {
+  return names.every(host => certificates.some(other => other.names.some(name => covers(name, host)) &&
+    other.fingerprint !== '' && findingOf(other, agreed, now) === null))
+}
+
+function remedyOf ({ name, source }: Certificate, agreed: boolean): string {
+  if (source === 'imported') return 'Import a new one: hivemind certificate import FILE.'
+  if (!agreed) return `Import one with hivemind certificate import FILE, or ${AGREE}.`
+  return `Its names must lead to port 80 of the nodes with the role nginx. Then: hivemind certificate renew ${name}.`
+}

@@ -1,0 +1,39 @@
+/** The problems of certificates, as a table. */
+import t from 'tap'
+import { type Certificate, NEW } from '../src/certificate.ts'
+import { certificateProblems } from '../src/problems.ts'
+
+const NOW = Date.parse('2030-01-01T00:00:00Z')
+const at = (days: number): string => new Date(NOW + days * 86_400_000).toISOString()
+const valid = (left: number, lifetime = 90) => ({
+  fingerprint: 'f',
+  issuedAt: at(left - lifetime),
+  expiresAt: at(left)
+})
+const failed = { failures: 2, problem: 'the CA gets 404' }
+
+const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>, RegExp, boolean?]> = [
+  ['one that is being ordered', [{ ordering: true }], /^$/],
+  ['one whose renewal is due', [valid(25)], /^$/],
+  ['a short-lived one', [valid(3, 6)], /^$/],
+  ['a failed order', [failed], /^critical order-failed: .*the CA gets 404$/],
+  ['a failed order without a route', [{ ...failed, names: ['other.test'] }], /^warning order-failed/],
+  ['a failed renewal', [{ ...valid(25), ...failed }], /^warning renewal-failed: .*the CA gets 404$/],
+  [
+    'a renewal that has failed for weeks',
+    [{ ...valid(1), ...failed }],
+    /^warning expires-soon: .*2030-01-02.*gets 404$/
+  ],
+  ['an imported one that expires tomorrow', [{ ...valid(1, 1), source: 'imported' }], /^warning expires-soon/],
+  ['an expired one', [valid(-1)], /^critical expired: .*2029-12-31/],
+  ['an expired one that another one has replaced', [{ ...valid(-1), source: 'imported' }, valid(80)], /^$/],
+  ['terms that nobody has agreed to', [{}], /^critical order-failed: .*agreed=true$/, false]
+]
+for (const [what, overs, expected, agreed = true] of CASES) {
+  t.test(what, async t => {
+    const certificates = overs.map(over =>
+      ({ ...NEW, id: 'R1', name: 'shop.test', names: ['shop.test'], version: 1, index: 1, ...over }))
+    const found = certificateProblems({ certificates, invalid: [], hosts: ['shop.test'] }, agreed, NOW)
+    t.match(found.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`).join('\n'), expected)
+  })
+}

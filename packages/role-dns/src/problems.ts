@@ -1,0 +1,29 @@
+/** Records that are left out, and updates that another name server refuses. Pure. */
+import type { Problem } from '@hivemind/role'
+import type { DynamicUpdateStatus } from './dynamic-update/client.ts'
+
+export interface Situation {
+  readonly zone: string
+  /** Why records are left out. */
+  readonly leftOut: readonly string[]
+  readonly update: Pick<DynamicUpdateStatus, 'server' | 'zone' | 'state' | 'problem'> | null
+}
+
+export function serverProblems ({ zone, leftOut: [first, ...others], update }: Situation): readonly Problem[] {
+  const problems: Problem[] = []
+  if (first !== undefined) {
+    problems.push({
+      type: 'records-left-out', object: `zone/${zone}`, severity: 'warning',
+      cause: others.length === 0 ? first : `${first}; and ${others.length} more`,
+      remedy: 'Correct or remove them; hivemind dns check lists all.'
+    })
+  }
+  if (update?.state === 'behind' && update.problem !== null) {
+    problems.push({
+      type: 'update-fails', object: `zone/${update.zone}`, severity: 'critical',
+      cause: `${update.server} has old records, because updates fail: ${update.problem}`,
+      remedy: 'Check that the server runs, and that it permits updates with the key in the setting "driver".'
+    })
+  }
+  return problems
+}

@@ -1,0 +1,116 @@
+/** What is wrong with pools, providers and budgets. Pure. */
+import type { Problem } from '@hivemind/role'
+import type { BudgetUse } from './budgets/budget-notices.ts'
+import { amountText, monthOf } from './budgets/spending.ts'
+import type { Condition } from './fleet.ts'
+import { REFUSED } from './machines/provisioner.ts'
+import type { PoolRow } from './pool.ts'
+import type { InvalidPool } from './view.ts'
+
+/** Why the machines at a provider did not advance the last time. */
+export interface Failure {
+  readonly message: string
+  /** False if the cause is ours, such as a missing package. */
+  readonly isProviders: boolean
+}
+
+export interface PoolSituation extends Pick<PoolRow, 'name' | 'provider' | 'minimum'> {
+  readonly machines: ReadonlyArray<Condition & { readonly name: string }>
+  readonly failure: Failure | null
+  /** Why its last machine did not start; null if one has started since. */
+  readonly startFailure: string | null
+  /** Why its policy decides as it does. */
+  readonly reasons: readonly string[]
+}
+
+export interface Situation {
+  readonly pools: readonly PoolSituation[]
+  readonly invalid: readonly InvalidPool[]
+  readonly budgets: readonly BudgetUse[]
+  readonly now: number
+}
+
+/** A machine is usually ready in a minute or two. */
+const LATE_MINUTES = 5
+const STARTING: ReadonlySet<Condition['state']> = new Set(['wanted', 'requested', 'booting', 'joined'])
+const BUDGET_STEPS = [100, 80, 50]
+
+export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): readonly Problem[] => [
+  ...pools.flatMap(pool => poolProblems(pool, now)),
+  ...invalid.map(({ name, problem }): Problem => ({
+    type: 'invalid-pool', object: `pool/${name}`, severity: 'warning',
+    cause: `pool ${name} is left alone: ${problem}`,
+    remedy: `Correct it with hivemind pool change ${name}, or the role with hivemind role update fleet.`
+  })),
+  ...budgets.flatMap(use => budgetProblems(use, now))
+]
+
+/** Causes come before their effects. */
+export function poolProblems (pool: PoolSituation, now: number): readonly Problem[] {
+  const causes = [...refusals(pool), ...lateMachines(pool, now)]
+  const obstacle = causes[0]?.cause ?? pool.failure?.message ?? null
+  return [...causes, ...shortage(pool, obstacle), ...unreachableMachines(pool)]
+}
+
+function refusals ({ name, provider, machines, failure }: PoolSituation): readonly Problem[] {
+  const waiting = machines.filter(({ state }) => state === 'wanted')
+  const message = failure?.isProviders === true ? failure.message
+    : waiting.find(({ reason }) => reason.startsWith(REFUSED))?.reason.slice(REFUSED.length)
+  return message === undefined ? [] : [{
+    type: 'provider-refuses', object: `pool/${name}`, severity: waiting.length > 0 ? 'critical' : 'warning',
+    cause: `requests to ${provider} fail: ${message}`,
+    remedy: `Check the account at ${provider}, its token (hivemind secret set ${provider}-token), and the size, ` +
+      `region and image in hivemind pool show ${name}.`
+  }]
+}
+
+function lateMachines ({ name, machines, startFailure }: PoolSituation, now: number): readonly Problem[] {
+  const late = machines.find(({ state, since }) =>
+    (state === 'booting' || state === 'joined') && now - since >= LATE_MINUTES * 60_000)
+  const isNeeded = machines.some(({ state }) => STARTING.has(state))
+  const what = late?.state === 'booting' ? 'has not joined' : 'has joined, and is not ready'
+  const cause = late === undefined ? isNeeded ? startFailure : null
+    : `machine ${late.name} ${what} after ${LATE_MINUTES} minutes`
+  return cause === null ? [] : [{
+    type: 'machine-not-joined', object: `pool/${name}`, severity: 'warning', cause,
+    remedy: 'Read /var/log/cloud-init-output.log on the machine. It must reach the voters and the package, and run ' +
+      'a role that reports its connections.'
+  }]
+}
+
+/** Machines that are on their way count, unless something is in their way. */
+function shortage ({ name, minimum, machines, reasons }: PoolSituation, obstacle: string | null): readonly Problem[] {
+  const ready = machines.filter(({ state }) => state === 'ready').length
+  const expected = obstacle === null ? machines.filter(({ state }) => STARTING.has(state)).length : 0
+  return ready + expected >= minimum ? [] : [{
+    type: 'below-minimum', object: `pool/${name}`, severity: ready === 0 ? 'critical' : 'warning',
+    cause: `pool ${name} has ${ready} ready machines, below its minimum of ${minimum}: ${obstacle ?? reasons.join('; ')}`,
+    remedy: `See hivemind scale status, and hivemind fleet list --pool ${name}.`
+  }]
+}
+
+function unreachableMachines ({ name, machines }: PoolSituation): readonly Problem[] {
+  const lost = machines.filter(({ state }) => state === 'unreachable').map(machine => machine.name)
+  return lost.length === 0 ? [] : [{
+    type: 'machine-unreachable', object: `pool/${name}`, severity: 'warning',
+    cause: `these machines do not answer, and still cost money: ${lost.join(', ')}`,
+    remedy: `Start them at the provider, or delete them: hivemind fleet delete ${lost[0]}.`
+  }]
+}
+
+/** Each step has its own type, so that each is sent as a notice. */
+function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
+  const what = `the budget of ${amountText(budget)} for ${pool === null ? 'all pools' : `pool ${pool}`}`
+  const change = pool === null ? 'role update fleet --set budget=CENTS' : `pool change ${pool} --budget AMOUNT`
+  const about = {
+    object: `budget/${pool ?? '*'}`,
+    remedy: `See hivemind scale budget. To raise it: hivemind ${change}.`
+  }
+  if (isExhausted) {
+    const cause = `a machine is needed, and ${what} does not allow it`
+    return [{ ...about, type: 'budget-exhausted', severity: 'critical', cause }]
+  }
+  const step = BUDGET_STEPS.find(percent => spent * 100 >= budget * percent)
+  const cause = `${step} % of ${what} is spent in ${monthOf(now)}`
+  return step === undefined ? [] : [{ ...about, type: `budget-${step}`, severity: 'info', cause }]
+}

@@ -1,0 +1,43 @@
+/** The problems of services, with a real server for those that others cannot reach. */
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import t from 'tap'
+import { LoopbackCheck } from '../src/loopback-check.ts'
+import { serviceProblems } from '../src/problems.ts'
+import { type Health, service } from '../src/service.ts'
+
+const server = createServer(socket => socket.destroy()).listen(0, '127.0.0.1')
+await once(server, 'listening')
+t.teardown(() => server.close())
+const { port } = server.address() as AddressInfo
+
+const script = { check: { type: 'script', argv: ['x'] } }
+const CASES: ReadonlyArray<readonly [string, node: string, more: object, Partial<Health>, RegExp]> = [
+  ['a server at the address of its node', '127.0.0.1', {}, {}, /^$/],
+  ['a server on 127.0.0.1 only', '127.0.0.2', {}, {}, /^loopback-only: .*look for it at 127.0.0.2/],
+  ['one that is registered so', '127.0.0.2', { address: '127.0.0.1' }, {}, /^$/],
+  ['one that was not checked yet', '127.0.0.2', {}, { state: 'unknown' }, /^$/],
+  ['a failing check', '127.0.0.2', {}, { state: 'failing', reason: 'HTTP 503' }, /^check-fails: .*HTTP 503$/],
+  [
+    'a script that prints a secret',
+    '127.0.0.2',
+    script,
+    { state: 'failing', reason: 'it exited with 1: pw' },
+    /with 1$/
+  ]
+]
+for (const [what, node, more, over, expected] of CASES) {
+  t.test(what, async t => {
+    const health: Health = { state: 'passing', against: 0, reason: '', since: 1, ...over }
+    const found = await new LoopbackCheck().examine(
+      [{ service: service.parse({ name: 'shop', port, ...more }), health }],
+      [node]
+    )
+    t.match(
+      serviceProblems(found, 'a')
+        .map(({ type, cause }) => `${type}: ${cause}`)
+        .join('\n'),
+      expected
+    )
+  })
+}

@@ -1,0 +1,35 @@
+/** Guests that fail on this node, and storages that it cannot use. Pure. */
+import type { Problem } from '@hivemind/role'
+
+export interface GuestSituation {
+  readonly name: string
+  readonly shouldRun: boolean
+  /** Why it is not as it was ordered; empty if it is, or if it only takes time. */
+  readonly failure: string
+}
+
+/** @param storages - why each one that cannot be used cannot, by name */
+export const hypervisorProblems = (
+  guests: readonly GuestSituation[], storages: ReadonlyMap<string, string>, node: string
+): readonly Problem[] => [
+  ...guests
+    .filter(({ failure }) => failure !== '')
+    .map(
+      ({ name, shouldRun, failure }): Problem => ({
+        type: 'guest-fails',
+        object: `vm/${name}`,
+        severity: shouldRun ? 'critical' : 'warning',
+        cause: `guest ${name} on ${node}: ${failure}`,
+        remedy: `See hivemind vm show ${name}. Correct it with hivemind vm define, and start it again; or stop it.`
+      })
+    ),
+  ...[...storages].map(
+    ([name, cause]): Problem => ({
+      type: 'storage-fails',
+      object: `storage/${name}`,
+      severity: 'warning',
+      cause: `storage ${name} cannot be used: ${cause}`,
+      remedy: 'Mount it, or correct the setting "storages" of the role.'
+    })
+  )
+]

@@ -1,0 +1,40 @@
+/** Guests without a node, and those that are not as they were ordered. Their nodes report why one fails. Pure. */
+import type { Problem } from '@hivemind/role'
+import { factName } from '../shared/facts.ts'
+import type { Vm } from '../shared/vm.ts'
+import { guestState } from './guest-state.ts'
+import { WAITS_TO_LEAVE } from './revise.ts'
+import type { PlacementView } from './view.ts'
+
+/** Copying disks takes longer than everything else, and has no limit. */
+const SLOW_MINUTES = 10
+const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping'])
+
+export const placementProblems = (view: PlacementView, now: number): readonly Problem[] => [
+  ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
+  ...view.invalid.map(({ name, problem }): Problem => ({
+    type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
+    remedy: `Correct it: hivemind resource change vm/${name}.`
+  }))
+]
+
+export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
+  const { name, wanted } = vm
+  const { state, node, problem, isSettled } = guestState(vm, view)
+  const about = {
+    object: `vm/${name}`, severity: wanted === 'running' && state !== 'running' ? 'critical' : 'warning',
+    remedy: `See hivemind vm show ${name}, and hivemind vm place ${name} --explain.`
+  } as const
+  if (state === 'placing')
+    return problem === '' ? null : { ...about, type: 'no-node', cause: `guest ${name} has no node: ${problem}` }
+  const host = view.hosts.get(vm.parent)
+  const fact = host?.reachable === true ? host.guests.get(factName(vm.id)) : undefined
+  if (vm.parent === '' || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
+  const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
+  const why = problem === WAITS_TO_LEAVE ? '' : problem
+  if (why === '' && !isSlow) return null
+  const found = isSettled
+    ? `guest ${name} is ${state} on ${node}`
+    : `guest ${name} should be ${wanted}, and is ${state}`
+  return { ...about, type: 'not-as-ordered', cause: why === '' ? found : `${found}: ${why}` }
+}

@@ -1,0 +1,56 @@
+/** The problems of guests, as tables. */
+import t from 'tap'
+import { GuestReport, NO_FACT } from '../src/hypervisor/guests/guest-report.ts'
+import { Restarts } from '../src/hypervisor/guests/restarts.ts'
+import { placementProblems } from '../src/placement/problems.ts'
+import type { Host, PlacementView } from '../src/placement/view.ts'
+import { factName, type GuestFact, hypervisorFact } from '../src/shared/facts.ts'
+import { newVm, type Vm } from '../src/shared/vm.ts'
+import { OFFER } from './placement-cluster.ts'
+
+const NOW = 3_600_000
+const VM: Vm = { ...newVm('web'), id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 }
+
+const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Partial<Host>, RegExp]> = [
+  ['a guest that runs', {}, {}, {}, /^$/],
+  ['one that starts', {}, { state: 'starting', since: NOW - 60_000 }, {}, /^$/],
+  ['one whose image takes long', {}, { state: 'installing' }, {}, /^$/],
+  ['one whose node reports why it fails', {}, { state: 'starting', problem: 'exit code 1' }, {}, /^$/],
+  ['one that fits nowhere', { parent: '', memoryMiB: 1e6 }, {}, {}, /^critical no-node: .*no node can run it/],
+  ['one that never starts', {}, { state: 'starting' }, {}, /^critical not-as-ordered: .*running, and is starting$/],
+  ['one on a lost node', {}, {}, { reachable: false }, /^critical not-as-ordered: .*a is unreachable$/],
+  ['one that cannot leave', {}, {}, { isDraining: true }, /^warning not-as-ordered: .*cannot leave a/]
+]
+for (const [what, vm, fact, over, expected] of CASES) {
+  t.test(what, async t => {
+    const host: Host = {
+      id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
+      guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
+    }
+    const view: PlacementView = {
+      vms: new Map([[VM.id, { ...VM, ...vm }]]), hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
+      invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
+    }
+    t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)
+  })
+}
+
+t.test('a guest that keeps crashing has a problem until it is stable, or gets another order', async t => {
+  const restarts = new Restarts()
+  const found = [0, 60_000, 120_000].map(atMs => {
+    restarts.started(VM, atMs)
+    return restarts.problemOf(VM, atMs) !== ''
+  })
+  t.same(found, [false, false, true])
+  t.equal(restarts.problemOf({ ...VM, run: 2 }, 120_000), '')
+  t.equal(restarts.problemOf(VM, 720_000), '')
+})
+
+t.test('progress is no failure', async t => {
+  const report = new GuestReport('R1', { log: () => {}, changed: () => {} })
+  report.publish(NO_FACT)
+  report.show('fetches its image: 20 %')
+  t.equal(report.failure, '')
+  report.complain('no space left')
+  t.equal(report.failure, 'no space left')
+})

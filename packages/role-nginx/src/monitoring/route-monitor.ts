@@ -1,0 +1,39 @@
+/** Watches routes from outside the path of requests: reads the counts of nginx, and connects to instances. */
+import { ConnectProbes, type Endpoint } from '@hivemind/system'
+import { askNginx } from '../nginx/control-client.ts'
+import { outage, type RouteSituation } from '../problems.ts'
+import type { Route } from '../routes/route.ts'
+import { type Instance, instancesOf, type Pools } from '../view.ts'
+import { type Errors, ErrorWindow } from './error-window.ts'
+
+const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
+
+export class RouteMonitor {
+  readonly #errors = new ErrorWindow()
+  readonly #probes = new ConnectProbes()
+
+  /** @param pools - the instances that nginx has */
+  async update (routes: readonly Route[], pools: Pools): Promise<void> {
+    const names = JSON.stringify(routes.map(({ name }) => name))
+    // The agent reports an nginx that does not run.
+    const answer = await askNginx('PUT', '/errors', names).catch(() => null)
+    if (answer?.status === 200) this.#errors.add(JSON.parse(answer.text) as Record<string, Errors>, performance.now())
+    // Servers outside the cluster have no check that could mislead.
+    const endpoints = (some: readonly Route[]): readonly Endpoint[] => some
+      .filter(({ targets: [target] }) => target?.type === 'service')
+      .flatMap(route => instancesOf(route, pools).map(endpointOf))
+    const failing = routes.filter(({ name }) => (this.#errors.of(name)?.errors ?? 0) > 0)
+    await this.#probes.update(endpoints(routes), endpoints(failing))
+    for (const route of routes)
+      if (route.maintenance !== '' || outage(this.situationOf(route, pools, '')) !== null)
+        this.#errors.forget(route.name)
+  }
+
+  situationOf (route: Route, pools: Pools, untested: string): RouteSituation {
+    const instances = instancesOf(route, pools).map(one => ({
+      ...one,
+      failure: this.#probes.failureOf(endpointOf(one))
+    }))
+    return { route, instances, untested, errors: this.#errors.of(route.name) }
+  }
+}

@@ -1,0 +1,105 @@
+/** What is wrong with routes, their instances, and HTTPS. Pure. */
+import type { Problem } from '@hivemind/role'
+import type { Errors } from './monitoring/error-window.ts'
+import type { Route } from './routes/route.ts'
+import type { Instance, InvalidRoute } from './view.ts'
+
+/** A route that nginx serves. */
+export interface RouteSituation {
+  readonly route: Route
+  /** Those that get its requests, and why one takes no connections; empty if it does. */
+  readonly instances: ReadonlyArray<Instance & { readonly failure: string }>
+  /** Why instances have not passed its test; empty if all have. */
+  readonly untested: string
+  readonly errors: Errors | null
+}
+
+export interface Situation {
+  readonly routes: readonly RouteSituation[]
+  readonly invalid: readonly InvalidRoute[]
+  /** Why HTTPS does not work, and why private buckets do not; empty if they do. */
+  readonly https: string
+  readonly buckets: string
+  /** Balancers that have reported more requests of a client than any limit admits. */
+  readonly exaggerating: readonly string[]
+}
+
+/** Fewer errors, or a smaller part of the requests, are everyday life. */
+const ERRORS_MIN = 3
+const SHARES = { warning: 0.1, critical: 0.5 } as const
+
+export const proxyProblems = ({ routes, invalid, https, buckets, exaggerating }: Situation): readonly Problem[] => [
+  ...routes.flatMap(route => routeProblem(route) ?? []),
+  ...invalid.map(({ name, reason }): Problem => ({
+    type: 'route-refused', object: `route/${name}`, severity: 'critical', cause: `the route is left out: ${reason}`,
+    remedy: `Correct it with hivemind route change ${name}, or remove it.`
+  })),
+  ...ofRole('https-fails', https, 'Check the setting "httpsPort", and hivemind certificate list.'),
+  ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys.'),
+  ...exaggerating.map((node): Problem => ({
+    type: 'false-report', object: `node/${node}`, severity: 'warning',
+    cause: `node ${node} reports more requests of a client than any rate limit admits`,
+    remedy: `It may have been broken into. Examine it, or remove it: hivemind node remove ${node}.`
+  }))
+]
+
+const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
+  cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
+
+/** The one that explains the others; null if all is well. */
+export function routeProblem (situation: RouteSituation): Problem | null {
+  const { route } = situation
+  const found = route.maintenance !== '' ? null
+    : outage(situation) ?? serverErrors(situation) ?? failedTests(situation)
+  return found === null ? null : { ...found, object: `route/${route.name}` }
+}
+
+type Finding = Omit<Problem, 'object'> | null
+
+/** Why requests of a route do not even reach an instance. */
+export const outage = (situation: RouteSituation): Finding => noInstance(situation) ?? refusedConnections(situation)
+
+function noInstance ({ route: { name, targets: [target], to }, instances, untested }: RouteSituation): Finding {
+  if (instances.length > 0 || target === undefined || target.type === 'files') return null
+  const isService = target.type === 'service'
+  const why = isService ? `no reachable node has a service ${target.service} that passes its check`
+    : `no address is known for ${to.join(', ')}`
+  return {
+    type: 'no-instance', severity: 'critical', cause: `the route has no instance, and answers 503: ${untested || why}`,
+    remedy: isService && untested === ''
+      ? 'Start the application, and register it. hivemind service list shows the checks of a node.'
+      : `See hivemind route show ${name}.`
+  }
+}
+
+function refusedConnections ({ instances }: RouteSituation): Finding {
+  const failing = instances.filter(({ failure }) => failure !== '')
+  const [first] = failing
+  if (first === undefined) return null
+  const isRefused = first.failure.includes('ECONNREFUSED')
+  const what = isRefused
+    ? 'refuses connections; it may listen on 127.0.0.1 only'
+    : `takes no connections: ${first.failure}`
+  const more = failing.length === 1 ? '' : `; ${failing.length - 1} more instances fail too`
+  return {
+    type: 'connection-refused', severity: failing.length === instances.length ? 'critical' : 'warning',
+    cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}`,
+    remedy: `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
+      'the nodes with the role nginx.'
+  }
+}
+
+function serverErrors ({ errors: counted }: RouteSituation): Finding {
+  if (counted === null) return null
+  const { requests, errors, status } = counted
+  if (errors < ERRORS_MIN || errors < requests * SHARES.warning) return null
+  const isMost = errors >= requests * SHARES.critical
+  return {
+    type: 'server-errors', severity: isMost ? 'critical' : 'warning',
+    cause: `${isMost ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,
+    remedy: 'See hivemind role logs nginx, and the log of the application.'
+  }
+}
+
+const failedTests = ({ route: { name }, untested }: RouteSituation): Finding => untested === '' ? null
+  : { type: 'test-fails', severity: 'warning', cause: untested, remedy: `See hivemind route show ${name}.` }

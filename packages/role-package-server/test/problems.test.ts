@@ -1,0 +1,14 @@
+/** When new machines cannot get the package. */
+import t from 'tap'
+import { packageProblems } from '../src/problems.ts'
+import type { PackageView, WantedPackage } from '../src/view.ts'
+
+t.test('a package is missing while no node serves it', async t => {
+  const wanted = { sha256: 'new' } as WantedPackage
+  const other = (sha256: string): PackageView['others'] => [{ node: 'b', sha256, urls: [] }]
+  const cases: ReadonlyArray<readonly [PackageView, served: string, count: number]> = [
+    [{ wanted: null, others: [] }, '', 0], [{ wanted, others: [] }, 'new', 0],
+    [{ wanted, others: other('new') }, '', 0], [{ wanted, others: other('old') }, 'old', 1]
+  ]
+  for (const [view, served, count] of cases) t.equal(packageProblems(view, served).length, count)
+})

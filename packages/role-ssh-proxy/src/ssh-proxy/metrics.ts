@@ -1,0 +1,16 @@
+/** Sessions and traffic of this node as metrics, of all users together. Pure. */
+import { counter, gauge, type Metric } from '@hivemind/role'
+import type { Load } from './candidates.ts'
+
+/** Null for what is not measured yet. */
+export const proxyMetrics = (load: Load | null, bytes: number | null): readonly Metric[] => [
+  ...(load === null
+    ? []
+    : [
+        gauge('sessions', 'Sessions of users on this node.', load.used),
+        gauge('sessions_capacity', 'Sessions with which this node is full.', load.capacity)
+      ]),
+  ...(bytes === null
+    ? []
+    : [counter('bytes', 'Bytes that users have moved through this node, in both directions.', bytes)])
+]

@@ -1,0 +1,16 @@
+/** The problems of a proxy, as a table. */
+import t from 'tap'
+import { proxyProblems, type Situation } from '../src/ssh-proxy/problems.ts'
+
+const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
+  ['a proxy that serves', {}, /^$/],
+  ['one without a quorum at its start', { isWaiting: true }, /^users-not-applied node\/a: .*quorum/],
+  ['one whose port is in use', { failure: 'EADDRINUSE' }, /^users-not-applied node\/a: .*EADDRINUSE$/],
+  ['proxies that are all full', { areAllFull: true }, /^no-room role\/ssh-proxy/]
+]
+for (const [what, over, expected] of CASES) {
+  t.test(what, async t => {
+    const found = proxyProblems({ node: 'a', isWaiting: false, failure: '', areAllFull: false, ...over })
+    t.match(found.map(({ type, object, cause }) => `${type} ${object}: ${cause}`).join('\n'), expected)
+  })
+}
