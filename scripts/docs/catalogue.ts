@@ -10,8 +10,10 @@ import { permissionOf, type Role } from '@hivemind/role'
 import { propertiesOf } from './schema-properties.ts'
 
 const CATALOGUE = 'packages/catalogue/src/generated'
-const HEADER = '// Made by `npm run docs -- --fix` from the code of the roles; edit there.\n' +
-  "import type { ShippedRole } from '../shipped-role.ts'\n"
+/** The part of the catalogue that the leader needs. Its package depends on no other but `base`. */
+const PROTECTIONS = 'packages/control/src/generated/shipped-protections.ts'
+const MADE_BY = '// Made by `npm run docs -- --fix` from the code of the roles; edit there.\n'
+const HEADER = `${MADE_BY}import type { ShippedRole } from '../shipped-role.ts'\n`
 
 export async function readShippedRoles (root: string): Promise<readonly ShippedRole[]> {
   const folders = readdirSync(join(root, 'packages')).filter(name => name.startsWith('role-')).sort()
@@ -60,6 +62,7 @@ function entryOf (
     name, about, module, holders, systemPackages: Object.keys(systemPackages), topics, secrets,
     settings: propertiesOf(jsonSchemaOf(configSchema) ?? {}),
     kinds: kinds.map(({ kind, schema }) => ({ name: kind, fields: fieldsOf(kind, schema, declared) })),
+    protects: manifest.protects ?? { reserved: [], privileged: [], admin: [] },
     // A name with a dot is that of a received broadcast, which no caller can send.
     asks: Object.entries(asks).filter(([name]) => !name.startsWith('.')).map(([name, ask]) =>
       ({ name, reads: ask.reads, permission: permissionOf(ask) })),
@@ -80,6 +83,14 @@ export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, stri
   const list = `export const SHIPPED_ROLES: readonly ShippedRole[] = [${roles.map(variable).join(', ')}]\n`
   return new Map([
     ...roles.map(role => [`${CATALOGUE}/${role.name}.ts`, fileOf(role)] as const),
-    [`${CATALOGUE}/roles.ts`, `${HEADER}${imports}\n${list}`]
+    [`${CATALOGUE}/roles.ts`, `${HEADER}${imports}\n${list}`],
+    [PROTECTIONS, protectionsFile(roles)]
   ])
+}
+
+function protectionsFile (roles: readonly ShippedRole[]): string {
+  const lines = (['reserved', 'privileged', 'admin'] as const).map(level =>
+    `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level]).sort())}`)
+  return `${MADE_BY}import type { Protections } from '../access/protections.ts'\n\n` +
+    `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n`
 }

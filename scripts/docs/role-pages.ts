@@ -42,12 +42,18 @@ export const rolesPage = (roles: readonly ShippedRole[]): string => page(
   ])
 )
 
+function adminNote (kind: string, protectedOnes: readonly string[]): string {
+  if (protectedOnes.includes(kind)) return ' Only admins write it.'
+  const fields = protectedOnes.filter(one => one.startsWith(`${kind}.`)).map(one => code(one.slice(kind.length + 1)))
+  return fields.length === 0 ? '' : ` Only admins set ${fields.join(', ')}.`
+}
+
 export const kindsPage = (roles: readonly ShippedRole[]): string => page(
   '# Kinds of resources', NOTE,
   'What the shipped roles keep in the log. Their commands write it for you; `hivemind resource list KIND` and ' +
     '`hivemind resource show` read it.',
-  ...roles.flatMap(({ name: role, kinds }) => kinds.flatMap(({ name, fields }) => [
-    `## ${name}`, `Defined by the role [${role}](role-settings.md#${role}).`,
+  ...roles.flatMap(({ name: role, kinds, protects }) => kinds.flatMap(({ name, fields }) => [
+    `## ${name}`, `Defined by the role [${role}](role-settings.md#${role}).${adminNote(name, protects.admin)}`,
     ...fields.length === 0 ? [] : [propertyTable('field', fields)]
   ]))
 )

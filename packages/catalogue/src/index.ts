@@ -7,7 +7,7 @@
 import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
-export { commandPermission, permissionText } from './permissions.ts'
+export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
 export type { Property, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
 

@@ -4,21 +4,33 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 
 const RIGHTS: ReadonlyArray<AskPermission['needs']> = ['viewer', 'operator', 'admin', 'root']
 
+/** Who may send an ask to a role. */
+export interface CommandPermission extends AskPermission { readonly role: string }
+
+export function shippedPermission (role: string, ask: string): CommandPermission | undefined {
+  const { permission } = SHIPPED_ROLES.find(({ name }) => name === role)?.asks.find(({ name }) => name === ask) ?? {}
+  return permission && { ...permission, role }
+}
+
 /** For a command with two asks, that of the one which needs more. Undefined if its role declares none. */
 export function commandPermission (
-  { permission, next }: Pick<RoleCommands['commands'][number], 'permission' | 'next'>
-): AskPermission | undefined {
-  const second = SHIPPED_ROLES.find(({ name }) => name === next?.role)?.asks.find(({ name }) => name === next?.ask)
-  if (permission === undefined || second?.permission === undefined) return permission
-  return RIGHTS.indexOf(second.permission.needs) > RIGHTS.indexOf(permission.needs) ? second.permission : permission
+  role: string, { permission, next }: Pick<RoleCommands['commands'][number], 'permission' | 'next'>
+): CommandPermission | undefined {
+  if (permission === undefined) return undefined
+  const second = next && shippedPermission(next.role, next.ask)
+  if (second !== undefined && RIGHTS.indexOf(second.needs) > RIGHTS.indexOf(permission.needs)) return second
+  // The second ask may go to another node, where root of this one is only a viewer.
+  const needsToken = next !== undefined && !next.reads
+  if (needsToken && permission.needs === 'viewer') return undefined // Only the other role of the team knows.
+  return { ...permission, ...needsToken && { ownNode: false }, role }
 }
 
 /** Such as "operator; admin with a script; root on the node that answers needs no token". */
 export function permissionText ({ needs, ownNode = false, stricter }: AskPermission): string {
-  const who = (right: AskPermission['needs']): string =>
-    right === 'root' ? `root on the node that answers${ownNode ? '' : ', which must be a voter'}` : right
+  const who = (right: AskPermission['needs']): string => right === 'root' ? 'root on the node that answers' : right
   return [
     who(needs), ...stricter === undefined ? [] : [`${who(stricter.needs)} ${stricter.about}`],
-    ...ownNode && needs !== 'root' ? ['root on the node that answers needs no token'] : []
+    ...ownNode && needs !== 'root' ? ['root on the node that answers needs no token'] : [],
+    ...!ownNode && needs === 'root' ? ['that node must be a voter'] : []
   ].join('; ')
 }

@@ -1,3 +1,4 @@
+export { adminsPartOf, protectionsToLog } from './access/protected-kinds.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {
   type Authority,
@@ -5,7 +6,6 @@ export {
   authorityOf,
   endOfToken,
   findLogin,
-  givesRights,
   includesPermission,
   PERMISSIONS,
   PERSON_KIND,

@@ -9,8 +9,9 @@ import { receivedTopics } from './context/broadcasts.ts'
 import type { Role } from './definition/definition.ts'
 import { missingPackages, type SystemPackages } from './definition/system-packages.ts'
 import { errorFrom } from './errors.ts'
-import { AGENT_LINE_MAX, type FromAgent, type FromRole, PROTOCOL, readFromAgent } from './protocol.ts'
+import { AGENT_LINE_MAX, type FromAgent, type FromRole, type Origin, PROTOCOL, readFromAgent } from './protocol.ts'
 import { interrupted } from './runner/actions.ts'
+import { undeclaredIn } from './runner/ask-checks.ts'
 import { AskServer } from './runner/ask-server.ts'
 import { lastRunsOf } from './runner/last-runs.ts'
 import { Lease } from './runner/lease.ts'
@@ -107,7 +108,9 @@ class RoleMain {
     const receives = receivedTopics(role.asks)
     const reason = unusable === null ? {} : { unusable: { code: unusable.code, message: unusable.message } }
     this.#awaited = role.systemPackages ?? {}
-    const needed = { releaseMs, limits, receives, missingPackages: this.#missingPackages() }
+    const needed = {
+      releaseMs, limits, receives, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages()
+    }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))
   }
@@ -124,16 +127,16 @@ class RoleMain {
       propose: async (...write) => await this.#propose(...write),
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),
       observe: seen => this.#send({ type: 'observe', seen: { ...seen } }),
-      request: async (name, input, fence) => await this.#request(name, input, fence),
+      request: async (...request) => await this.#request(...request),
       lastRuns: lastRunsOf(role.manifest, process.cwd())
     })
   }
 
-  #propose (fact: RoleFact, fence: number, cause: string, reason?: string): Promise<LogPosition> {
+  #propose (fact: RoleFact, fence: number, cause: string, origin?: Origin): Promise<LogPosition> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
       this.#proposals.set(id, { resolve, reject })
-      this.#send({ type: 'propose', id, fence, fact: { type: fact.type, body: { ...fact.body } }, cause, reason })
+      this.#send({ type: 'propose', id, fence, fact: { type: fact.type, body: { ...fact.body } }, cause, ...origin })
     })
   }
 
@@ -144,11 +147,11 @@ class RoleMain {
     else proposal?.reject(new HivemindError(errorFrom(error?.code ?? '', error?.message ?? 'no reason was given')))
   }
 
-  #request (name: string, input: unknown, fence: number): Promise<unknown> {
+  #request (name: string, input: unknown, fence: number, origin?: Origin): Promise<unknown> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
       this.#requests.set(id, { resolve, reject })
-      this.#send({ type: 'request', id, fence, name, input })
+      this.#send({ type: 'request', id, fence, name, input, ...origin })
     })
   }
 

@@ -61,16 +61,18 @@ const error = z.object({ code: z.string().max(64), message: text })
 const position = z.object({ index, term: index, epoch: index, txid: z.string().max(64).optional() })
 const packages = z.array(id).max(64)
 
+/** For whom a role works, and why. The entries that it writes then say so. */
+const origin = z.object({ author: id.optional(), reason: text.optional() })
+export type Origin = z.output<typeof origin>
+
 /** Who sends an ask, and how. */
-const askTerms = z.object({
+const askTerms = origin.extend({
   /** The caller has read access only. */
   readsOnly: z.boolean(),
   /** Another node got the request, and chose this one. */
   passedOn: z.boolean().optional(),
   /** The rights of the caller on this node. Absent for asks of the agent itself. */
   asker: z.object({ permission: z.enum(PERMISSIONS), isLocal: z.boolean().optional() }).optional(),
-  /** For the entries that the ask writes. */
-  reason: text.optional(),
   dryRun: z.boolean().optional(),
   /** This process does not hold the role, and answers because no holder does. */
   standby: z.boolean().optional()
@@ -120,7 +122,7 @@ export const fromAgent = z.discriminatedUnion('type', [
   askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
   z.object({ type: z.literal('ping'), id: index }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */
-  z.object({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),
+  origin.extend({ type: z.literal('act'), id: index, task: id, attempt: index.min(1), action: id, input: config }),
   /** Cancel an action. Its `acted` still follows. */
   z.object({ type: z.literal('cease'), id: index }),
   /** Reconcile the present view again, since a secret has changed. */
@@ -142,6 +144,8 @@ export const fromRole = z.discriminatedUnion('type', [
     releaseMs: index.optional(),
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
+    /** Asks and actions that do not say who may use them. */
+    undeclared: z.array(text).optional(),
     /** Memory and priority that its process needs. */
     limits: processLimits.optional(),
     /** System packages that it needs and this node lacks; also in each `pong`. */
@@ -163,13 +167,12 @@ export const fromRole = z.discriminatedUnion('type', [
   }),
   z.object({ type: z.literal('revoked') }),
   /** A request to the agent, which answers with `reply`; the agent's `role-requests.ts` lists them by name. */
-  z.object({
+  origin.extend({
     type: z.literal('request'), id: index, fence: index.min(1), name: z.string().max(64), input: z.unknown()
   }),
-  z.object({
-    type: z.literal('propose'), id: index, fence: index.min(1), fact, cause: z.string().max(128),
-    reason: text.optional()
-  }),
+  origin.extend({ type: z.literal('propose'), id: index, fence: index.min(1), fact, cause: z.string().max(128) }),
+  /** An ask that changes something begins: for the audit log. */
+  origin.extend({ type: z.literal('asked'), ask: z.string().max(64), about: z.string().max(256) }),
   /** All facts of this node on a topic. */
   z.object({ type: z.literal('publish'), topic, facts: z.record(z.string(), z.unknown()) }),
   /** All observations of resources, by id. */
@@ -193,8 +196,7 @@ export const fromRole = z.discriminatedUnion('type', [
 export type FromRole = z.output<typeof fromRole>
 
 /** Input of the requests BATCH_REQUEST and CHECK_REQUEST. */
-export const batchInput =
-  z.object({ facts: z.array(fact).max(BATCH_MAX), cause: z.string().max(128), reason: text.optional() })
+export const batchInput = z.object({ facts: z.array(fact).max(BATCH_MAX), cause: z.string().max(128) })
 
 /** Parse a message. @returns null when it is invalid */
 export const readFromRole = (value: unknown): FromRole | null => fromRole.safeParse(value).data ?? null

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
 import { errorOf } from './errors.ts'
+import { undeclaredIn } from './runner/ask-checks.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { scaffold } from './scaffold/scaffold.ts'
 import { packSdk, sdkFileName } from './scaffold/sdk-package.ts'
@@ -49,7 +50,8 @@ async function testRole (path: string): Promise<object | ErrorDetails> {
   process.chdir(directory)
   try {
     const { name, version, holders, degraded } = role.manifest
-    return { name, version, holders, degraded, findings: [...await conform(role), ...runOwnTests(path)] }
+    const findings = [...await conform(role), ...runOwnTests(path)]
+    return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
   } finally {
     process.chdir('/')
     rmSync(directory, { recursive: true, force: true })

@@ -1,6 +1,6 @@
 /**
- * The audit log of this agent: refused calls and uses of secrets, one JSON object a line, in `audit.log` of the data
- * directory and in syslog. What was changed is in the log of the cluster.
+ * The audit log of this agent: refused calls, requests that have a role change something, and uses of secrets. One
+ * JSON object a line, in `audit.log` of the data directory and in syslog.
  *
  * The agent never waits for it. When a record cannot be written, the agent warns once and goes on.
  */
@@ -10,13 +10,15 @@ import type { Log } from '../http/service.ts'
 import { Syslog } from './syslog.ts'
 
 export interface AuditRecord {
-  readonly event: 'call-refused' | 'secret-used' | 'secret-refused'
+  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused'
   /** `person:ann`, `role:dns`, or `nobody` for a caller without a valid token. */
   readonly actor: string
   /** The node or address that asked. */
   readonly from: string
-  /** The route, or the secret. */
+  /** The route, the secret, or the role and its ask. */
   readonly object: string
+  /** As the caller gave it. */
+  readonly reason?: string
   /** Why it was refused; absent for what was allowed. */
   readonly code?: string
   /** Its number in agent.log. */

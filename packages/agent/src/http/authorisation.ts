@@ -3,7 +3,7 @@
  */
 import { errorOf, permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { checkVoterOnly, type Draft, givesRights, includesPermission, type Permission } from '@hivemind/control'
+import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
 import { type Caller, hostOf, tokenHolder } from './authentication.ts'
@@ -31,9 +31,10 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
   if (needed !== 'none') requirePermission(caller, needed, route ?? 'this path')
 }
 
-/** Operators write resources, but not those that give rights. @throws {HivemindError} HIVE_API_FORBIDDEN */
-export function checkDraft (caller: Caller, control: Pick<Applied, 'resources' | 'kinds'>, draft: Draft): void {
-  if (caller.permission !== 'admin' && givesRights(control, draft)) requirePermission(caller, 'admin', 'this change')
+/** Operators write resources and tasks, but not those for admins. @throws {HivemindError} HIVE_API_FORBIDDEN */
+export function checkDraft (caller: Caller, control: Applied, draft: Draft): void {
+  const part = caller.permission === 'admin' ? null : adminsPartOf(control, draft)
+  if (part !== null) requirePermission(caller, 'admin', part)
 }
 
 /** The rights of a caller for roles. Root on a node that does not vote has those of its token, or else of a viewer. */

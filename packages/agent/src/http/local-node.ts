@@ -10,7 +10,7 @@ import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/local-status.ts'
 import type { RoleReach } from '../roles/reach/role-reach.ts'
-import type { RoleDescription } from '../roles/role-inspection.ts'
+import type { RoleDescription, RoleExamination } from '../roles/role-inspection.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 
 /** A log entry as the API shows it. */
@@ -114,7 +114,7 @@ export interface LocalNode {
   /** The same for an enabled role; `fits`: name and version match it. @throws {HivemindError} HIVE_ROLE_* */
   examineRole (
     role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
-  ): Promise<RoleDescription & { fits: boolean }>
+  ): Promise<RoleExamination>
   /** Archives with the code of roles. */
   readonly roleCode: CodeAccess
   /** Ask roles whether they can use a resource, before it is written. @throws {HivemindError} HIVE_ROLE_DECLINED */

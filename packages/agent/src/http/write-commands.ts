@@ -95,6 +95,7 @@ export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
 /** Check a draft as the leader would, without sending it. @throws {HivemindError} when it would be refused */
 export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
   const index = await catchUp(call)
+  checkDraft(call.caller, call.node.control(), one)
   const error = call.node.precheck(one)
   if (error !== null) throw new HivemindError(error)
   return { index, term: 0, epoch: 0, txid: '', dryRun: true }

@@ -3,6 +3,7 @@ import type { Index, NodeId } from '@hivemind/base'
 import { type Control, type Role, runsOn } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import type { ReleaseReason } from '@hivemind/role/protocol'
+import type { AuditLog } from '../audit/audit-log.ts'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { Logger } from '../logging.ts'
 import type { LaunchPreparationNeeds } from './launch-preparation.ts'
@@ -20,6 +21,7 @@ export interface RoleSupervisorNeeds extends Pick<LaunchPreparationNeeds, 'locat
   /** File that remembers the memory and priority of its process. */
   readonly limitsFile: string
   readonly log: Pick<Logger, 'info' | 'warn'>
+  readonly audit: Pick<AuditLog, 'record'>
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   /** Called before a process of a role that cleans up begins to work. */
   readonly begins: (role: Role, fence: Index) => void

@@ -34,7 +34,7 @@ export interface RoleLoaderNeeds extends EventHistoryNeeds {
   readonly kernel: Kernel
   readonly runtime: Pick<Runtime, 'feed' | 'onChanged' | 'request' | 'appliedIndex' | 'wallClock'>
   readonly dataDirectory: string
-  readonly secrets: { readonly ask: AskVoter }
+  readonly secrets: { readonly ask: AskVoter, readonly audit: RolesNeeds['audit'] }
   readonly tickMs: number
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly broadcasts: Broadcasts
@@ -74,7 +74,7 @@ export class RoleLoader {
     this.#calls = calls
     this.#answerCalls()
     this.#needs = {
-      calls, storage,
+      calls, storage, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(),
       degraded: () => isDegraded(kernel),
@@ -149,10 +149,10 @@ export class RoleLoader {
 
   /** Reaches roles here and on other nodes. */
   reach (): Promise<RoleReach> {
-    const { self: { id: self }, control } = this.#needs
+    const { self: { id: self }, control, audit } = this.#needs
     this.#reach ??= import('./reach/role-reach.ts').then(({ RoleReach }) =>
       new RoleReach({
-        self, control, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts
+        self, control, audit, calls: this.#calls, roles: async () => await this.#load(), ownFacts: this.#ownFacts
       }))
     return this.#reach
   }

@@ -6,6 +6,7 @@ import type { Answer, Request } from '@hivemind/kernel'
 import { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from '@hivemind/role/protocol'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { newJoinToken } from '../membership/new-join-token.ts'
+import { actorFor } from './authors.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
 
@@ -96,10 +97,12 @@ type Write = {
 }['token-created' | 'member-removed']
 
 /** @throws {HivemindError} when the leader refuses it */
-async function write ({ self, request }: MembershipNeeds, { role }: RoleCaller, entry: Write): Promise<void> {
+async function write (
+  { self, request }: MembershipNeeds, { role, author, reason = '' }: RoleCaller, entry: Write
+): Promise<void> {
   const draft: Draft = {
-    ...entry, version: 1, txid: randomBytes(16).toString('hex'), actor: `role:${role.id}@${self.name}`, trace: '',
-    session: '', sequence: 0
+    ...entry, version: 1, txid: randomBytes(16).toString('hex'), reason: entry.reason || reason,
+    actor: actorFor(author, `role:${role.id}@${self.name}`), trace: '', session: '', sequence: 0
   }
   const answer = await request({ type: 'propose', drafts: [draft] }, WRITE_MS)
   const [result] = answer.type === 'proposed' ? answer.results : []

@@ -8,6 +8,7 @@ import type { NodeId, WallMs } from '@hivemind/base'
 import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import { actorFor } from './authors.ts'
 import type { MembershipNeeds } from './membership.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 
@@ -61,7 +62,7 @@ export class Proposals {
 
   /** Write several facts in one request to the leader. The answer has the position or the error of each. */
   async proposeAll (role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
-    const { id, fence, input } = request
+    const { id, input } = request
     const refuse = ({ code, message }: { readonly code: string, readonly message: string }): void =>
       send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000) } })
     const { data } = batchInput.safeParse(input)
@@ -70,7 +71,7 @@ export class Proposals {
     if (this.#pendingBatches === BATCHES_MAX)
       return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
     this.#pendingBatches++
-    const drafts = data.facts.map(fact => draftOf(this.#needs.self, role, { ...data, fence, fact }))
+    const drafts = data.facts.map(fact => draftOf(this.#needs.self, role, { ...request, ...data, fact }))
     const answer = await this.#needs.request({ type: 'propose', drafts }, PROPOSAL_MS)
     const results = answer.type === 'proposed' ? answer.results : []
     const last = Math.max(0, ...results.map(result => result.type === 'applied' ? result.index : 0))
@@ -126,11 +127,12 @@ export class Proposals {
 
 function draftOf (
   self: ProposalsNeeds['self'], role: string,
-  { fence, fact, cause, reason = '' }: Pick<Proposal, 'fence' | 'fact' | 'cause' | 'reason'>
+  { fence, fact, cause, author, reason = '' }: Omit<Proposal, 'type' | 'id'>
 ): Draft {
   return {
-    type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), actor: `role:${role}@${self.name}`,
-    cause, reason, trace: '', session: '', sequence: 0, body: { role, member: self.id, fence, fact }
+    type: 'role-wrote', version: 1, txid: randomBytes(16).toString('hex'), cause, reason,
+    actor: actorFor(author, `role:${role}@${self.name}`), trace: '', session: '', sequence: 0,
+    body: { role, member: self.id, fence, fact }
   }
 }
 

@@ -1,7 +1,7 @@
 /** Runs the code of a role without granting it: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { type Control, heldBack, type Role, type RoleSpec, runsOn } from '@hivemind/control'
+import { type Control, heldBack, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
   DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, protocolProblem, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -21,6 +21,12 @@ export interface RoleInspectionNeeds extends Pick<ProposalsNeeds, 'self'>, Pick<
 
 /** The manifest of a role and its configuration, as the entry that enables it holds them. */
 export interface RoleDescription extends RoleSpec { readonly name: string }
+
+export interface RoleExamination extends RoleDescription {
+  readonly fits: boolean
+  /** Asks and actions that do not say who may use them. */
+  readonly undeclared: readonly string[]
+}
 
 const DESCRIBE_MS = 15_000
 
@@ -51,6 +57,12 @@ export class RoleInspection {
   async describe (
     source: Role['source'], config: Readonly<Record<string, unknown>>, user?: string, runsHere = true
   ): Promise<RoleDescription> {
+    return descriptionOf(await this.#load(source, config, user, runsHere))
+  }
+
+  async #load (
+    source: Role['source'], config: Readonly<Record<string, unknown>>, user: string | undefined, runsHere: boolean
+  ): Promise<Hello> {
     const { self, log, main } = this.#needs
     const { directory, account, path } = await this.#prepare({ source, user })
     const hello = await new Promise<FromRole | string>(resolve => {
@@ -71,21 +83,7 @@ export class RoleInspection {
       throw new HivemindError(roleErrorOf('HIVE_ROLE_PROTOCOL', `${path} sent ${hello.type} before its manifest`))
     const mismatch = protocolProblem(hello.protocol)
     if (mismatch !== null) throw new HivemindError(roleErrorOf('HIVE_ROLE_VERSION', `${path}: ${mismatch}`))
-    const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes, actions } =
-      hello.manifest
-    const { publishes, feedKiB, observes, processes, kinds } = hello.manifest
-    const { feeds, ...watched } = watches
-    return {
-      name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
-      // Members of an earlier release do not know feeds, and need the form without them when a role watches none.
-      watches: feeds.length === 0 ? watched : { ...watched, feeds },
-      ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
-      ...observes.length === 0 ? {} : { observes },
-      config: hello.config,
-      ...(actions.length === 0 ? {} : { actions: actions.map(({ needs: _needs, ...action }) => action) }),
-      ...(processes.length === 0 ? {} : { processes }),
-      ...(kinds.length === 0 ? {} : { kinds })
-    }
+    return hello
   }
 
   #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
@@ -97,15 +95,37 @@ export class RoleInspection {
   /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
   async examine (
     role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>
-  ): Promise<RoleDescription & { fits: boolean }> {
+  ): Promise<RoleExamination> {
     const runsHere = runsOn(this.#needs.control(), role, this.#needs.self.id)
-    const found = await this.describe(role.source, role.config, role.user, runsHere)
-    return { ...found, fits: found.name === role.id && isCompatible(found.version, role.version) }
+    const hello = await this.#load(role.source, role.config, role.user, runsHere)
+    const found = descriptionOf(hello)
+    const fits = found.name === role.id && isCompatible(found.version, role.version)
+    return { ...found, fits, undeclared: hello.undeclared ?? [] }
   }
 
   async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {
     const { dataDirectory, sources } = this.#needs
     const directory = join(dataDirectory, 'roles', role.user === undefined ? '.described' : `.described-${role.user}`)
     return { ...await sources.prepare(role, directory), directory }
+  }
+}
+
+type Hello = FromRole & { readonly type: 'hello' }
+
+/** What is empty is left out, since members of an earlier release need the form without it. */
+function descriptionOf ({ manifest, config }: Hello): RoleDescription {
+  const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
+  const { publishes, feedKiB, observes, processes, kinds } = manifest
+  const { feeds, ...watched } = watches
+  const actions = manifest.actions.map(({ needs, ...action }) => needs === 'admin' ? { ...action, needs } : action)
+  const protects = protectionsToLog(manifest.protects)
+  return {
+    name, version, holders: holdersCount(holders), performs, requires, bootstrapRequires, degraded, proposes,
+    watches: feeds.length === 0 ? watched : { ...watched, feeds },
+    ...publishes.length === 0 ? {} : { publishes }, ...feedKiB === undefined ? {} : { feedKiB },
+    ...observes.length === 0 ? {} : { observes },
+    config, ...(actions.length === 0 ? {} : { actions }),
+    ...(processes.length === 0 ? {} : { processes }),
+    ...(kinds.length === 0 ? {} : { kinds }), ...protects === undefined ? {} : { protects }
   }
 }

@@ -1,5 +1,6 @@
 /** Messages of a role that leave its process as it is: its writes, requests, facts, observations, answers and log. */
 import { BATCH_REQUEST, type FromAgent, type FromRole, REFRESH_REQUEST } from '@hivemind/role/protocol'
+import { callerIn } from './authors.ts'
 import type { DesiredState, RoleSupervisorNeeds } from './desired-state.ts'
 import { declaredObservations } from './observation-feed.ts'
 import { logMessage } from './output.ts'
@@ -7,7 +8,7 @@ import type { PendingCalls } from './pending-calls.ts'
 import { Proposals } from './proposals.ts'
 import type { RunningActions } from './running-actions.ts'
 
-type MessageType = 'log' | 'propose' | 'request' | 'publish' | 'observe' | 'answered' | 'acted'
+type MessageType = 'log' | 'propose' | 'request' | 'publish' | 'observe' | 'asked' | 'answered' | 'acted'
 type RoleMessage = Extract<FromRole, { readonly type: MessageType }>
 type Caller = Pick<DesiredState, 'role' | 'control'> & { readonly isWorking: boolean }
 
@@ -35,11 +36,18 @@ export class RoleMessages {
         else if (message.name === REFRESH_REQUEST) void this.proposals.refresh(message, send)
         else void this.#needs.answer({ role, fence: message.fence }, message).then(send)
         return null
+      case 'asked': this.#audit(message, role.id); return null
       case 'answered': this.#calls.answer(message); return null
       case 'acted': this.#actions.complete(message); return null
       case 'publish': return this.#publish(message, caller)
       case 'observe': return this.#observe(message, caller)
     }
+  }
+
+  #audit ({ ask, about, author = '', reason = '' }: FromRole & { type: 'asked' }, role: string): void {
+    this.#needs.audit.record({
+      event: 'role-asked', ...callerIn(author), object: `${role} ${ask} ${about}`.trimEnd(), ...reason && { reason }
+    })
   }
 
   /** Facts that arrive after the role was revoked are ignored: what it had published is withdrawn already. */

@@ -2,10 +2,10 @@
 
 import { HivemindError } from '@hivemind/base'
 import { errorFromCode, type Role } from '@hivemind/control'
-import type { FromAgent, FromRole } from '@hivemind/role/protocol'
+import type { FromAgent, FromRole, Origin } from '@hivemind/role/protocol'
 
-/** Who sends a request. */
-export interface RoleCaller { readonly role: Role, readonly fence: number }
+/** Who sends a request, and for whom. */
+export interface RoleCaller extends Origin { readonly role: Role, readonly fence: number }
 
 /** Answers a request with JSON. It checks the input itself. @throws {HivemindError} the error for the role */
 export type RoleRequestHandler = (caller: RoleCaller, input: unknown) => unknown
@@ -20,7 +20,7 @@ export class RoleRequests {
   constructor (handlers: Readonly<Record<string, RoleRequestHandler>>) { this.#handlers = handlers }
 
   readonly answer = async (
-    caller: RoleCaller, { id, name, input }: FromRole & { readonly type: 'request' }
+    caller: RoleCaller, { id, name, input, author, reason }: FromRole & { readonly type: 'request' }
   ): Promise<FromAgent> => {
     const role = caller.role.id
     const pending = this.#pending.get(role) ?? 0
@@ -31,7 +31,7 @@ export class RoleRequests {
       const handler = Object.hasOwn(this.#handlers, name) ? this.#handlers[name] : undefined
       if (handler === undefined)
         throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent knows no request ${name}`))
-      return { type: 'reply', id, value: await handler(caller, input) ?? null, refusal: null }
+      return { type: 'reply', id, value: await handler({ ...caller, author, reason }, input) ?? null, refusal: null }
     } catch (error) {
       const { code, message } = error instanceof HivemindError
         ? error

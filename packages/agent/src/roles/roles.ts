@@ -15,9 +15,11 @@ import {
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Logger } from '../logging.ts'
+import { originOfTask } from './authors.ts'
 import { broadcastRequests } from './broadcast-delivery.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources } from './code/role-sources.ts'
+import type { RoleSupervisorNeeds } from './desired-state.ts'
 import { lossReason } from './desired-state.ts'
 import { type EventHistoryNeeds, eventRequests } from './event-history.ts'
 import { HeldRoles, releasedFence } from './held-roles.ts'
@@ -53,6 +55,7 @@ export interface RolesNeeds
   readonly isBlocked: (role: string) => boolean
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   readonly topics: Topics
+  readonly audit: RoleSupervisorNeeds['audit']
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
   /** Publish facts of this node. */
   readonly publishFacts: (facts: readonly Publication[]) => void
@@ -97,7 +100,7 @@ export class Roles {
     })
     this.#tasks = new TaskRunner({
       self, control, degraded, request, log, directory: join(dataDirectory, 'roles', '.outcomes'),
-      actionRunner: role => this.#supervisors.get(role)
+      actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(needs, control(), task)
     })
     this.#secrets = new RoleSecrets(needs)
     this.#rollingUpdate = new RollingUpdate({ self, request }, RECONCILE_MS)
@@ -224,9 +227,9 @@ export class Roles {
   #directory (role: string): string { return join(this.#needs.dataDirectory, 'roles', role) }
 
   #supervisorNeeds (role: string) {
-    const { self, log, request, topics, broadcasts } = this.#needs
+    const { self, log, audit, request, topics, broadcasts } = this.#needs
     return {
-      self, log, request, topics, broadcasts, answer: this.#requests.answer,
+      self, log, audit, request, topics, broadcasts, answer: this.#requests.answer,
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main, directory: this.#directory(role),

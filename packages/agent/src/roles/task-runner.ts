@@ -8,11 +8,11 @@
 import { randomBytes } from 'node:crypto'
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import {
-  type Draft, fenceOf, type LedgerRow, type RunnableTask, rowKey, type Target, type TaskBodies, type TaskTables,
-  taskAssignments
+  type Draft, fenceOf, type LedgerRow, type RunnableTask, rowKey, type Target, type Task, type TaskBodies,
+  type TaskTables, taskAssignments
 } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
-import type { ActionRequest, ActionResult } from '@hivemind/role/protocol'
+import type { ActionRequest, ActionResult, Origin } from '@hivemind/role/protocol'
 import type { Logger } from '../logging.ts'
 import { Outcomes } from './outcomes.ts'
 
@@ -29,6 +29,8 @@ export interface TaskRunnerNeeds {
   readonly control: () => TaskTables
   readonly degraded: () => boolean
   readonly actionRunner: (role: string) => ActionRunner | undefined
+  /** Who ordered a task, and why. Never rejects. */
+  readonly originOf: (task: Task) => Promise<Origin>
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
   readonly log: Pick<Logger, 'warn'>
 }
@@ -140,12 +142,19 @@ export class TaskRunner {
     this.#granted.delete(key)
     if (granted !== row.index) return void this.#report(row, current, this.#outcomes.read(id, attempt) ?? AGENT_EXITED)
     current.phase = 'running'
-    void this.#run(row, current, { task: id, attempt, action: task.action, input: task.input }, task.role)
+    void this.#run(row, current, task)
   }
 
-  async #run (row: LedgerRow, current: Attempt, action: ActionRequest, role: string): Promise<void> {
-    const runner = this.#needs.actionRunner(role)
-    const result = runner?.canAct === true ? await runner.act(action, current.cancel.signal) : ROLE_STOPPED
+  async #run (row: LedgerRow, current: Attempt, task: Task): Promise<void> {
+    const origin = await this.#needs.originOf(task)
+    const action = { task: task.id, attempt: row.attempt, action: task.action, input: task.input, ...origin }
+    const runner = this.#needs.actionRunner(task.role)
+    const { signal } = current.cancel
+    const result = signal.aborted
+      ? CANCELLED
+      : runner?.canAct === true
+        ? await runner.act(action, signal)
+        : ROLE_STOPPED
     if (this.#stopped && result.outcome === 'interrupted') return // The next process of the agent reports it.
     current.phase = 'reporting'
     if (result.outcome !== 'interrupted') this.#save(action, result)
@@ -193,4 +202,5 @@ export class TaskRunner {
 }
 
 const AGENT_EXITED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the agent ended while it ran' }
+const CANCELLED: ActionResult = { outcome: 'interrupted', result: null, problem: 'it was cancelled before it ran' }
 const ROLE_STOPPED: ActionResult = { outcome: 'interrupted', result: null, problem: 'the role stopped before it ran' }

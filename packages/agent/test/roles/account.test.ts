@@ -78,6 +78,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
   const lines: string[] = []
   const write = (_fields: object, line: string): void => { lines.push(line) }
   const roles = new Roles({
+    audit: { record () {} },
     self: { id: SELF, name: 'a' }, dataDirectory, control: () => control, now: () => wallMs(0),
     degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,
     topics: () => new Map(), publish: () => {}, publishFacts: () => {},

@@ -7,7 +7,10 @@ export const accessQuery = z.strictObject({
   route: z.enum(Object.keys(PATHS) as [RouteName, ...RouteName[]]).optional().meta({
     description: 'Also say whether the caller may use this route.'
   }),
-  kind: z.string().min(1).max(63).optional().meta({ description: 'For routes of resources: their kind.' })
+  kind: z.string().min(1).max(63).optional().meta({ description: 'For routes of resources: their kind.' }),
+  role: z.string().min(1).max(63).optional().meta({ description: 'For role-ask: the role.' }),
+  needs: z.enum(['operator', 'admin', 'root']).optional().meta({ description: 'For role-ask: what the ask declares.' }),
+  ownNode: z.enum(['true', 'false']).optional().meta({ description: 'For role-ask: what the ask declares.' })
 })
 
 export const loginBody = z.strictObject({

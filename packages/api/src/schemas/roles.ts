@@ -60,7 +60,10 @@ export const role = z.object({
   unmet: words.meta({ description: 'Required capabilities that no reachable member provides.' }),
   degraded: z.enum(['continue', 'stop']),
   config: settings,
-  actions: z.array(z.object({ name: z.string(), about: z.string(), repeatable: z.boolean() }))
+  actions: z.array(z.object({
+    name: z.string(), about: z.string(), repeatable: z.boolean(),
+    needs: z.literal('admin').optional().meta({ description: 'Absent if operators may run it.' })
+  }))
     .meta({ description: 'Actions for tasks.' }),
   templates: z.array(z.object({
     name: z.string(), about: z.string(), multiplicity: count, opens: words, managed: z.boolean()
@@ -91,7 +94,8 @@ export const described = z.object({
   version: z.string(),
   enabled: z.string().meta({ description: 'The enabled version.' }),
   fits: z.boolean().meta({ description: 'Whether this code can run in place of the enabled version.' }),
-  differs: words.meta({ description: 'Fields of the manifest that differ from the enabled version.' })
+  differs: words.meta({ description: 'Fields of the manifest that differ from the enabled version.' }),
+  undeclared: words.optional().meta({ description: 'Asks and actions that do not say who may use them.' })
 }).meta({ id: 'RoleDescribed' })
 export const roleWritten = written
   .extend({ role: z.object({

@@ -16,6 +16,7 @@ export const accounts: ShippedRole = {
     {"name":"user","fields":[{"name":"keys","type":"list of text","about":"","required":false,"default":"[]"},{"name":"groups","type":"list of text","about":"","required":false,"default":"[]"},{"name":"enabled","type":"true or false","about":"","required":false,"default":"true"},{"name":"expires","type":"text","about":"A date or time; empty for never.","required":false,"default":"\"\""},{"name":"quota","type":"text","about":"Bytes in a day, week or month, such as 50GB/month; empty for no limit.","required":false,"default":"\"\""},{"name":"reason","type":"text","about":"Why the user is disabled.","required":false,"default":"\"\""},{"name":"suspended","type":"text","about":"Why the role accounts refuses the user; empty when it does not.","required":false,"default":"\"\""},{"name":"suspendedUntil","type":"text","about":"When that ends by itself; empty for never.","required":false,"default":"\"\""}]},
     {"name":"ssh-usage","fields":[]}
   ],
+  protects: {"reserved":[],"privileged":["user","ssh-usage"],"admin":[]},
   asks: [
     {"name":"user-import","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"user-usage","reads":true,"permission":{"needs":"viewer"}},

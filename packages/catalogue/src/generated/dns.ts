@@ -33,6 +33,7 @@ export const dns: ShippedRole = {
     {"name":"workers","type":"whole number, 0 to 4","about":"Threads that receive datagrams in batches; 0 to receive them one at a time.","required":false,"default":"1"}
   ],
   kinds: [],
+  protects: {"reserved":["dns-record"],"privileged":[],"admin":[]},
   asks: [
     {"name":"zones","reads":true,"permission":{"needs":"viewer"}},
     {"name":"records","reads":true,"permission":{"needs":"viewer"}},

@@ -11,6 +11,7 @@ export const host: ShippedRole = {
   secrets: [],
   settings: [],
   kinds: [],
+  protects: {"reserved":[],"privileged":[],"admin":[]},
   asks: [
     {"name":"register","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a check that runs a program"}}},
     {"name":"deregister","reads":false,"permission":{"needs":"operator","ownNode":true}},

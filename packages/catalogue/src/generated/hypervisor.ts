@@ -20,6 +20,7 @@ export const hypervisor: ShippedRole = {
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
   ],
   kinds: [],
+  protects: {"reserved":[],"privileged":[],"admin":[]},
   asks: [
     {"name":"console","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},

@@ -19,6 +19,7 @@ export const packageServer: ShippedRole = {
   kinds: [
     {"name":"package","fields":[{"name":"sha256","type":"text","about":"SHA-256 of the file.","required":true},{"name":"bytes","type":"whole number, 1 to 1000000000","about":"Size of the file.","required":true}]}
   ],
+  protects: {"reserved":[],"privileged":[],"admin":["package"]},
   asks: [
     {"name":"package-add","reads":false,"permission":{"needs":"root"}},
     {"name":"package-list","reads":true,"permission":{"needs":"viewer"}}

@@ -26,6 +26,7 @@ export const sshProxy: ShippedRole = {
     {"name":"service","type":"text","about":"Name of the service in DNS.","required":false,"default":"\"ssh-proxy\""}
   ],
   kinds: [],
+  protects: {"reserved":[],"privileged":[],"admin":[]},
   asks: [
     {"name":"user-list","reads":true,"permission":{"needs":"viewer"}},
     {"name":"user-show","reads":true,"permission":{"needs":"viewer"}},

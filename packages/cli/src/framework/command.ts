@@ -2,8 +2,9 @@
  * A command as data: its name, arguments, options, help texts and `run`. The parser, `--help`, the completion scripts
  * and docs/cli.md are all made from it.
  */
-import type { AskPermission } from '@hivemind/api'
+
 import type { ExitCode } from '@hivemind/base'
+import type { CommandPermission } from '@hivemind/catalogue'
 import type { Context } from './context.ts'
 
 /** `flag` is a boolean, `duration` is written as `90s` or `5 min` and read in ms, `count` is a whole number >= 0. */
@@ -64,8 +65,8 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly unlisted?: OptionTable
   /** The role that the command needs. */
   readonly role?: string
-  /** For a command of a role: who may use it. */
-  readonly permission?: AskPermission | undefined
+  /** For a command that asks a role: who may use it. */
+  readonly permission?: CommandPermission | undefined
   /** Whether the command supports `--watch`. */
   readonly watches?: true
   /** Whether the command works on the data directory of this machine, and so not in a context. */

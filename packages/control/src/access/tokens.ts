@@ -4,7 +4,7 @@
  *
  * Pure.
  */
-import type { Draft, EntryBodies, RoleWrite } from '../entries/envelope.ts'
+import type { RoleWrite } from '../entries/envelope.ts'
 import { childrenOf } from '../registry/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
 import type { Control, Resource } from '../state.ts'
@@ -125,21 +125,4 @@ export function authorityOf (control: Registry, name: string, hash: string, now:
   if (!isPermission(own)) return `its owner ${token.owner} was removed`
   const permission = includesPermission(own, token.permission) ? token.permission : own
   return { actor: `person:${token.owner}`, permission, ...from }
-}
-
-/** Kinds that give or take rights: no role on a member that does not vote may write them, whatever it declares. */
-export const RIGHTS_KINDS: ReadonlySet<string> = new Set([PERSON_KIND, TOKEN_KIND])
-
-/** Whether resources of a kind name the package that new machines install: who writes one runs code on all of them. */
-export const isInstalled = ({ kinds }: Pick<Control, 'kinds'>, kind: string): boolean =>
-  kind === 'package' && kinds.get(kind)?.role !== undefined
-
-/** Whether an entry gives or takes rights, or runs new code. @param draft - it is well-formed */
-export function givesRights (control: Pick<Control, 'resources' | 'kinds'>, { type, body }: Draft): boolean {
-  const isGuarded = (kind = ''): boolean => RIGHTS_KINDS.has(kind) || isInstalled(control, kind)
-  const { kind, id, enables } = body as Partial<EntryBodies['resource-created'] & EntryBodies['processes-added']>
-  if (type === 'resource-created') return isGuarded(kind)
-  if (type === 'resource-changed' || type === 'resource-removed')
-    return isGuarded(control.resources.get(id ?? '')?.kind)
-  return type === 'processes-added' && enables?.length !== 0
 }

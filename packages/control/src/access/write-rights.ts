@@ -8,18 +8,12 @@
 import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
 import { settingOf } from '../cluster/settings.ts'
 import { everyoneRuns } from '../entries/additions.ts'
-import type { Draft, EntryBodies, EntryType, RoleWrite } from '../entries/envelope.ts'
+import type { Draft, EntryBodies, EntryType, } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { mayRunOn } from '../roles/placement.ts'
 import type { Control, JoinRequest, Role } from '../state.ts'
-import { isInstalled, RIGHTS_KINDS } from './tokens.ts'
+import { isPrivileged, isProtected, kindIn, touchesAdminKind } from './protected-kinds.ts'
 
-/** Kinds with which a role creates machines or admits people. */
-const POWERFUL_KINDS: ReadonlySet<string> = new Set(['machine', 'pool', 'user', 'vm'])
-/** Kinds that roles of hivemind define; they stay reserved while their role is disabled. */
-const RESERVED_KINDS: ReadonlySet<string> = new Set([
-  ...POWERFUL_KINDS, ...RIGHTS_KINDS, 'address', 'certificate', 'dns-record', 'image', 'network', 'route', 'spending'
-])
 /** In which the SDK keeps when the schedules of roles ran. */
 const LAST_RUN_KIND = 'role-schedule'
 /** For so long a new member may set the tags of its join token. */
@@ -32,10 +26,11 @@ type Body<Type extends EntryType> = EntryBodies[Type]
  * token for that purpose, or a successor that votes.
  */
 export function mayInherit (
-  { tokens }: Pick<Control, 'tokens'>, role: Role, { claim, voter, token }: JoinRequest, by: 'token' | 'operator'
+  control: Pick<Control, 'tokens' | 'roles'>, role: Role, { claim, voter, token }: JoinRequest,
+  by: 'token' | 'operator'
 ): boolean {
-  const isForIt = token !== null && tokens.get(token.id)?.replaces === claim.name
-  return by === 'operator' || voter || isForIt || !writesAny(role, POWERFUL_KINDS)
+  const isForIt = token !== null && control.tokens.get(token.id)?.replaces === claim.name
+  return by === 'operator' || voter || isForIt || !managesOthers(control, role)
 }
 
 /** Whether members that do not vote are limited to writes of their own. */
@@ -46,15 +41,19 @@ export const limitsMembers = (control: Pick<Control, 'settings' | 'epochs'>): bo
 const MEMBERSHIP_EVENTS: ReadonlySet<string> = new Set(['token-created', 'member-removed'])
 
 /** Whether a role may write resources of some kinds, or let nodes join. */
-const writesAny = ({ proposes: { resources, events } }: Pick<Role, 'proposes'>, kinds: ReadonlySet<string>): boolean =>
-  resources.some(kind => kind === '*' || kinds.has(kind)) || events.some(event => MEMBERSHIP_EVENTS.has(event))
+const writesAny = ({ proposes: { resources, events } }: Role, isOne: (kind: string) => boolean): boolean =>
+  resources.some(kind => kind === '*' || isOne(kind)) || events.some(event => MEMBERSHIP_EVENTS.has(event))
+
+/** Whether a role manages others, as one that creates machines or admits users does. */
+const managesOthers = (control: Pick<Control, 'roles'>, role: Role): boolean =>
+  writesAny(role, kind => isPrivileged(control, kind))
 
 /**
  * Whether a member may hold a role. One that lets nodes join only works on voters; one that manages machines or users
  * also on members that somebody chose for it.
  */
 export function mayHold (control: Control, role: Role, member: NodeId): boolean {
-  if (!limitsMembers(control) || !writesAny(role, POWERFUL_KINDS) || control.voters.includes(member)) return true
+  if (!limitsMembers(control) || !managesOthers(control, role) || control.voters.includes(member)) return true
   if (role.proposes.events.some(event => MEMBERSHIP_EVENTS.has(event))) return false
   return role.members.length > 0 || role.selector !== undefined
 }
@@ -81,7 +80,7 @@ export const checkVoterOnly = (control: Members, member: NodeId, wish: string): 
 /** @returns why the role on another node does not change anything for a member; null when it may */
 export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string): ErrorDetails | null {
   const role = control.roles.get(id)
-  return role === undefined || !writesAny(role, RESERVED_KINDS)
+  return role === undefined || !writesAny(role, kind => isProtected(control, kind))
     ? null
     : checkVoterOnly(control, asker, `have role ${id} change anything`)
 }
@@ -93,7 +92,7 @@ export function checkAsker (control: Members & Pick<Control, 'roles'>, asker: No
 export function checkRemoteAsker (
   control: Members & Pick<Control, 'roles'>, asker: NodeId, id: string
 ): ErrorDetails | null {
-  const runsMachines = control.roles.get(id)?.observes?.some(kind => POWERFUL_KINDS.has(kind)) === true
+  const runsMachines = control.roles.get(id)?.observes?.some(kind => isPrivileged(control, kind)) === true
   return runsMachines
     ? checkVoterOnly(control, asker, `have role ${id} of another node change anything`)
     : checkAsker(control, asker, id)
@@ -108,9 +107,9 @@ function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now:
     case 'role-update-reported':
     case 'task-begun':
     case 'task-reported': return true
-    case 'resource-created': return mayKeep(control, String(fields['kind']), fields)
+    case 'resource-created':
     case 'resource-changed':
-    case 'resource-removed': return mayKeep(control, control.resources.get(String(fields['id']))?.kind ?? '', fields)
+    case 'resource-removed': return mayKeep(control, { type, body })
     case 'role-wrote': return mayRoleWrite(control, writer, body as Body<'role-wrote'>)
     case 'member-left':
     case 'member-drained': return fields['member'] === writer
@@ -123,23 +122,18 @@ function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now:
 const isName = (key: string): boolean => key.startsWith('name-')
 
 /** A member keeps resources of kinds that no role defines. */
-function mayKeep ({ kinds }: Control, kind: string, fields: Readonly<Record<string, unknown>>): boolean {
-  const { keys = [] } = fields as { readonly keys?: readonly string[] }
-  const isReserved = RESERVED_KINDS.has(kind) || kind === LAST_RUN_KIND || kinds.get(kind)?.role !== undefined
-  return !isReserved && !keys.some(isName)
+function mayKeep (control: Control, entry: Pick<Draft, 'type' | 'body'>): boolean {
+  const { keys = [] } = entry.body as { readonly keys?: readonly string[] }
+  const kind = kindIn(control, entry)
+  const isReserved = isProtected(control, kind) || kind === LAST_RUN_KIND || control.kinds.get(kind)?.role !== undefined
+  return !isReserved && !keys.some(isName) && !touchesAdminKind(control, entry)
 }
 
 /** What a role declares, it may write; whether the member holds the role is checked with every entry. */
 function mayRoleWrite (control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
-  const [role, kind] = [control.roles.get(id), kindOf(control, fact)]
-  if (RIGHTS_KINDS.has(kind) || isInstalled(control, kind)) return false
-  return role === undefined || !POWERFUL_KINDS.has(kind) || mayHold(control, role, writer)
-}
-
-function kindOf ({ resources }: Control, fact: RoleWrite): string {
-  if (fact.type === 'resource-created') return fact.body.kind
-  if (fact.type !== 'resource-changed' && fact.type !== 'resource-removed') return ''
-  return resources.get(fact.body.id)?.kind ?? ''
+  if (touchesAdminKind(control, fact)) return false
+  const role = control.roles.get(id)
+  return role === undefined || !isPrivileged(control, kindIn(control, fact)) || mayHold(control, role, writer)
 }
 
 /**
@@ -152,5 +146,5 @@ function mayTag (control: Control, writer: NodeId, { member, put, drop }: Body<'
   if (own === undefined || member !== writer || own.tags !== undefined || drop.length > 0) return false
   const after = { id: writer, tags: put }
   return now - own.joinedAt < TAGS_MS && ![...control.roles.values()].some(role =>
-    role.holders > 0 && writesAny(role, POWERFUL_KINDS) && !mayRunOn(role, own) && mayRunOn(role, after))
+    role.holders > 0 && managesOthers(control, role) && !mayRunOn(role, own) && mayRunOn(role, after))
 }

@@ -8,6 +8,7 @@
  * Pure.
  */
 import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
+import { declaresRights } from '../access/protected-kinds.ts'
 import { changesNewSetting } from '../cluster/settings.ts'
 import { errorOf } from '../errors.ts'
 import { namesReplaced, returnsUse, setsTags } from '../members/join-tokens.ts'
@@ -37,7 +38,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'returning the use of a token after a failed join', since: '0.1.1', isIn: returnsUse },
   { name: 'limiting what members write', since: '0.1.1', isIn: changesNewSetting },
   { name: 'join tokens with tags', since: '0.1.1', isIn: setsTags },
-  { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced }
+  { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced },
+  { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -5,6 +5,7 @@
  * and is counted, and changes nothing else.
  */
 import type { ClusterId, Epoch, Index, NodeId, Tags, WallMs } from '@hivemind/base'
+import type { Protections } from '../access/protections.ts'
 import type { CronBodies } from '../cron/entries.ts'
 import type { ProcessBodies, ProcessTemplate } from '../processes/entries.ts'
 import type { RoleSource } from '../roles/source.ts'
@@ -87,6 +88,8 @@ export interface RoleSpec {
   readonly processes?: readonly ProcessTemplate[]
   /** Kinds of resources that it defines; absent for none. */
   readonly kinds?: readonly KindSpec[]
+  /** Since 0.1.2; absent for none beyond those of the catalogue. */
+  readonly protects?: Protections
 }
 
 /**
@@ -268,7 +271,7 @@ export interface Envelope<Type extends string = string, Body = unknown> {
   readonly version: number
   /** Random hexadecimal id of the change, returned to the caller. */
   readonly txid: string
-  /** Who made the change: `operator`, `node:<name>`, `client:<text>`, `leader`. */
+  /** Who made the change: `person:ann@a`, `node:a`, `leader`, or `person:ann@b via role:accounts@a`. */
   readonly actor: string
   /** Index or txid of the entry that caused this one; empty for none. */
   readonly cause: string

@@ -123,7 +123,7 @@ export function applyRoleEnabled (
 export const copySpec = (
   {
     version, holders, performs, requires, bootstrapRequires, degraded, watches, publishes, feedKiB, observes, proposes,
-    config, actions, processes, kinds
+    config, actions, processes, kinds, protects
   }: RoleSpec
 ): RoleSpec => ({
   version, holders, degraded, config, performs: [...performs], requires: [...requires],
@@ -137,10 +137,13 @@ export const copySpec = (
   ...observes === undefined ? {} : { observes: [...observes] },
   proposes: { events: [...proposes.events], resources: [...proposes.resources], keys: [...proposes.keys] },
   ...(actions === undefined ? {} : {
-    actions: actions.map(({ name, about, repeatable }) => ({ name, about, repeatable }))
+    actions: actions.map(({ name, about, repeatable, needs }) => ({ name, about, repeatable, ...needs && { needs } }))
   }),
   ...(processes === undefined ? {} : { processes: processes.map(copyTemplate) }),
-  ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) })
+  ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) }),
+  ...(protects === undefined ? {} : {
+    protects: { reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin] }
+  })
 })
 
 const copyTemplate = (

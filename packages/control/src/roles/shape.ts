@@ -58,10 +58,14 @@ const manifest: Shape = {
   },
   config: definition,
   actions: either(exactly(undefined), listOf(shaped(
-    { name, about: shape.bounded(256), repeatable: shape.flag }, 'an action'
+    { name, about: shape.bounded(256), repeatable: shape.flag, needs: either(exactly(undefined), exactly('admin')) },
+    'an action'
   ), LIMITS.roleWordsMax)),
   processes: templates,
-  kinds
+  kinds,
+  protects: either(exactly(undefined), shaped(
+    { reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)) }, 'protected kinds'
+  ))
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }

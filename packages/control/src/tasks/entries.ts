@@ -11,6 +11,8 @@ export interface ActionSpec {
   readonly about: string
   /** Whether an interrupted attempt, whose outcome is unknown, may be repeated automatically. */
   readonly repeatable: boolean
+  /** Since 0.1.2; absent if operators may run it. */
+  readonly needs?: 'admin'
 }
 
 /** The target of a task for any one holder of the role. No member has this id. */

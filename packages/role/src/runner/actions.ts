@@ -3,10 +3,11 @@ import { HivemindError, LIMITS } from '@hivemind/base'
 import type { ActionContext } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
+import type { Origin } from '../protocol.ts'
 import { programmingErrorMessage } from '../source-location.ts'
 
 /** One attempt of an action of a task. */
-export interface ActionRequest {
+export interface ActionRequest extends Origin {
   readonly task: string
   readonly attempt: number
   readonly action: string

@@ -50,3 +50,10 @@ export function askError (error: unknown): HivemindError {
     ? new HivemindError(details)
     : roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
 }
+
+/** Asks and actions that do not say who may use them, as "ask launch". */
+export const undeclaredIn = ({ asks, manifest: { actions } }: Role): string[] => [
+  ...namedAsks(asks).filter(name => asks[name]?.reads === false && asks[name].needs === undefined)
+    .map(name => `ask ${name}`),
+  ...actions.filter(({ needs }) => needs === undefined).map(({ name }) => `action ${name}`)
+]

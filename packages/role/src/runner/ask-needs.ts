@@ -1,6 +1,6 @@
 /** What the context of an ask gets from the agent: less than usual in a dry run, and in place of a holder. */
 import { HivemindError } from '@hivemind/base'
-import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from '../context/batch-writes.ts'
+import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/batch-writes.ts'
 import { roleError } from '../context/context.ts'
 import { EVENTS_REQUEST } from '../context/event-history.ts'
 import { REFRESH_REQUEST } from '../context/refresh.ts'
@@ -8,8 +8,9 @@ import type { ResourceQuery } from '../context/resources.ts'
 import { SECRET_WRITE_REQUEST } from '../context/secret-writes.ts'
 import { SECRET_REQUEST } from '../context/secrets.ts'
 import { SILENCE_REQUEST } from '../context/silence.ts'
+import type { Ask } from '../definition/asks.ts'
 import { errorFrom } from '../errors.ts'
-import type { AskTerms } from '../protocol.ts'
+import type { AskTerms, Origin } from '../protocol.ts'
 import type { LogPosition, ResourceRow, RoleFact } from '../state/state.ts'
 import type { RunnerNeeds } from './runner-needs.ts'
 
@@ -28,21 +29,31 @@ const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST]
 export const needsOfAsk = (needs: RunnerNeeds, caller: AskCaller): RunnerNeeds =>
   caller.standby === true ? standbyNeeds(needs) : caller.dryRun === true ? dryNeeds(needs) : writingNeeds(needs, caller)
 
-const writingNeeds = (needs: RunnerNeeds, { reason, wrote }: AskCaller): RunnerNeeds => ({
+/** All that is written with these names the author and the reason. */
+export const writingNeeds = (
+  needs: RunnerNeeds, { author, reason, wrote }: Origin & Pick<AskCaller, 'wrote'>
+): RunnerNeeds => ({
   ...needs,
   async propose (fact, fence, cause) {
-    const position = await needs.propose(fact, fence, cause, reason)
+    const position = await needs.propose(fact, fence, cause, { author, reason })
     wrote?.(position)
     return position
   },
   async request (name, input, fence) {
-    if (name !== BATCH_REQUEST) return await needs.request(name, input, fence)
-    const answer = await needs.request(name, { ...input as BatchInput, reason }, fence) as BatchAnswer
-    const last = answer.findLast(result => 'index' in result)
+    const answer = await needs.request(name, input, fence, { author, reason })
+    const last = name === BATCH_REQUEST ? (answer as BatchAnswer).findLast(result => 'index' in result) : undefined
     if (last !== undefined) wrote?.(last)
     return answer
   }
 })
+
+/** Tell the agent, for its audit log, that an ask begins. Nothing of the input is told unless the ask says what. */
+export function auditAsk (
+  { emit }: RunnerNeeds, name: string, { reads, audit }: Ask, input: never, { author, reason, dryRun }: AskCaller
+): void {
+  if (reads || audit === false || author === undefined || dryRun === true) return
+  emit({ type: 'asked', ask: name, about: String(audit?.(input) ?? '').slice(0, 256), author, reason })
+}
 
 /** A dry run reads the resources that it has written. The log has none of them, so only the first write is checked. */
 function dryNeeds (needs: RunnerNeeds): RunnerNeeds {

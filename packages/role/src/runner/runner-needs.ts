@@ -1,4 +1,5 @@
 /** What the runner needs from the role's process or the test harness, and what it gets with each state. */
+import type { Origin } from '../protocol.ts'
 import type { Cluster, LogPosition, RoleFact, Self } from '../state/state.ts'
 import type { LastRuns } from './last-runs.ts'
 import type { Lease } from './lease.ts'
@@ -10,6 +11,8 @@ export type RunnerEvent =
   | { readonly type: 'health', readonly problem: string | null }
   /** Something that runs at times has failed, or succeeded after that. */
   | { readonly type: 'ran', readonly name: string, readonly problem: string | null, readonly at?: string }
+  /** An ask that changes something begins. */
+  | Origin & { readonly type: 'asked', readonly ask: string, readonly about: string }
   | { readonly type: 'report', readonly text: string }
   | {
       readonly type: 'log'
@@ -24,11 +27,11 @@ export interface RunnerNeeds {
   readonly config: unknown
   readonly lease: Pick<Lease, 'leftMs' | 'waitFor' | 'guard'>
   /** Write to the log. @returns when `apply` and `update` were called with what was written */
-  readonly propose: (fact: RoleFact, fence: number, cause: string, reason?: string) => Promise<LogPosition>
+  readonly propose: (fact: RoleFact, fence: number, cause: string, origin?: Origin) => Promise<LogPosition>
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
   readonly observe: (seen: Readonly<Record<string, unknown>>) => void
   /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
-  readonly request: (name: string, input: unknown, fence: number) => Promise<unknown>
+  readonly request: (name: string, input: unknown, fence: number, origin?: Origin) => Promise<unknown>
   readonly emit: (said: RunnerEvent) => void
   /** Absent where nothing runs at its times, but only when it is called. */
   readonly lastRuns?: LastRuns

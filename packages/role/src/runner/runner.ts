@@ -15,7 +15,7 @@ import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
 import { askError, checkAsk } from './ask-checks.ts'
-import { type AskCaller, needsOfAsk } from './ask-needs.ts'
+import { type AskCaller, auditAsk, needsOfAsk, writingNeeds } from './ask-needs.ts'
 import type { RunnerInput, RunnerNeeds } from './runner-needs.ts'
 import { Alarm } from './timers.ts'
 import { Timetable } from './timetable.ts'
@@ -161,6 +161,7 @@ export class Runner {
     const signal = AbortSignal.any([this.signal, caller.signal])
     const context = this.#context(state, signal, { view, needs: needsOfAsk(this.#needs, caller) })
     try {
+      auditAsk(this.#needs, name, ask, input, caller)
       return await ask.answer(input, Object.assign(context, { dryRun, isHolder: !standby }))
     } catch (error) { throw askError(error) }
   }
@@ -175,7 +176,7 @@ export class Runner {
     const input = this.#input
     if (input === null) return interrupted('the role is not held here')
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
-    const context = this.#context(input, signal, { cause: `task ${act.task}` })
+    const context = this.#context(input, signal, { cause: `task ${act.task}`, needs: writingNeeds(this.#needs, act) })
     const acting = runAction(this.#role, act, Object.assign(context, { task: act.task, attempt: act.attempt }))
     this.#actions.add(acting)
     return await acting.finally(() => this.#actions.delete(acting))

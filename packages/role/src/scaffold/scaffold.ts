@@ -64,8 +64,8 @@ export const role = defineRole({
   // Actions for tasks: hivemind task run ${name} count
   actions: {
     count: {
-      about: 'counts its files',
-      input: z.object({}),
+      about: 'counts its files', input: z.object({}),
+      needs: 'operator', // or 'admin', if it runs a program or reads a path that the caller names
       run: async (_, { config }) => ({ files: (await readdir(config.directory)).length })
     }
   }

@@ -1,9 +1,19 @@
 /** The route that says who the caller is, and what is allowed. It decides as the routes themselves do. */
+
 import { type CallerAccess, PATHS, permissionOf, type RouteName, readAccessToken } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { type Control, checkVoterOnly, checkWriter, readToken, TOKEN_KIND } from '@hivemind/control'
+import {
+  type Control,
+  checkAsker,
+  checkVoterOnly,
+  checkWriter,
+  fenceOf,
+  readToken,
+  TOKEN_KIND
+} from '@hivemind/control'
+import { missingRight } from '@hivemind/role/protocol'
 import type { Caller } from '../authentication.ts'
-import { checkAccess, checkDraft } from '../authorisation.ts'
+import { askerOf, checkAccess, checkDraft } from '../authorisation.ts'
 import { type Call, type Handler, one, timeText } from '../service.ts'
 import { holderHere } from '../token-authority.ts'
 import { draft } from '../write-commands.ts'
@@ -39,6 +49,8 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
   const { caller, node } = call
   try {
     check(call, caller, route)
+    const { needs } = call.query
+    if (route === 'role-ask' && needs !== undefined) return decideAsk(call, needs)
     const denied = PATHS[route].access === 'write' && !OWN.has(route) ? deniedHere(call, route) : null
     if (denied === null) return { allowed: true, reason: `${caller.actor} has the permission ${caller.permission}` }
     const holder = holderHere(node, caller.token)
@@ -49,6 +61,22 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
     if (error instanceof HivemindError) return { allowed: false, reason: error.message }
     throw error
   }
+}
+
+function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
+  const { caller: { actor, token }, node, query: { role = '', ownNode } } = call
+  const [control, { self, name }] = [node.control(), node.view()]
+  const { permission, isLocal: isRoot = false } = askerOf(call)
+  const isDelegated = token !== '' && checkAsker(control, self, role) !== null
+  const isLocal = isRoot && !isDelegated && fenceOf(control, role, self) !== null
+  const declared = { needs, ownNode: ownNode === 'true' }
+  const missing = missingRight(declared, { permission, isLocal })
+  const who = isRoot && token === '' && permission === 'viewer'
+    ? `${name} does not vote, and ${actor} is not signed in`
+    : `${actor} has the permission ${permission}`
+  if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}` }
+  const isByPermission = missingRight(declared, { permission }) === null
+  return { allowed: true, reason: isByPermission ? who : `${actor} may on this node, ${name}` }
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */

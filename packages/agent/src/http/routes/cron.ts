@@ -22,12 +22,13 @@ export const showJob: Handler<'cron-show'> = async call =>
   one(call, 'CronJob', await jobOf(call, await findJob(call, call.params.name), SHOWN_RUNS))
 
 export const addJob: Handler<'cron-add'> = async call => {
-  const { name: id, schedule, zone, catchUp, overlaps, jitterMs, task, reason } = call.body
+  const { name: id, schedule, zone, catchUp: missed, overlaps, jitterMs, task, reason } = call.body
   const [next = null] = await call.node.nextRuns({ schedule, zone, paused: false, tickedAt: wallMs(0) }, 1)
   const { role, action, input, any, queue, holds, tries, selector } = task
+  if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
   const members = await Promise.all(task.members.map(async name => (await memberNamed(call, name)).id))
   const fact = {
-    id, schedule, zone, catchUp, overlaps, jitterMs,
+    id, schedule, zone, catchUp: missed, overlaps, jitterMs,
     task: {
       role, action, input, members: any ? [] : [...new Set(members)], any, queue, holds, triesMax: tries,
       ...selector === '' ? {} : { selector }

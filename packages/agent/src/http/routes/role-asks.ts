@@ -69,7 +69,7 @@ async function answer (call: AnyCall, request: Request) {
 
 async function partsOf (call: AnyCall, { on, ...request }: Request, signal: AbortSignal): Promise<Parts> {
   const { node, deadlineMs, params: { name: role, ask } } = call
-  const input = { role, ask, ...request, asker: askerOf(call) }
+  const input = { role, ask, ...request, asker: askerOf(call), author: call.caller.actor }
   const name = request.reason === undefined && request.dryRun !== true ? 'role-ask' : ASK_WITH_TERMS
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()

@@ -1,7 +1,7 @@
 /** The nodes of a role: chosen by name and tags when it is enabled, and fewer when it is disabled on one. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
-import { type EntryBodies, type Placement, type Role, runsOn } from '@hivemind/control'
+import { type EntryBodies, everyoneRuns, type Placement, type Role, runsOn } from '@hivemind/control'
 import type { Call } from '../service.ts'
 import { catchUp, memberNamed } from '../write-commands.ts'
 
@@ -21,7 +21,8 @@ export async function choosePlacement (call: Call<'role-enable'>): Promise<Place
   const selector = parseSelector(text)
   await catchUp(call)
   if (selector.length === 0) return { members: [...new Set(members)] }
-  if (names.length === 0 && call.node.view().heldBack.length === 0) return { members: [], selector: text.trim() }
+  if (names.length === 0 && everyoneRuns(call.node.control(), '0.1.1'))
+    return { members: [], selector: text.trim() }
   const found = [...call.node.control().members.values()]
     .filter(({ id, tags = {} }) => (members.length === 0 || members.includes(id)) && selects(selector, tags))
   if (found.length > 0) return { members: found.map(({ id }) => id) }

@@ -137,16 +137,16 @@ export const decideUpdate: Handler<'role-update-decide'> = async call => {
 /** Fields of the manifest that are compared with the log. `config` includes the defaults that the code fills in. */
 const COMPARED = [
   'holders', 'performs', 'requires', 'bootstrapRequires', 'degraded', 'watches', 'publishes', 'feedKiB', 'observes',
-  'proposes', 'config', 'actions', 'processes', 'kinds'
+  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects'
 ] as const
 
 export const describeEnabled: Handler<'role-describe'> = async call => {
   if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
   const role = requireRole(call, call.params.name)
-  const { fits, ...found } = await call.node.examineRole(role)
+  const { fits, undeclared, ...found } = await call.node.examineRole(role)
   return one(call, 'RoleDescribed', {
     name: found.name, version: found.version, enabled: role.version,
-    fits,
+    fits, undeclared: [...undeclared],
     differs: COMPARED.filter(part => canonical(found[part] ?? null) !== canonical(role[part] ?? null))
   })
 }
@@ -176,7 +176,7 @@ function roleOf ({ node }: Pick<AnyCall, 'node'>, role: Role): Shown {
   const control = node.control()
   const {
     id: name, members, update, previous, changedAt, grantedIndex: _granted, watches: _watches, publishes: _publishes,
-    feedKiB: _sizes, observes = [], proposes: _proposes, processes = [], kinds = [], ...rest
+    feedKiB: _sizes, observes = [], proposes: _proposes, protects: _protects, processes = [], kinds = [], ...rest
   } = role
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   const holders = role.holders > 0

@@ -79,6 +79,7 @@ async function waitForProgress (call: Call<'task-show'>, id: string, open: numbe
 
 export const addTask: Handler<'task-add'> = async call => {
   const { id = `T${randomBytes(5).toString('hex')}`, role, action, input, any, queue, holds, tries, reason } = call.body
+  if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
   const members = any ? [] : await selectMembers(call, role)
   const fact: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
   const written = await proposeRepeatable(call, draft(call, 'task-added', fact, { reason }), 'HIVE_TASK_TAKEN', () => {
@@ -114,6 +115,7 @@ async function selectMembers (call: Call<'task-add'>, role: string): Promise<rea
 
 export const retryTask: Handler<'task-retry'> = async call => {
   const { id } = call.params
+  if (!call.node.control().tasks.has(id)) await catchUp(call)
   const written = await proposeOne(call, draft(call, 'task-retried', { task: id }, { reason: call.body.reason }))
   return await answerWith(call, 'TaskRetried', written, id)
 }

@@ -3,7 +3,9 @@ import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import {
   type Asker, type AskTerms, END_STREAM, type LogPosition, NEXT_VALUES, PERMISSIONS, roleErrorOf, type StreamPage
 } from '@hivemind/role/protocol'
+import type { AuditLog } from '../../audit/audit-log.ts'
 import type { CallHandler } from '../../calls/peer-calls.ts'
+import { authorAt, callerIn } from '../authors.ts'
 
 /** A request to a role. */
 export interface RoleAsk extends AskTerms {
@@ -71,38 +73,50 @@ export async function * answerHere (
 /** Names of requests that roles define. Others are the agent's own. */
 const ASK = /^[a-z][a-z0-9-]{0,62}$/
 
-/** Why another node may not do something here; null when it may. */
-export interface Denials {
-  /** Have a role change anything. */
+export interface AskGuard {
+  /** Why another node may not have a role change anything here; null when it may. */
   readonly ofRole: (from: NodeId, role: string) => ErrorDetails | null
-  /** Speak for operators and admins. */
+  /** Why a node may not speak for operators and admins; null when it may. */
   readonly ofRights: (from: NodeId) => ErrorDetails | null
+  readonly nameOf: (node: NodeId) => string
+  readonly audit: Pick<AuditLog, 'record'>
 }
 
 /** Answer the call `role-ask`. That of another agent is not trusted to be well-formed. */
 export const answerAsks = (
-  askProcess: AskProcess, self: NodeId, denials: Denials
+  askProcess: AskProcess, self: NodeId, guard: AskGuard
 ): CallHandler => async function * (given, from, signal) {
   const request = readAsk(given)
   const isOwn = from === self
-  const denied = isOwn || request.readsOnly ? null : denials.ofRole(from, request.role)
-  const untrusted = denials.ofRights(from)
+  const denied = isOwn || request.readsOnly ? null : guard.ofRole(from, request.role)
+  const untrusted = guard.ofRights(from)
   // Root on another node is not root here, and only a voter's word about its caller counts.
   const asker = isOwn ? request.asker : { permission: untrusted === null ? request.asker.permission : 'viewer' }
+  const author = authorAt(request.author ?? 'unknown', guard.nameOf(from))
+  const readsOnly = request.readsOnly || denied !== null
   try {
-    yield * answerHere(askProcess, { ...request, asker, readsOnly: request.readsOnly || denied !== null }, signal)
+    yield * answerHere(askProcess, { ...request, asker, author, readsOnly }, signal)
   } catch (error) {
-    // With HIVE_WRITE_DENIED, the other node has a voter try it for a caller who is signed in.
-    const { code = '' } = error instanceof HivemindError ? error : {}
-    const isForNode = code === 'HIVE_ROLE_FORBIDDEN' && asker.permission === 'viewer' && untrusted !== null
-    const reason = code === 'HIVE_ROLE_ASK' ? denied
-      : isForNode ? { ...untrusted, message: `${untrusted.message}: ${(error as Error).message}` } : null
-    throw reason === null ? error : new HivemindError(reason, { cause: error })
+    const denial = denialOf(error, denied, asker.permission === 'viewer' ? untrusted : null)
+    if (denial === null) throw error
+    const object = `${request.role.slice(0, 64)} ${request.ask}`
+    guard.audit.record({ event: 'role-refused', ...callerIn(author), object, code: denial.code })
+    throw new HivemindError(denial, { cause: error })
   }
 }
 
+/**
+ * What the caller is told when it may not send an ask; null for other errors. With HIVE_WRITE_DENIED, its node has a
+ * voter try it for a caller who is signed in.
+ */
+function denialOf (error: unknown, denied: ErrorDetails | null, untrusted: ErrorDetails | null): ErrorDetails | null {
+  if (!(error instanceof HivemindError)) return null
+  if (error.code !== 'HIVE_ROLE_FORBIDDEN') return error.code === 'HIVE_ROLE_ASK' ? denied : null
+  return untrusted === null ? error.details : { ...untrusted, message: `${untrusted.message}: ${error.message}` }
+}
+
 function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
-  const { role, ask, input, readsOnly, passedOn, deadlineMs, asker, reason, dryRun } =
+  const { role, ask, input, readsOnly, passedOn, deadlineMs, asker, author, reason, dryRun } =
     (given ?? {}) as Partial<Record<string, unknown>>
   if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))
@@ -110,8 +124,15 @@ function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
   // Agents of 0.1.1 name no permission: their callers who may write are operators at least.
   const permission = PERMISSIONS.find(one => one === named) ?? (readsOnly === false ? 'operator' : 'viewer')
   return {
-    role, ask, input, deadlineMs: Number(deadlineMs), readsOnly: readsOnly !== false, passedOn: passedOn === true,
-    asker: { permission, isLocal: isLocal === true }, dryRun: dryRun === true,
+    role,
+    ask,
+    input,
+    deadlineMs: Number(deadlineMs),
+    readsOnly: readsOnly !== false,
+    passedOn: passedOn === true,
+    asker: { permission, isLocal: isLocal === true },
+    dryRun: dryRun === true,
+    author: typeof author === 'string' ? author : undefined,
     reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
   }
 }

@@ -7,7 +7,7 @@ import { LIST_COMMANDS } from '@hivemind/role/protocol'
 import type { CallHandler } from '../../calls/peer-calls.ts'
 import type { Roles } from '../roles.ts'
 import { parseFacts } from '../state-updates.ts'
-import { answerAsks } from './answers.ts'
+import { type AskGuard, answerAsks } from './answers.ts'
 import { ASK_WITH_TERMS } from './call-names.ts'
 
 interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
@@ -23,18 +23,20 @@ export interface HandlerNeeds {
   /** Facts that this node publishes on a topic; null for none. */
   readonly ownFacts: (topic: string) => Pick<Contents, 'at' | 'facts'> | null
   readonly self: NodeId
+  readonly audit: AskGuard['audit']
   readonly control: () => Readonly<Control>
 }
 
 const LIST_MS = 5_000
 
-const askHandler = ({ roles, self, control }: HandlerNeeds): CallHandler => answerAsks(
+const askHandler = ({ roles, self, control, audit }: HandlerNeeds): CallHandler => answerAsks(
   async ({ role, ask, input, deadlineMs, ...terms }) =>
     await (await roles()).ask(role, ask, input, terms.readsOnly, deadlineMs, terms),
   self, // What a role on this node writes for its own callers is checked by the leader.
   {
     ofRole: (from, role) => checkRemoteAsker(control(), from, role),
-    ofRights: from => checkVoterOnly(control(), from, 'ask for that without a token')
+    ofRights: from => checkVoterOnly(control(), from, 'ask for that without a token'),
+    nameOf: node => control().members.get(node)?.name ?? node, audit
   }
 )
 

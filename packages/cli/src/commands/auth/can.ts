@@ -1,8 +1,12 @@
 /** `hivemind auth whoami` and `hivemind auth can VERB OBJECT`. */
 import { type CallerAccess, type Client, PATHS, type RouteName } from '@hivemind/api'
-import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { BUILT_IN_COMMANDS, EXIT, type HivemindError } from '@hivemind/base'
+import { permissionText } from '@hivemind/catalogue'
+import { commandsUnder } from '../../framework/catalogue.ts'
+import { type AnyCommand, defineCommand } from '../../framework/command.ts'
+import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
+import { allTeamCommands } from '../../framework/roles/team-commands.ts'
 import { ageText, fields, showReply } from '../../output/reply.ts'
 
 export const authWhoami = defineCommand({
@@ -38,14 +42,36 @@ export const authCan = defineCommand({
   ],
   options: {},
   async run ({ operands: [verb = '', object = ''] }, context) {
-    const query = routeOf(verb.toLowerCase(), object.toLowerCase())
+    const command = await roleCommand(verb.toLowerCase(), object.toLowerCase(), context)
+    const query = command === undefined ? routeOf(verb.toLowerCase(), object.toLowerCase()) : queryOf(command)
     const client: Client = await context.client()
-    const reply = await client.call('access-show', { query })
+    const reply = await client.call('access-show', { query }).catch(async (error: unknown) => {
+      // Agents of 0.1.1 know no permissions of asks, and let operators send all.
+      if (!('needs' in query) || (error as HivemindError).code !== 'HIVE_API_BAD_REQUEST') throw error
+      return await client.call('access-show', { query: { route: query.route } })
+    })
     const { allowed, reason } = reply.item.decision ?? { allowed: false, reason: 'the agent did not decide' }
-    showReply(context, reply, () => `${allowed ? 'yes' : 'no'}: ${reason}`)
+    const note = allowed && command?.permission?.stricter !== undefined
+      ? `\npermission: ${permissionText(command.permission)}`
+      : ''
+    showReply(context, reply, () => `${allowed ? 'yes' : 'no'}: ${reason}${note}`)
     return allowed ? EXIT.ok : EXIT.permission
   }
 })
+
+/** The command of these words, if a role answers it. That of a team comes first, as when it is run. */
+async function roleCommand (verb: string, object: string, context: Context): Promise<AnyCommand | undefined> {
+  const team = BUILT_IN_COMMANDS.includes(object) ? [] : await allTeamCommands(context.globals, context.io)
+  return [...team, ...await commandsUnder(object)]
+    .find(({ name, role, permission }) => name === `${object} ${verb}` && (role ?? permission) !== undefined)
+}
+
+function queryOf ({ permission }: AnyCommand) {
+  if (permission === undefined) return { route: 'role-ask' } as const
+  const { role, needs, ownNode = false } = permission
+  if (needs === 'viewer') return { route: 'role-look' } as const
+  return { route: 'role-ask', role, needs, ownNode: `${ownNode}` } as const
+}
 
 /** Nouns of commands whose routes have another one. */
 const NOUNS: Readonly<Record<string, string>> = {

@@ -1,5 +1,6 @@
 /** `hivemind dns resync`. */
 import { EXIT } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
 import { askRole, type DnsZones } from '../../agent/role-queries.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { showReply } from '../../output/reply.ts'
@@ -10,6 +11,7 @@ export const dnsResync = defineCommand({
   details: 'The name servers sync with each other every few seconds without this command. Use it when a secondary ' +
     'has a wrong copy.',
   examples: ['hivemind dns resync'],
+  permission: shippedPermission('dns', 'resync'),
   operands: [],
   options: {},
   async run (_given, context) {

@@ -29,7 +29,7 @@ const kindChecks = ({ kinds }: Role): Row[] => kinds.length === 0 ? [] : [[
 /** The code on this node: manifest, handshake, settings and version. */
 function codeChecks (role: Role, examined: Examined): Row[] {
   if ('code' in examined) return [['code', 'failing', `${examined.code}: ${examined.message}`, examined.hint]]
-  const { name, version, fits, differs } = examined
+  const { name, version, fits, differs, undeclared } = examined
   return [
     ['code', 'ok', `${role.source.at} works with this agent and accepts its settings`],
     [
@@ -42,9 +42,18 @@ function codeChecks (role: Role, examined: Examined): Row[] {
         ? 'matches the enabled version'
         : `differs from the enabled version: ${differs.join(', ')}`,
       `Update it with: hivemind role update ${role.name}.`
-    ]
+    ],
+    ...undeclared === undefined ? [] : [permissionCheck(undeclared)]
   ]
 }
+
+export const undeclaredText = (undeclared: readonly string[]): string =>
+  `no permission is declared for ${undeclared.join(', ')}: any node may send such an ask, any operator run an action`
+export const DECLARE = "Give each one needs: 'operator', or 'admin' if it runs a program or reads a path."
+
+const permissionCheck = (undeclared: readonly string[]): Row => undeclared.length === 0
+  ? ['permissions', 'ok', 'all asks and actions say who may use them']
+  : ['permissions', 'warning', undeclaredText(undeclared), DECLARE]
 
 /** Required capabilities, holders, and a running update. */
 function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, update }: Role): Row[] {

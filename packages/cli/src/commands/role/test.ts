@@ -5,11 +5,13 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { temporaryDirectory } from '../../framework/temporary-directory.ts'
 import { renderTable } from '../../output/table.ts'
+import { DECLARE, undeclaredText } from './role-checks.ts'
 import { roleTool } from './role-tool.ts'
 
 interface RoleTestResult {
   readonly name: string
   readonly version: string
+  readonly undeclared: readonly string[]
   readonly findings: ReadonlyArray<{
     readonly check: string
     readonly sample: number
@@ -58,6 +60,7 @@ export const roleTest = defineCommand({
           style
         )
     })
+    if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
     return item.findings.every(({ ok }) => ok) ? EXIT.ok : EXIT.partial
   }
 })

@@ -1,5 +1,6 @@
 /** `hivemind service register NAME`. */
 import { EXIT, parseJson } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
 import { parseProbe } from '@hivemind/system'
 import { askRole, type CheckDefinition } from '../../agent/role-queries.ts'
 import { defineCommand } from '../../framework/command.ts'
@@ -17,6 +18,7 @@ export const serviceRegister = defineCommand({
     'hivemind service register db --port 5432 --check tcp:5432 --interval 2s --tags primary',
     'hivemind service register queue --port 5672 --address 10.0.0.7 --check \'["/usr/bin/queue-ready","--quiet"]\''
   ],
+  permission: shippedPermission('host', 'register'),
   operands: [{ name: 'NAME', about: 'Name of the service, a DNS label.' }],
   options: {
     port: { kind: 'count', minimum: 1, value: 'PORT', about: 'Port of the service. Required.' },

@@ -30,7 +30,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
   const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
   return {
-    name, about, role, permission: commandPermission(command), ...details !== undefined && { details },
+    name, about, role, permission: commandPermission(role, command), ...details !== undefined && { details },
     examples: examples.length > 0 ? examples : [`hivemind ${name}`],
     operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
     options: { ...listed, ...standard },

@@ -1,0 +1,7 @@
+/** Kinds that not everybody may write, as a manifest declares them. protected-kinds.ts says what follows. */
+export interface Protections {
+  readonly reserved: readonly string[]
+  readonly privileged: readonly string[]
+  /** Kinds, or fields of them such as `pool.image`. */
+  readonly admin: readonly string[]
+}

@@ -1,0 +1,8 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { Protections } from '../access/protections.ts'
+
+export const SHIPPED_PROTECTIONS: Protections = {
+  reserved: ["address","certificate","dns-record","network","network-address","route","spending"],
+  privileged: ["fence","machine","pool","ssh-usage","user","vm"],
+  admin: ["image.format","image.parameters","image.sha256","package","pool.image","pool.provider","vm.command","vm.environment","vm.userData"]
+}
