@@ -35,7 +35,7 @@ export const role = defineRole({
     launch: defineAsk(z.object({ name: z.string().describe('Name of a rocket.') }), async function * ({ name }) {
       for (const count of [3, 2, 1]) yield count
       yield name + ' has left'
-    })
+    }, { needs: 'operator' })
   },
 
   commands: {

@@ -30,9 +30,11 @@ export class RoleSecrets {
     'secret-write': async (caller, input) => await this.#write(caller, readWrite(input))
   }
 
-  async #write ({ role: { id: role }, fence }: RoleCaller, { name, value, roles: readers }: Write): Promise<void> {
+  async #write (
+    { role: { id: role }, fence, author, reason }: RoleCaller, { name, value, roles: readers }: Write
+  ): Promise<void> {
     const index = this.#needs.control().appliedIndex
-    const written = await this.#needs.writeSecret({ role, fence, name, value, readers, index })
+    const written = await this.#needs.writeSecret({ role, fence, name, value, readers, index, author, reason })
     // The role knows what it wrote, so that is no change.
     const told = this.#told.get(role)
     if (told?.has(name) === true) told.set(name, { index: value === null ? 0 : written.index, value })

@@ -10,11 +10,13 @@ import {
 } from '@hivemind/control'
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
+import { actorFor } from '../roles/authors.ts'
 import { keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
 import { decodeRecoveryKey, encodeRecoveryKey } from './recovery-key.ts'
 import type {
-  SecretRead, SecretReadRequest, SecretRotated, SecretSetRequest, SecretWriteRequest, SecretWritten, VoterRequests
+  ChangeNote, SecretRead, SecretReadRequest, SecretRotated, SecretSetRequest, SecretWriteRequest, SecretWritten,
+  VoterRequests
 } from './voter-requests.ts'
 
 export interface SecretsNeeds extends KeyExchangeNeeds {
@@ -41,7 +43,7 @@ export class Secrets implements VoterRequests {
   async set (request: SecretSetRequest): Promise<SecretWritten> { return await this.#set(request, () => {}) }
 
   /** @param check - throws when the present state does not permit it */
-  async #set ({ name, value, roles, reason }: SecretSetRequest, check: () => void): Promise<SecretWritten> {
+  async #set ({ name, value, roles, ...note }: SecretSetRequest, check: () => void): Promise<SecretWritten> {
     let recoveryKey: string | null = null
     for (let tries = 1; ; tries++) {
       await this.#catchUp()
@@ -50,12 +52,12 @@ export class Secrets implements VoterRequests {
       if (before === undefined && value === null) throw unknown(name)
       const from = before?.version ?? 0
       const bytes = value === null ? await this.#open(before as Secret) : Buffer.from(value, 'base64')
-      const present = await this.#presentKey() // Last: only a successful answer shows a new recovery key.
+      const present = await this.#presentKey(note) // Last: only a successful answer shows a new recovery key.
       recoveryKey ??= present.recoveryKey
       const key = keyId(present.key)
       const sealed = seal(present.key, bytes, { name, version: from + 1 })
       const body = { name, from, roles: roles ?? before?.roles ?? [], key, sealed }
-      const result = await this.#propose('secret-set', body, reason)
+      const result = await this.#propose('secret-set', body, note)
       if (result.type === 'applied') {
         const { index, term, epoch, txid } = result
         return { index, term, epoch, txid, name, version: from + 1, recoveryKey }
@@ -65,13 +67,13 @@ export class Secrets implements VoterRequests {
   }
 
   /** Make a new key, and encrypt all secrets with it. */
-  async rotate ({ reason }: { readonly reason: string }): Promise<SecretRotated> {
+  async rotate (note: ChangeNote): Promise<SecretRotated> {
     await this.#catchUp()
-    const key = await this.#replaceKey(reason)
+    const key = await this.#replaceKey(note)
     const unreadable: string[] = []
     const left: string[] = []
     for (const { id } of [...this.#needs.control().secrets.values()]) {
-      const outcome = await this.#reseal(id, key, reason)
+      const outcome = await this.#reseal(id, key, note)
       if (outcome === 'locked') unreadable.push(id)
       if (outcome === 'failed') left.push(id)
     }
@@ -79,14 +81,14 @@ export class Secrets implements VoterRequests {
     return { index, secrets: secrets.size, unreadable, left, recoveryKey: encodeRecoveryKey(key) }
   }
 
-  async #reseal (name: string, key: Buffer, reason: string): Promise<'done' | 'locked' | 'failed'> {
+  async #reseal (name: string, key: Buffer, note: ChangeNote): Promise<'done' | 'locked' | 'failed'> {
     const secret = this.#needs.control().secrets.get(name)
     if (secret === undefined || secret.key === keyId(key)) return 'done' // Changed in the meantime.
     const { version } = secret
     const value = await this.#open(secret).catch(() => null)
     if (value === null) return 'locked'
     const body = { name, version, key: keyId(key), sealed: seal(key, value, { name, version }) }
-    const result = await this.#propose('secret-resealed', body, reason)
+    const result = await this.#propose('secret-resealed', body, note)
     return result.type === 'applied' || result.error.code === 'HIVE_SECRET_CHANGED' ? 'done' : 'failed'
   }
 
@@ -131,17 +133,20 @@ export class Secrets implements VoterRequests {
 
   /** Write a secret of a role that works on a node, with the name of the role in front; null removes it. */
   async write (
-    { role, fence, name, value, readers }: SecretWriteRequest,
+    { role, fence, name, value, readers, author, reason }: SecretWriteRequest,
     from: NodeId
   ): Promise<{ readonly index: number }> {
-    const { control } = this.#needs
+    const { control, self } = this.#needs
     const check = (): void => {
       if (!name.startsWith(`${role}.`)) throw denied(`role ${role} may not write ${name}`)
       if (fenceOf(control(), role, from) !== fence) throw denied(`${from} does not hold role ${role}`)
     }
-    const reason = `role ${role}`
+    const nameOf = (node: NodeId): string => control().members.get(node)?.name ?? node
+    const writer = `role:${role}@${nameOf(from)}`
+    const actor = actorFor(author, from === self ? writer : actorFor(writer, `voter@${nameOf(self)}`))
+    const note = { actor, reason: reason || `role ${role}` }
     if (value !== null) {
-      const { index, recoveryKey } = await this.#set({ name, value, roles: readers, reason }, check)
+      const { index, recoveryKey } = await this.#set({ name, value, roles: readers, ...note }, check)
       if (recoveryKey !== null)
         this.#needs.log.warn({}, 'secrets have a key now: hivemind secret rotate shows one to keep')
       return { index }
@@ -150,7 +155,7 @@ export class Secrets implements VoterRequests {
     check()
     const secret = control().secrets.get(name)
     if (secret === undefined) return { index: 0 }
-    const result = await this.#propose('secret-removed', { name, from: secret.version }, reason)
+    const result = await this.#propose('secret-removed', { name, from: secret.version }, note)
     if (result.type === 'refused') throw new HivemindError(result.error)
     return { index: result.index }
   }
@@ -163,7 +168,7 @@ export class Secrets implements VoterRequests {
   }
 
   /** The key for new values. The first one, or one that replaces a lost one, is made now. */
-  async #presentKey (): Promise<{ readonly key: Buffer, readonly recoveryKey: string | null }> {
+  async #presentKey (note: ChangeNote): Promise<{ readonly key: Buffer, readonly recoveryKey: string | null }> {
     const { control, keyring } = this.#needs
     const id = presentSecretKey(control())
     if (id !== '' || keyring.newest === '') {
@@ -173,20 +178,20 @@ export class Secrets implements VoterRequests {
     }
     const known = keyring.get(id === '' ? keyring.newest : id)
     if (known !== undefined && id !== '') return { key: known, recoveryKey: null }
-    const key = await this.#replaceKey('', known)
+    const key = await this.#replaceKey({ ...note, reason: '' }, known)
     return { key, recoveryKey: encodeRecoveryKey(key) }
   }
 
   /** Write to the log that another key is used from now on. @returns the key */
-  async #replaceKey (reason: string, known?: Buffer): Promise<Buffer> {
+  async #replaceKey (note: ChangeNote, known?: Buffer): Promise<Buffer> {
     const { control } = this.#needs
     const from = presentSecretKey(control())
-    const check = precheck(control(), draftOf('secret-key-changed', { key: '0'.repeat(32), from }, reason))
+    const check = precheck(control(), draftOf('secret-key-changed', { key: '0'.repeat(32), from }, note))
     if (check !== null) throw new HivemindError(check) // Before other voters are bothered, which may be too old.
     const key = known ?? await this.keys.create()
     if (known !== undefined && !await this.keys.share([keyId(known)]))
       throw locked('the first key did not reach a majority of the voters')
-    const result = await this.#propose('secret-key-changed', { key: keyId(key), from }, reason)
+    const result = await this.#propose('secret-key-changed', { key: keyId(key), from }, note)
     if (result.type === 'refused') throw new HivemindError(result.error)
     return key
   }
@@ -203,10 +208,10 @@ export class Secrets implements VoterRequests {
 
   /** Write an entry, and wait until it is applied here. */
   async #propose<Type extends keyof EntryBodies> (
-    type: Type, body: EntryBodies[Type], reason: string
+    type: Type, body: EntryBodies[Type], note: ChangeNote
   ): Promise<ProposeResult> {
     const { request, catchUp } = this.#needs
-    const answer = await request({ type: 'propose', drafts: [draftOf(type, body, reason)] }, WRITE_MS)
+    const answer = await request({ type: 'propose', drafts: [draftOf(type, body, note)] }, WRITE_MS)
     if (answer.type === 'refused') return { type: 'refused', error: answer.error }
     invariant(answer.type === 'proposed' && answer.results[0] !== undefined, 'one draft has one result')
     await catchUp(CATCH_UP_MS)
@@ -214,8 +219,10 @@ export class Secrets implements VoterRequests {
   }
 }
 
-const draftOf = <Type extends keyof EntryBodies>(type: Type, body: EntryBodies[Type], reason: string) => ({
-  type, version: 1, txid: randomBytes(16).toString('hex'), actor: 'operator', cause: '', reason, trace: '', session: '',
+const draftOf = <Type extends keyof EntryBodies>(
+  type: Type, body: EntryBodies[Type], { actor = 'operator', reason }: ChangeNote
+) => ({
+  type, version: 1, txid: randomBytes(16).toString('hex'), actor, cause: '', reason, trace: '', session: '',
   sequence: 0, body
 })
 

@@ -3,18 +3,21 @@
  */
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, checkVoterOnly } from '@hivemind/control'
+import type { Origin } from '@hivemind/role/protocol'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { askVoters } from '../calls/voter-calls.ts'
 import { errorOf } from '../errors.ts'
 
+/** What the entries of a request say. Agents of 0.1.1 name no actor. */
+export interface ChangeNote { readonly actor?: string, readonly reason: string }
+
 /** A null value, or null roles, stay as they are. */
-export interface SecretSetRequest {
+export interface SecretSetRequest extends ChangeNote {
   readonly name: string
   /** In base64. */
   readonly value: string | null
   readonly roles: readonly string[] | null
-  readonly reason: string
 }
 
 export interface SecretWritten {
@@ -44,7 +47,7 @@ export interface SecretReadRequest { readonly role: string, readonly name: strin
 export interface SecretRead { readonly value: string, readonly index: number }
 
 /** A role writes a secret of its own; null removes it. */
-export interface SecretWriteRequest extends SecretReadRequest {
+export interface SecretWriteRequest extends SecretReadRequest, Origin {
   readonly fence: number
   readonly value: string | null
   readonly readers: readonly string[]
@@ -53,7 +56,7 @@ export interface SecretWriteRequest extends SecretReadRequest {
 /** Each one is a call to another agent as well, named `secret-` and its name. */
 export interface VoterRequests {
   set (request: SecretSetRequest, from: NodeId): Promise<SecretWritten>
-  rotate (request: { readonly reason: string }, from: NodeId): Promise<SecretRotated>
+  rotate (request: ChangeNote, from: NodeId): Promise<SecretRotated>
   found (request: object, from: NodeId): Promise<{ readonly recoveryKey: string | null }>
   unlock (request: { readonly recoveryKey: string }, from: NodeId): Promise<{ readonly secrets: number }>
   readable (request: object, from: NodeId): Promise<{ readonly keys: readonly string[] }>
@@ -94,8 +97,8 @@ export function connectVoters (voter: VoterRequests, needs: VoterClientNeeds): A
   const { self, control, leader, calls, audit } = needs
   const answerHere = async (name: keyof VoterRequests, input: unknown, from: NodeId): Promise<unknown> => {
     if (!control().voters.includes(self)) throw noVoter(`${self} does not vote`)
-    const { role, name: secret = 'all secrets' } = Object(input) as { readonly role?: unknown, readonly name?: unknown }
-    const actor = role === undefined ? 'an admin' : `role:${String(role)}`
+    const { role, name: secret = 'all secrets', actor: named = 'an admin' } = Object(input) as Record<string, unknown>
+    const actor = role === undefined ? String(named).slice(0, 256) : `role:${String(role)}`
     const record = { actor, from: control().members.get(from)?.name ?? from, object: `${name} ${String(secret)}` }
     try {
       const denied = CHANGES.has(name) ? checkVoterOnly(control(), from, 'change secrets') : null

@@ -27,7 +27,7 @@ export const showSecret: Handler<'secret-show'> = async call => {
 export const setSecret: Handler<'secret-set'> = async call => {
   const { name, value = null, roles = null, reason = '' } = call.body
   const { recoveryKey, version, name: _name, ...written } =
-    await call.node.askVoter('set', { name, value, roles, reason }, call.deadlineMs)
+    await call.node.askVoter('set', { name, value, roles, reason, actor: call.caller.actor }, call.deadlineMs)
   await waitForApplied(call, written.index)
   return one(call, 'SecretSet', { ...written, secret: { name, version }, recoveryKey }, 'linearizable')
 }
@@ -42,7 +42,8 @@ export const removeSecret: Handler<'secret-remove'> = async call => {
 }
 
 export const rotateKey: Handler<'secret-rotate'> = async call => {
-  const rotated = await call.node.askVoter('rotate', { reason: call.body.reason ?? '' }, call.deadlineMs)
+  const note = { reason: call.body.reason ?? '', actor: call.caller.actor }
+  const rotated = await call.node.askVoter('rotate', note, call.deadlineMs)
   await waitForApplied(call, rotated.index)
   return one(call, 'SecretKeyRotated', {
     ...rotated, unreadable: [...rotated.unreadable], left: [...rotated.left]
