@@ -44,6 +44,7 @@ export function assemble (folder: string): void {
     if (isOurs(from)) copyPackage(basename(from), to)
     else cpSync(from, to, { recursive: true, filter: path => isShipped(path) && isNeeded(path) })
   }
+  cpSync(join(import.meta.dirname, 'monitoring'), join(folder, 'monitoring'), { recursive: true })
   const all = new Set([...withDependencies(MODULES, bundled), ...beside])
   writeFileSync(join(folder, 'LICENSES'), licensesOf([...all].filter(from => !isOurs(from))))
 }

@@ -1,59 +1,117 @@
 /**
- * Goal: Prometheus scrapes agents over HTTPS with the configuration of docs/monitoring.md, and warns when a voter dies.
- * Method: three voters and the real Prometheus, with the intervals of the page made short.
+ * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands and
+ * Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
+ * Method: three voters, a node that does not vote, the real Prometheus and the real Ansible.
  */
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { expectOk, Fleet, until } from './fleet.ts'
-import { freePort } from './ports.ts'
+import { expectOk, Fleet, lite, until } from './fleet.ts'
+import { startPrometheus } from './prometheus.ts'
 
-const page = readFileSync(new URL('../docs/monitoring.md', import.meta.url), 'utf8')
-const [configuration = '', rules = ''] = [...page.matchAll(/^```yaml\n([\s\S]*?)^```/gm)].map(([, text]) => text)
-const missing = spawnSync('promtool', ['--version']).error !== undefined && 'Prometheus is not installed'
+const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+const fleet = new Fleet()
+t.teardown(async () => await fleet.stop())
+await fleet.voters(3)
+await fleet.join('d', 'a')
+const ran = async (line: string, node = 'a'): Promise<string> => expectOk(await fleet.run(node, line.split(' '))).stdout
+const prometheus = await startPrometheus(fleet, ['a', 'b', 'c'])
+t.teardown(prometheus.stop)
+await ran(`role enable ${pathOf('../packages/agent/test/fixtures/reporting-role.ts')} --on d`)
+await ran('role enable host')
 
-t.test('Prometheus scrapes three agents over HTTPS, and its alert fires when a voter dies', { skip: missing }, async t => {
-  const directory = mkdtempSync(join(tmpdir(), 'hm-prometheus-'))
-  const write = (name: string, text: string): void => writeFileSync(join(directory, name), text, { mode: 0o600 })
-  const fleet = new Fleet()
-  t.teardown(async () => { await fleet.stop(); rmSync(directory, { recursive: true }) })
-  const voters = await fleet.voters(3)
-  const targets: string[] = []
-  let certificates = ''
-  for (const { name } of voters) {
-    const target = `127.0.0.1:${await freePort()}`
-    expectOk(await fleet.run(name, ['agent', 'https', 'on', '--listen', target]))
-    certificates += expectOk(await fleet.run(name, ['agent', 'https', '--pem'])).stdout
-    targets.push(target)
+const problemsAt = async (node: string) => (await fleet.agent(node).client.call('problem-list')).items
+const problem = (type: string, node = 'b') =>
+  until(`the problem ${type}`, async () => (await problemsAt(node)).find(one => one.type === type))
+const none = () => until('no problems', async () => (await problemsAt('b')).length === 0)
+const alert = (name: string) =>
+  until(`the alert ${name}`, async () => (await prometheus.alerts()).find(({ alertname }) => alertname === name))
+const health = (node: string) => lite(['health', '--data-dir', fleet.agent(node).dataDir])
+
+t.test('Ansible reads the inventory from a file and from a script', async t => {
+  await ran('node tag d zone=eu-west ssd')
+  await until('the tags', async () => (await ran('inventory')).includes('tag_ssd'))
+  const [file, script] = [join(fleet.directory, 'hosts.json'), join(fleet.directory, 'hivemind.sh')]
+  writeFileSync(file, await ran('inventory'))
+  const command = `${process.execPath} ${pathOf('../packages/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
+  writeFileSync(script, `#!/bin/sh\nexec ${command} inventory "$@"\n`, { mode: 0o755 })
+  const env = { PATH: process.env['PATH'], HOME: fleet.directory, LC_ALL: 'C.UTF-8' }
+  for (const source of [file, script]) {
+    const read = JSON.parse(String(execFileSync('ansible-inventory', ['-i', source, '--list'], { env })))
+    t.same(['hivemind', 'voters', 'tag_zone_eu_west', 'tag_ssd', 'role_fault_finder'].map(group => read[group].hosts),
+      [['a', 'b', 'c', 'd'], ['a', 'b', 'c'], ['d'], ['d'], ['d']])
+    t.match(read._meta.hostvars.d, { ansible_host: '127.0.0.1', hivemind_tags: { zone: 'eu-west' } })
   }
-  write('hivemind.pem', certificates)
-  write('hivemind.token', expectOk(await fleet.run('a', ['access-token', 'create', 'prometheus'])).stdout)
-  write('hivemind.rules.yml', rules.replace(/for: 1m/g, 'for: 1s'))
-  const quick = configuration.replace(/15s/g, '500ms')
-  write('prometheus.yml', quick.replace(/targets: .*/, `targets: ${JSON.stringify(targets)}`))
-  execFileSync('promtool', ['check', 'config', join(directory, 'prometheus.yml')])
+})
 
-  const port = await freePort()
-  const prometheus = spawn('prometheus', [
-    `--config.file=${join(directory, 'prometheus.yml')}`, `--storage.tsdb.path=${join(directory, 'data')}`,
-    `--web.listen-address=127.0.0.1:${port}`, '--log.level=warn'
-  ], { stdio: 'ignore' })
-  const ended = once(prometheus, 'exit')
-  t.teardown(async () => { prometheus.kill(); await ended })
-  const query = async (expression: string): Promise<ReadonlyArray<{ readonly value: readonly [number, string] }>> => {
-    const answer = await fetch(`http://127.0.0.1:${port}/api/v1/query?query=${encodeURIComponent(expression)}`)
-    return (await answer.json() as { data: { result: Awaited<ReturnType<typeof query>> } }).data.result
-  }
-  const firing = (alert: string): Promise<number> =>
-    query(`ALERTS{alertname="${alert}",alertstate="firing"}`).then(({ length }) => length)
+t.test('Prometheus finds all nodes and services, and reads the metrics of a role through a voter', async t => {
+  await ran('service register node-exporter --port 9', 'd')
+  await until('four agents', async () => (await prometheus.query('up{job="hivemind"} == 1')).length === 4)
+  const [checks] = await until('the metrics of the role', async () => {
+    const found = await prometheus.query('hivemind_fault_finder_checks_total')
+    return found.length > 0 && found
+  })
+  t.match(checks, { metric: { instance: 'd', result: 'a "b" \\ c\n' }, value: [Number, '7'] })
+  t.same((await prometheus.query('hivemind_fault_finder_check_seconds_bucket')).map(({ metric, value }) =>
+    `${metric['le']} ${value[1]}`).sort(), ['+Inf 4', '0.1 3', '1 3'])
+  await until('the service', async () =>
+    (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9'))
+  await t.rejects(fleet.agent('d').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
+  t.same(await prometheus.alerts(), [])
+  t.equal(await ran('problems', 'd'), 'no problems\n')
+  t.match(await ran('status', 'd'), /HEALTHY/)
+})
 
-  await until('three scraped agents', async () => (await query('up == 1')).length === 3)
-  await until('three reachable voters', async () => (await query('hivemind_voters_reachable == 3')).length === 3)
-  t.equal(await firing('HivemindVoterDown'), 0)
+t.test('a problem of a role shows on every node, in every command and as an alert, until it is repaired', async t => {
+  await ran('resource create fault pump1')
+  for (const node of ['a', 'b', 'd'])
+    t.match(await problem('leak', node), {
+      role: 'fault-finder',
+      object: 'fault/pump1',
+      severity: 'critical',
+      cause: 'pump1 leaks | "oil" [31m',
+      nodes: ['d']
+    })
+  t.match(
+    await ran('problems', 'd'),
+    /^critical +fault\/pump1 +leak of role fault-finder, on d, since .*\n +pump1 leaks.*\n.*valve/
+  )
+  t.match(await ran('status', 'd'), /WARNING.*\nproblems critical fault\/pump1: pump1 leaks.* \(on d\)/s)
+  t.match(await ran('doctor', 'b'), /warning +fault\/pump1 +critical: pump1 leaks/)
+  t.match(await health('b'), {
+    code: 1,
+    stdout: /^WARNING[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/
+  })
+  t.match(await alert('HivemindCriticalProblem'), { role: 'fault-finder', type: 'leak', object: 'fault/pump1' })
+
+  await ran('resource remove fault/pump1 --yes')
+  await ran('resource create fault throw')
+  t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /the file is locked/, nodes: ['d'] })
+  await ran('resource create fault crash')
+  await until('the crashes', async () => (await problemsAt('b')).some(({ cause }) => /keeps exiting/.test(cause)))
+  for (const name of ['crash', 'throw']) await ran(`resource remove fault/${name} --yes`)
+  await none()
+  await until('no alert', async () => (await prometheus.alerts()).length === 0)
+  t.match(await health('b'), { code: 0 })
+})
+
+t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {
+  await fleet.kill('d')
   await fleet.kill('c')
-  await until('the alert', async () => await firing('HivemindVoterDown') === 1)
-  t.equal(await firing('HivemindNoQuorum'), 0)
+  t.match(await problem('no-holder'), { object: 'role/fault-finder', cause: /d is unreachable/ })
+  await until(
+    'both nodes',
+    async () => (await problemsAt('b')).filter(({ type }) => type === 'unreachable').length === 2
+  )
+  await alert('HivemindVoterDown')
+  t.notOk((await prometheus.alerts()).some(({ alertname }) => alertname === 'HivemindNoQuorum'))
+  await fleet.kill('b')
+  await problem('no-quorum', 'a')
+  await alert('HivemindNoQuorum')
+  await t.rejects(fleet.agent('a').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
+  const failed = await prometheus.failedDiscoveries()
+  await until('more failed discoveries', async () => await prometheus.failedDiscoveries() > failed + 2)
+  t.equal((await prometheus.targets()).filter(({ labels }) => labels['job'] === 'hivemind').length, 4)
 })

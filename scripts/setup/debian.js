@@ -5,7 +5,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { runProgram } from './program.js'
 
 const PACKAGES = `
-  btrfs-progs busybox-static conmon curl debootstrap dnsmasq-base e2fsprogs faketime fish genisoimage iproute2
+  ansible-core btrfs-progs busybox-static conmon curl debootstrap dnsmasq-base e2fsprogs faketime fish genisoimage iproute2
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
   openssh-client openssh-server openssl pebble prometheus qemu-system-x86 qemu-utils runc strace systemd-container
   unbound xfsprogs zsh

@@ -15,9 +15,11 @@ import { PeerCalls } from './calls/peer-calls.ts'
 import { CronLoader } from './cron/loader.ts'
 import { FactCollector } from './facts/fact-collector.ts'
 import { type HttpServer, startHttp } from './http/index.ts'
+import type { LocalNode } from './http/local-node.ts'
 import { createLocalNode } from './local-node.ts'
 import { type Logger, makeLog, standardOutput } from './logging.ts'
-import { writeQuarantine } from './membership/quarantine.ts'
+import { recordRemoval } from './membership/removal.ts'
+import { Monitor } from './monitoring/monitor.ts'
 import { endProcess, printError } from './process-exit.ts'
 import { ProcessLoader } from './processes/loader.ts'
 import { notifySupervisor } from './readiness.ts'
@@ -57,6 +59,8 @@ export class Agent {
   readonly #secrets: SecretService
   readonly #processes: ProcessLoader
   readonly #cron: CronLoader
+  readonly #monitor: Monitor
+  readonly #node: LocalNode
   #http: HttpServer | null = null
   /** Aborted when the agent stops before its addresses can be used. */
   readonly #stopping = new AbortController()
@@ -95,10 +99,20 @@ export class Agent {
     const reachability = new ReachabilityCheck({ kernel, net: this.#runtime.net })
     this.#addresses = new AddressMonitor({ ...needs, settings, directory, search, reachability }, addresses)
     this.#secrets = new SecretService({ ...needs, directory, calls })
-    this.#roles = new RoleLoader({ ...needs, secrets: this.#secrets, broadcasts, calls, storage: { wal, db } })
+    this.#monitor = new Monitor({
+      ...needs, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
+      node: () => this.#node
+    })
+    const problems = this.#monitor.problems.bind(this.#monitor)
+    this.#roles = new RoleLoader({ ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db } })
     this.#processes = new ProcessLoader(needs)
     this.#cron = new CronLoader(needs)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })
+    this.#node = createLocalNode({
+      ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
+      roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
+      stop: reason => void this.stop(reason)
+    })
   }
 
   /**
@@ -149,14 +163,8 @@ export class Agent {
   }
 
   async #start (): Promise<void> {
-    const { directory, settings, log, storage, node: { started: { kernel, effects } }, startupTimes } = this.#parts
-    const node = createLocalNode({
-      kernel, storage, directory, settings,
-      runtime: this.#runtime,
-      feed: kernel.feed, addresses: this.#addresses,
-      roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      stop: reason => void this.stop(reason)
-    })
+    const { directory, log, storage, node: { started: { kernel, effects } }, startupTimes } = this.#parts
+    const node = this.#node
     await listenWhenPossible(() => this.#addresses.listen(), { directory, log, stop: this.#stopping.signal })
     this.#http = await startHttp({ node, directory, log, peers: this.#secrets.peers, audit: this.#secrets.audit })
     await persistMembership(directory, storage.wal, this.#parts.node)
@@ -176,6 +184,7 @@ export class Agent {
     this.#roles.start()
     this.#processes.start()
     this.#cron.start()
+    this.#monitor.start()
   }
 
   /**
@@ -208,6 +217,7 @@ export class Agent {
     await closeAll(log, [
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
+      ['monitor', () => this.#monitor.stop()],
       ['roles', () => { this.#secrets.stop(); return this.#roles.stop() }],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],
@@ -266,26 +276,15 @@ export class Agent {
    * Connections close before anything is written, since a disk may be slow. A node that is no member runs no processes
    * for the cluster.
    */
-  async #closeAfterRemoval (
-    { error, laterBoot, rejoin, avoid = [], quarantine }: Effect & { type: 'fence' }
-  ): Promise<void> {
+  async #closeAfterRemoval (effect: Effect & { type: 'fence' }): Promise<void> {
+    const { error, rejoin, avoid = [], quarantine } = effect
     const exit = error.code === 'HIVE_MEMBER_LEFT' ? EXIT.ok : error.exit
     const endAfter = (ms: number): NodeJS.Timeout => setTimeout(() => void endProcess(EXIT.failure, true), ms)
     let deadline = endAfter(SHUTDOWN_MS.endProcesses)
     await this.#disconnect()
-    const { directory, log } = this.#parts
-    if (laterBoot !== undefined) directory.skipBoots(laterBoot)
-    if (quarantine !== undefined) writeQuarantine(directory, error)
-    this.#secrets.forgetIfRemoved(error)
+    recordRemoval(effect, { ...this.#parts, secrets: this.#secrets })
     this.isQuarantined = quarantine === 'now'
-    if (rejoin !== undefined) {
-      this.rejoins = { peers: rejoin, avoid }
-      log.warn({ code: error.code, peers: rejoin }, `${error.message}; the node archives its state and rejoins`)
-    } else {
-      directory.writeLastError(error)
-      log.error({ code: error.code, hint: error.hint }, error.message)
-      printError(error)
-    }
+    if (rejoin !== undefined) this.rejoins = { peers: rejoin, avoid }
     try {
       await this.#processes.endAll()
     } finally {

@@ -12,6 +12,7 @@ import { chainAt, createBackup } from './backup/backup-stream.ts'
 import type { CronLoader } from './cron/loader.ts'
 import { errorOf } from './errors.ts'
 import type { AgentStatus, LocalNode, LogRow } from './http/local-node.ts'
+import type { Monitor } from './monitoring/monitor.ts'
 import { CODE_DIRECTORY } from './processes/account.ts'
 import type { ProcessLoader } from './processes/loader.ts'
 import { ArchiveStore } from './roles/code/archive-store.ts'
@@ -41,6 +42,7 @@ export interface LocalNodeNeeds {
   readonly roles: RoleLoader
   readonly processes: ProcessLoader
   readonly cron: CronLoader
+  readonly monitor: Monitor
   readonly secrets: SecretService
   readonly stop: (reason: string) => void
 }
@@ -52,7 +54,7 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({ ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase }),
     control: () => runtime.control(),
-    precheck: draft => precheck(runtime.control(), draft),
+    precheck: draft => precheck(runtime.control(), draft), monitor: needs.monitor,
     roleStatus: name => needs.roles.status(name), roleCleanupProblem: name => needs.roles.cleanupProblem(name),
     examineRole: role => needs.roles.examine(role), roleCode: needs.roles.code,
     describeRole: async (...args) => await needs.roles.describe(...args),

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import { accessContract } from './contract/access.ts'
+import { monitoringContract } from './contract/monitoring.ts'
 import { processContract } from './contract/processes.ts'
 import { registryContract } from './contract/registry.ts'
 import { roleContract } from './contract/roles.ts'
@@ -11,12 +12,11 @@ import { found, waits } from './contract/route-errors.ts'
 import { secretContract } from './contract/secrets.ts'
 import { taskContract } from './contract/tasks.ts'
 import type { ApiErrorCode } from './errors.ts'
-import { METRICS_MEDIA, type RouteName } from './paths.ts'
+import type { RouteName } from './paths.ts'
 import * as broadcasts from './schemas/broadcasts.ts'
 import * as config from './schemas/config.ts'
 import { list, one } from './schemas/envelope.ts'
 import { epochBumped, epochState } from './schemas/epoch.ts'
-import { health } from './schemas/health.ts'
 import * as joins from './schemas/joins.ts'
 import * as log from './schemas/log.ts'
 import * as members from './schemas/members.ts'
@@ -234,23 +234,7 @@ export const contract = {
     errors: []
   },
 
-  'livez': {
-    about: 'Liveness probe: the process runs and responds.',
-    response: health,
-    errors: []
-  },
-  'readyz': { about: 'Readiness probe: the agent is a working member.', response: health, errors: [] },
-  'healthz': {
-    about: 'Health check with all results of a level; 503 when one fails.',
-    response: health,
-    errors: []
-  },
-  'metrics': {
-    about: 'Get metrics in the OpenMetrics text format.',
-    response: z.string(),
-    media: METRICS_MEDIA,
-    errors: []
-  }
+  ...monitoringContract
 } as const satisfies Record<RouteName, RouteContract>
 
 export type Contract = typeof contract

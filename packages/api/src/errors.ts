@@ -83,6 +83,11 @@ export const errors = defineErrors({
     hint: 'Name files in PEM that the account of the agent can read, or leave them out for its own certificate.',
     exit: EXIT.configuration, status: 400, changed: 'no', retry: 'no'
   },
+  HIVE_API_NOT_KNOWN: {
+    about: 'The agent does not know the answer now.',
+    hint: 'Try again, or ask a voter that has a quorum.',
+    exit: EXIT.degraded, status: 503, changed: 'no', retry: 'yes'
+  },
   HIVE_API_INTERNAL: {
     about: 'Internal error of the agent.',
     hint: 'Report it with the request ID and the log of the agent.',

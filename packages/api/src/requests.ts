@@ -64,6 +64,8 @@ const requests = {
   'livez': { query: health.healthQuery },
   'readyz': { query: health.healthQuery },
   'healthz': { query: health.healthQuery },
+  'metrics': { query: health.metricsQuery },
+  'prometheus-services': { query: health.serviceTargetsQuery },
   'process-list': { query: processes.processQuery },
   'process-show': { params: byProcess },
   'process-add': { body: processes.processBody },

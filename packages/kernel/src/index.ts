@@ -9,7 +9,7 @@ export type { QuarantineReason } from './membership/quarantine.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
-export { isDegraded } from './replication/known-leader.ts'
+export { degradedReason, isDegraded } from './replication/known-leader.ts'
 export {
   planRecovery,
   type RecoveryPlan,

@@ -7,6 +7,7 @@
 import { HivemindError } from '@hivemind/base'
 import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/batch-writes.ts'
 import { receiveAsk } from './context/broadcasts.ts'
+import { type ClusterProblems, PROBLEMS_REQUEST } from './context/cluster-problems.ts'
 import { EVENTS_REQUEST, eventsIn } from './context/event-history.ts'
 import { answerMembership, MEMBERSHIP_REQUEST } from './context/membership.ts'
 import { REFRESH_REQUEST } from './context/refresh.ts'
@@ -56,6 +57,8 @@ export class Harness {
   readonly broadcasts: Array<{ readonly topic: string, readonly value: unknown }> = []
   /** What `silentMs` returns, by the id of a node; null for others. */
   readonly silentMs = new Map<string, number>()
+  /** What `context.problems` returns. */
+  clusterProblems: ClusterProblems = { problems: [], complete: true }
   readonly #agent = new AgentDouble()
   #state: RoleState
   #sent = new SentRows(true)
@@ -225,6 +228,7 @@ export class Harness {
         if (name === BATCH_REQUEST || name === CHECK_REQUEST) return this.#proposeAll(input as BatchInput, name)
         if (name === REFRESH_REQUEST) return this.#refresh()
         if (name === SILENCE_REQUEST) return this.silentMs.get(silenceRequest.parse(input).member) ?? null
+        if (name === PROBLEMS_REQUEST) return structuredClone(this.clusterProblems)
         if (name === SECRET_REQUEST) return this.#secrets.read(input)
         if (name === SECRET_WRITE_REQUEST) return this.#secrets.write(input)
         if (name === EVENTS_REQUEST) return eventsIn(this.written, input)

@@ -15,7 +15,8 @@ declare module 'fastify' {
 }
 
 /** What monitoring reads. */
-const MONITORED: ReadonlySet<RouteName | undefined> = new Set(['metrics', 'healthz'])
+const MONITORED: ReadonlySet<RouteName | undefined> =
+  new Set(['metrics', 'healthz', 'prometheus-nodes', 'prometheus-services'])
 
 export function authorise (app: FastifyInstance): void {
   app.addHook('onRequest', async ({ caller, routeOptions }) => { checkAccess(caller, routeOptions.config.route) })

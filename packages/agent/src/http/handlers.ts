@@ -15,7 +15,7 @@ import { appendEvents, readLog, showEntry } from './routes/log.ts'
 import { followLog } from './routes/log-stream.ts'
 import { signIn } from './routes/login.ts'
 import * as members from './routes/members.ts'
-import { showMetrics } from './routes/metrics.ts'
+import * as monitoring from './routes/monitoring.ts'
 import { showDocument } from './routes/openapi.ts'
 import * as processes from './routes/processes.ts'
 import { writeResources } from './routes/resource-batch.ts'
@@ -134,5 +134,8 @@ export const handlers: Handlers = {
   'livez': health.showLive,
   'readyz': health.showReady,
   'healthz': health.showHealth,
-  'metrics': showMetrics
+  'metrics': monitoring.showMetrics,
+  'problem-list': monitoring.listProblems,
+  'prometheus-nodes': monitoring.listNodeTargets,
+  'prometheus-services': monitoring.listServiceTargets
 }

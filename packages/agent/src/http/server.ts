@@ -4,6 +4,7 @@ import type { AuditLog } from '../audit/audit-log.ts'
 import type { Application } from './application.ts'
 import { ApplicationLoader } from './application-loader.ts'
 import { answerDelegated, type DelegationNeeds } from './delegation.ts'
+import type { HttpsPort } from './https/port.ts'
 import type { SettingsDirectory } from './https/settings.ts'
 import { listenTcp, listenUnix } from './listeners.ts'
 import type { LoadLimits } from './load-limits.ts'
@@ -30,6 +31,7 @@ export interface HttpServer {
   readonly socketPath: string
   /** Null without TCP. */
   readonly tcpPort: number | null
+  readonly https: Pick<HttpsPort, 'view'>
   /** Refuse new calls, end streams, wait up to `graceMs` for calls in progress, then close. */
   stop (graceMs?: number): Promise<void>
   /** Refuse new calls and close all connections, without touching the disk: the listener stays open. */
@@ -74,7 +76,7 @@ export async function startHttp (choices: HttpChoices): Promise<HttpServer> {
     for (const one of servers()) one.closeAllConnections()
     application.loaded?.cut()
   }
-  return { socketPath, tcpPort, stop, cut }
+  return { socketPath, tcpPort, https, stop, cut }
 }
 
 async function stopAll (

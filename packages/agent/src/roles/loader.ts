@@ -8,6 +8,7 @@ import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Logger } from '../logging.ts'
 import { applyJoinTags } from '../membership/join-tags.ts'
+import type { RoleReports } from '../monitoring/role-reports.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
 import { hasRecords } from './cleanup-records.ts'
@@ -30,7 +31,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-export interface RoleLoaderNeeds extends EventHistoryNeeds {
+export interface RoleLoaderNeeds extends EventHistoryNeeds, Pick<RolesNeeds, 'problems'> {
   readonly kernel: Kernel
   readonly runtime: Pick<Runtime, 'feed' | 'onChanged' | 'request' | 'appliedIndex' | 'wallClock'>
   readonly dataDirectory: string
@@ -69,12 +70,12 @@ export class RoleLoader {
   readonly #ownFacts: HandlerNeeds['ownFacts']
   readonly #subscribe: (listener: () => void) => void
 
-  constructor ({ kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, storage }: RoleLoaderNeeds) {
+  constructor ({ kernel, runtime, dataDirectory, tickMs, secrets, log, broadcasts, calls, ...rest }: RoleLoaderNeeds) {
     this.broadcasts = broadcasts
     this.#calls = calls
     this.#answerCalls()
     this.#needs = {
-      calls, storage, audit: secrets.audit,
+      calls, storage: rest.storage, problems: rest.problems, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(),
       degraded: () => isDegraded(kernel),
@@ -134,6 +135,9 @@ export class RoleLoader {
 
   /** Status of a role on this node; null when it does not run here. */
   status (name: string): LocalRoleStatus | null { return this.#loaded?.localStatus(name) ?? null }
+
+  /** Null while this node has no roles. */
+  get reports (): RoleReports | null { return this.#loaded?.reports ?? null }
 
   /** Why a role that this node lost could not clean up; empty for no reason. */
   cleanupProblem (name: string): string { return this.#loaded?.cleanupProblem(name) ?? '' }

@@ -10,12 +10,13 @@ import { type Control, fenceOf, type Role, roleAt, } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
 import type { Answer, Request } from '@hivemind/kernel'
 import {
-  bootMs, CHECK_REQUEST, type ResourceRow, roleErrorOf
+  bootMs, CHECK_REQUEST, type ClusterProblems, PROBLEMS_REQUEST, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Logger } from '../logging.ts'
 import { originOfTask } from './authors.ts'
+import { RoleReports } from '../monitoring/role-reports.ts'
 import { broadcastRequests } from './broadcast-delivery.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources } from './code/role-sources.ts'
@@ -61,6 +62,7 @@ export interface RolesNeeds
   readonly publishFacts: (facts: readonly Publication[]) => void
   /** The latest known facts of a member; null for none. */
   readonly hostFacts: (member: NodeId) => ReadonlyMap<string, Uint8Array> | null
+  readonly problems: () => Promise<ClusterProblems>
   readonly broadcasts: Pick<Broadcasts, 'send' | 'listen'>
   readonly calls: Pick<PeerCalls, 'call'>
   readonly log: Pick<Logger, 'info' | 'warn'>
@@ -86,6 +88,7 @@ export class Roles {
   readonly #sources: RoleSources
   readonly code: RoleCode
   readonly inspection: RoleInspection
+  readonly reports: RoleReports
   /** Roles whose process is stopping: the next process of a role starts when the last one has exited. */
   readonly #stopping = new Set<string>()
   #stopped = false
@@ -103,6 +106,7 @@ export class Roles {
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(needs, control(), task)
     })
     this.#secrets = new RoleSecrets(needs)
+    this.reports = new RoleReports(self.name, this.#supervisors)
     this.#rollingUpdate = new RollingUpdate({ self, request }, RECONCILE_MS)
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) needs.publishFacts(facts) })
     this.#leases = new RoleLeases({
@@ -124,7 +128,7 @@ export class Roles {
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
-      [CHECK_REQUEST]: checkWrites(needs)
+      [CHECK_REQUEST]: checkWrites(needs), [PROBLEMS_REQUEST]: needs.problems
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()

@@ -79,6 +79,7 @@ function runRole (t: Test, dataDirectory: string, over: Partial<Role>, code: str
   const write = (_fields: object, line: string): void => { lines.push(line) }
   const roles = new Roles({
     audit: { record () {} },
+    problems: async () => ({ problems: [], complete: true }),
     self: { id: SELF, name: 'a' }, dataDirectory, control: () => control, now: () => wallMs(0),
     degraded: () => false, isBlocked: () => false, log: { info: write, warn: write } as never,
     topics: () => new Map(), publish: () => {}, publishFacts: () => {},

@@ -1,4 +1,4 @@
-/** Health checks. */
+/** Health checks, metrics and service discovery. */
 import * as z from 'zod'
 
 export const healthLevel = z.enum(['agent', 'data', 'control'])
@@ -11,3 +11,11 @@ export const healthQuery = z.strictObject({
   verbose: z.enum(['', '0', '1', 'false', 'true']).optional().meta({ description: 'Include successful checks.' })
 })
 export type HealthLevel = z.output<typeof healthLevel>
+
+/** Not strict: scrapers add parameters of their own. */
+export const metricsQuery = z.object({
+  node: z.string().max(128).optional().meta({ description: 'Name of another node, whose agent is asked.' })
+})
+export const serviceTargetsQuery = z.strictObject({
+  service: z.string().max(63).optional().meta({ description: 'Only the instances of this service.' })
+})

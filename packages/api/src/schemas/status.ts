@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { counts } from './envelope.ts'
 import { joining } from './joins.ts'
+import { problemSummary } from './monitoring.ts'
 import { count, epoch, index, milliseconds, nodeId, term, time } from './primitive.ts'
 
 export const agentFacts = z.object({
@@ -73,6 +74,7 @@ export const status = z.object({
   addressErrors: z.array(z.object({ name: z.string(), addresses: z.array(z.string()), error: z.string() })).default([])
     .meta({ description: 'Connected members that this agent cannot reach at their advertised addresses, and this one if others cannot reach ' +
       'it; at most 16.' }),
+  problems: problemSummary.optional().meta({ description: 'Releases before 0.1.2 do not send it.' }),
   joinsWaiting: count,
   events: count,
   unknownEntries: count,

@@ -9,6 +9,8 @@ export const commands = {
   'join': () => import('./cluster/join.ts').then(({ join }) => any(join)),
   'leave': () => import('./cluster/leave.ts').then(({ leave }) => any(leave)),
   'status': () => import('./cluster/status.ts').then(({ status }) => any(status)),
+  'problems': () => import('./cluster/problems.ts').then(({ problems }) => any(problems)),
+  'inventory': () => import('./cluster/inventory.ts').then(({ inventory }) => any(inventory)),
   'doctor': () => import('./cluster/doctor.ts').then(({ doctor }) => any(doctor)),
   'agent run': () => import('./agent/run.ts').then(({ agentRun }) => any(agentRun)),
   'agent start': () => import('./agent/start.ts').then(({ agentStart }) => any(agentStart)),

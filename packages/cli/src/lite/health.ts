@@ -19,17 +19,19 @@ export function healthLine (status: Status, meta: Meta): LiteHealth {
   const reasons = [...critical, ...warnings]
   const { alive, total } = status.members
   const words = [...new Set([`${cluster}, ${leader}, ${alive} of ${total} up`, ...reasons])].join('; ')
+    .replaceAll('|', '/') // A bar begins the performance data.
   return { level, reasons, line: `${level.toUpperCase()} - ${words} | ${countsOf(status, meta)}` }
 }
 
 /** Performance data of the monitoring format. */
-const countsOf = ({ members, quorum, appliedIndex }: Status, meta: Meta): string => Object.entries({
+const countsOf = ({ members, quorum, appliedIndex, problems }: Status, meta: Meta): string => Object.entries({
   members: members.total,
   up: members.alive,
   unreachable: members.unreachable,
   voters: quorum.voters,
   applied: appliedIndex,
-  age: `${Math.round(meta.ageMs)}ms`
+  age: `${Math.round(meta.ageMs)}ms`,
+  ...problems && { problems: problems.critical + problems.warning }
 }).map(([name, value]) => `${name}=${value}`).join(' ')
 
 /** The result when no agent answers. */

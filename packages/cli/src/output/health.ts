@@ -2,7 +2,7 @@
  * How a cluster is, judged from the status of one agent. `status`, `doctor` and `hivemind-lite health` all use this, so
  * that they agree.
  */
-import type { Meta, Status } from '@hivemind/api'
+import type { ClusterProblem, Meta, Status } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { formatDuration } from './units.ts'
 
@@ -16,6 +16,27 @@ export interface Health {
 /** Without a leader nothing can be changed, even if the election takes only a moment. */
 export const hasNoQuorum = ({ phase, degraded, leader }: Status): boolean =>
   degraded || (phase === 'member' && leader === null)
+
+export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
+
+/** Types of the agents' own problems that the status has fields for, which are set without a delay. */
+const IN_STATUS: ReadonlySet<string> = new Set(['no-quorum', 'unreachable', 'capability-missing'])
+
+/** Whether only the list of problems tells about it. */
+export const isOnlyListed = ({ role, type }: ClusterProblem): boolean => role !== '' || !IN_STATUS.has(type)
+
+/** How many problems need attention, and the worst one. */
+function problemWarnings ({ problems, phase }: Status): readonly string[] {
+  if (problems === undefined) return []
+  const { critical, warning, worst, complete } = problems
+  const urgent = worst.filter(({ severity }) => severity !== 'info')
+  const [first = critical + warning > urgent.length ? urgent[0] : undefined] = urgent.filter(isOnlyListed)
+  const count = critical + warning === 1 ? '1 problem' : `${critical + warning} problems`
+  return [
+    ...first === undefined ? [] : [`${count}: ${first.object}: ${first.cause}`],
+    ...complete || phase !== 'member' ? [] : [INCOMPLETE]
+  ]
+}
 
 export function healthOf (status: Status, meta: Meta): Health {
   const { phase, joining, quorum, members, unmet } = status
@@ -35,6 +56,7 @@ export function healthOf (status: Status, meta: Meta): Health {
       ...!lacksQuorum && quorum.voters > 1 && (quorum.tolerates === 0 || quorum.reachable < quorum.voters)
         ? [`${quorum.reachable} of ${quorum.voters} voters, tolerates ${quorum.tolerates}`]
         : [],
+      ...problemWarnings(status),
       ...meta.stale && !lacksQuorum ? [`last contact with a leader ${formatDuration(meta.ageMs)} ago`] : []
     ]
   }

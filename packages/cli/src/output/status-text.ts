@@ -1,7 +1,8 @@
 /** The text form of `hivemind status`. */
 import type { ControlPlaneLoad, ControlPlanePeer, Joining, Meta, Status } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
-import { hasNoQuorum, healthOf } from './health.ts'
+import { hasNoQuorum, healthOf, INCOMPLETE, isOnlyListed } from './health.ts'
+import { problemLine, severityText } from './problems-text.ts'
 import { type Paint, paint, printable, type Style, sign } from './terminal.ts'
 import { formatCount, formatDuration } from './units.ts'
 
@@ -25,7 +26,8 @@ export function statusText (
     ['agent', `${printable(status.name)}  pid ${status.agent.pid}  up ` +
       `${formatDuration(Math.max(0, Date.now() - Date.parse(status.agent.startedAt)))}  memory ` +
       `${formatSize(status.agent.rssBytes)}  log ${formatSize(status.agent.logBytes)}`],
-    ...notes(status, meta, style)
+    ...notes(status, meta, style),
+    ...problemRows(status, style)
   ]
   return rows.map(([name, text]) => `${paint(style, 'bold', name.padEnd(9))}${text}`).join('\n')
 }
@@ -106,7 +108,19 @@ function joiningText ({ step, request, lacks }: NonNullable<Status['joining']>):
   return request === '' ? step : `${step}, request ${printable(request)}`
 }
 
-/** One line for each problem. */
+/** The worst problems, except for those that have lines of their own. */
+function problemRows ({ problems, phase }: Status, style: Style): Array<readonly [string, string]> {
+  if (problems === undefined || phase !== 'member') return []
+  const { critical, warning, info, worst, complete } = problems
+  const lines = worst.filter(isOnlyListed).map(one => `${severityText(one, style)} ${printable(problemLine(one))}`)
+  const more = critical + warning + info - worst.length
+  if (lines.length + more > 0)
+    lines.push(`${more > 0 ? `and ${more} more ` : ''}${sign(style, 'arrow')} hivemind problems`)
+  if (!complete) lines.push(paint(style, 'yellow', INCOMPLETE))
+  return lines.map((line, at) => [at === 0 ? 'problems' : '', line])
+}
+
+/** One line for each thing that this agent finds wrong. */
 function notes (status: Status, meta: Meta, style: Style): Array<readonly [string, string]> {
   const arrow = sign(style, 'arrow')
   const found: Array<readonly [string, string]> = []

@@ -6,6 +6,7 @@ import type { RunnerInput, RunnerNeeds } from '../runner/runner-needs.ts'
 import type { Cluster, ResourceRow, Self } from '../state/state.ts'
 import { makeProposeAll, type ProposeAll } from './batch-writes.ts'
 import { type Broadcast, makeBroadcast } from './broadcasts.ts'
+import { type ClusterProblems, PROBLEMS_REQUEST } from './cluster-problems.ts'
 import { type EventHistory, makeEventHistory } from './event-history.ts'
 import { type Membership, makeMembership } from './membership.ts'
 import { controlProgram, type ProcessControl } from './program-control.ts'
@@ -95,6 +96,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   readonly resources: Resources
   /** Read the latest events that the role has written, from the log. */
   readonly history: EventHistory
+  /** The problems of the whole cluster, as `hivemind problems` lists them. */
+  readonly problems: () => Promise<ClusterProblems>
   /** Let nodes join, and remove those that are gone. */
   readonly membership: Membership
   /**
@@ -171,6 +174,7 @@ export function makeContext (
     get stale () { return views.stale },
     resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
     history: makeEventHistory(role.manifest, request),
+    problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
       await request('broadcast', input)),

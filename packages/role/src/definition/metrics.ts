@@ -58,7 +58,7 @@ const labels = z.record(z.string(), z.string().max(256))
   .refine(given => !Object.keys(given).some(key => PERSONAL.test(key)), 'a label must not name a user or a client')
   .refine(given => Object.keys(given).length <= 8, 'expected at most 8 labels')
 
-export const metrics = z.array(z.object({
+const metrics = z.array(z.object({
   name: name.refine(given => !/_(total|count|sum|bucket|created|info)$/.test(given), 'its suffix is reserved'),
   type: z.enum(['gauge', 'counter', 'histogram']),
   about: z.string().min(1).max(256),
@@ -81,6 +81,12 @@ export function readMetrics (given: unknown): RoleMetrics {
     return [metric.name, { ...metric, samples }]
   }))
   return { metrics: all.flatMap(metric => kept.get(metric.name) ?? []), dropped }
+}
+
+/** For the agent: what a role process has sent; null while it has no view. @throws when it is invalid */
+export function parseMetrics (sent: unknown): RoleMetrics | null {
+  const told = z.object({ metrics: z.unknown(), dropped: z.int().min(0) }).nullable().parse(sent)
+  return told === null ? null : { metrics: readMetrics(told.metrics).metrics, dropped: told.dropped }
 }
 
 /** A histogram is cut after a `_sum`, which ends the lines of one set of labels. */

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { describeIssue } from './manifest.ts'
 
 /** Worst first. */
-export const SEVERITIES = ['critical', 'warning', 'info'] as const
+const SEVERITIES = ['critical', 'warning', 'info'] as const
 /** `critical`: users are affected. `warning`: they will be. `info`: worth a notice, and the cluster is healthy. */
 export type Severity = typeof SEVERITIES[number]
 
@@ -23,7 +23,7 @@ export interface Problem {
 }
 
 /** Longer texts are cut. */
-export const PROBLEM_TEXT_MAX = 400
+const PROBLEM_TEXT_MAX = 400
 const OBJECT_MAX = 160
 /** The worst so many of a role on one node are listed, and the others counted. */
 export const ROLE_PROBLEMS_MAX = 100
@@ -37,20 +37,29 @@ export function oneLine (text: string, max = PROBLEM_TEXT_MAX): string {
 }
 
 const line = (max: number) => z.string().min(1).transform(text => oneLine(text, max))
+const time = z.union([z.date(), z.number()]).transform(given => Math.round(Number(given)))
+  .pipe(z.number().min(0).max(TIME_MS_MAX))
 
 /** A problem as it travels between processes and nodes. */
-export const problem = z.object({
+const problem = z.object({
   type: z.string().regex(/^[a-z][a-z0-9-]{0,47}$/, 'expected a word of lower-case letters, digits and dashes'),
   object: line(OBJECT_MAX),
   severity: z.enum(SEVERITIES),
   cause: line(PROBLEM_TEXT_MAX),
   remedy: line(PROBLEM_TEXT_MAX),
-  since: z.union([z.date(), z.number()]).transform(time => Math.round(Number(time)))
-    .pipe(z.number().min(0).max(TIME_MS_MAX)).optional()
+  since: time.optional()
 })
 export type CheckedProblem = z.output<typeof problem>
 
-export const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
+/** For the agent: what a role process has sent, and what another node has published. Both throw when it is invalid. */
+export const parseProblems = (sent: unknown): readonly CheckedProblem[] =>
+  z.array(problem).max(ROLE_PROBLEMS_MAX + 1).parse(sent)
+export const parseNodeProblems = (published: unknown): Array<CheckedProblem & { role: string, since: number }> =>
+  nodeProblems.parse(published)
+
+const nodeProblems = z.array(problem.extend({ role: z.string().regex(/^[a-z0-9-]{0,63}$/), since: time }))
+
+const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severity'>): number =>
   SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity)
 
 /** Check what the `problems` of a role returned, and limit their number. @throws when one is invalid */

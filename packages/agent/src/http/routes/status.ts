@@ -1,17 +1,22 @@
 /** Routes of the agent itself: its status, state for checkers, and shutdown. */
 import type { Status } from '@hivemind/api'
 import { missingCapabilities } from '@hivemind/control'
-import { isReached, type NodeView } from '@hivemind/kernel'
+import type { NodeView } from '@hivemind/kernel'
+import { quorumOf } from '../../monitoring/quorum.ts'
 import type { AgentStatus } from '../local-node.ts'
 import { type Handler, one, type Service, timeText } from '../service.ts'
 import { joinProgress } from './join-progress.ts'
+import { problemSummary } from './monitoring.ts'
 
 /** Unreachable members that a status lists by name. */
 const NAMES_MAX = 16
 /** Missing capabilities that a status lists. */
 const UNMET_MAX = 16
 
-export const showStatus: Handler<'status'> = call => one(call, 'Status', statusOf(call))
+export const showStatus: Handler<'status'> = async call => {
+  const problems = await problemSummary(call)
+  return one(call, 'Status', { ...statusOf(call), problems })
+}
 
 function statusOf (service: Service): Status {
   const view = service.node.view()
@@ -46,17 +51,6 @@ function healthOf ({ phase, degraded, leader, repair, joining }: NodeView): Stat
   if (degraded || leader === null) return 'degraded'
   if (joining?.step === 'requires') return 'joining'
   return repair === null ? 'healthy' : 'repairing'
-}
-
-export function quorumOf ({ voters, members }: NodeView): Status['quorum'] {
-  // This agent does not reach a suspect now, although it may only be slow.
-  const reached = new Set(
-    members.filter(member => isReached(member) && member.condition !== 'suspect').map(({ id }) => id)
-  )
-  const needed = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1
-  // A voter that was replaced is not a member any more; its replacement does not vote yet.
-  const reachable = voters.filter(id => reached.has(id)).length
-  return { voters: voters.length, needed, reachable, tolerates: Math.max(0, reachable - needed) }
 }
 
 function membersOf ({ members }: NodeView): Status['members'] {

@@ -1,12 +1,13 @@
 /** `hivemind doctor`. */
-import type { Setting } from '@hivemind/api'
+import type { Client, Setting, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { isLocal } from '../../agent/discovery.ts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { checksText } from '../../output/checks-text.ts'
-import { hasNoQuorum } from '../../output/health.ts'
-import { type Check, check, clusterChecks, localChecks } from './checks.ts'
+import { hasNoQuorum, INCOMPLETE, isOnlyListed } from '../../output/health.ts'
+import { placeText } from '../../output/problems-text.ts'
+import { type Check, check, clusterChecks, localChecks, type Row } from './checks.ts'
 import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
 
@@ -41,6 +42,24 @@ function rightsCheck (settings: readonly Setting[]): Check {
   ])
 }
 
+/** Problems are warnings, so that the exit code stays about the agent and the quorum. */
+async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly Row[]> {
+  if (problems === undefined || phase !== 'member') return []
+  const { items, complete } = await client.call('problem-list')
+  const rows = items.filter(isOnlyListed).map((problem): Row => {
+    const { object, severity, cause, remedy, nodeCount } = problem
+    const found = `${severity === 'critical' ? 'critical: ' : ''}${cause}`
+    return [
+      object,
+      severity === 'info' ? 'ok' : 'warning',
+      nodeCount === 0 ? found : `${found} (${placeText(problem)})`,
+      remedy
+    ]
+  })
+  if (!complete) rows.push(['problems', 'warning', INCOMPLETE, 'Run doctor on a voter.'])
+  return items.length === 0 && complete ? [['problems', 'ok', 'none']] : rows
+}
+
 async function checkCluster (context: Context): Promise<{ checks: Check[], degraded: boolean }> {
   try {
     const client = await context.client()
@@ -48,7 +67,7 @@ async function checkCluster (context: Context): Promise<{ checks: Check[], degra
       await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...nameServerRows(roles.items).map(row => check('cluster', row))
+      ...[...nameServerRows(roles.items), ...await problemRows(client, reply.item)].map(row => check('cluster', row))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }
   } catch (error) {

@@ -10,9 +10,9 @@ import { showOrWatch } from '../../output/watch.ts'
 export const status = defineCommand({
   name: 'status',
   about: 'Show a summary of the cluster.',
-  details: 'HEALTHY means that nothing needs attention, WARNING that everything works although a node or a role is ' +
-    'missing. Exit code 7 means that there is no quorum or no leader; the output is then the last known state. -o ' +
-    'wide also shows how nodes are distributed over the voters.',
+  details: 'HEALTHY means that nothing needs attention, WARNING that the cluster works and has problems, of which ' +
+    'it lists the worst. Exit code 7 means that there is no quorum or no leader; the output is then the last ' +
+    'known state. -o wide also shows how nodes are distributed over the voters.',
   examples: ['hivemind status', 'hivemind status -w', 'hivemind status -o wide', 'hivemind status -o json'],
   operands: [],
   options: {},

@@ -1,19 +1,16 @@
-/** Metrics in the OpenMetrics 1.0 text format. */
-import type { Handler, Service } from '../service.ts'
-import { quorumOf } from './status.ts'
+/** The metrics of a node: those of its agent, the problems that it knows, and those of its roles. */
+import type { ClusterProblem, RoleMetrics } from '@hivemind/role/protocol'
+import type { Service as HttpService } from '../http/service.ts'
+import { expositionText, type Family } from './open-metrics.ts'
+import { quorumOf } from './quorum.ts'
 
-interface Family {
-  /** Without prefix; counters without `_total`. */
-  readonly name: string
-  readonly type: 'gauge' | 'counter' | 'info'
-  readonly about: string
-  readonly unit?: 'seconds' | 'bytes'
-  /** Values with their labels. */
-  readonly samples: ReadonlyArray<readonly [labels: Readonly<Record<string, string>>, value: number]>
+type Service = Pick<HttpService, 'node' | 'tickMs'>
+
+export async function exposition (service: Service): Promise<string> {
+  const { monitor } = service.node
+  const [problems, roles] = await Promise.all([monitor.knownProblems(), monitor.roleMetrics()])
+  return expositionText([...ofNode(service), ...ofProcess(service), ...ofProblems(problems), ...ofRoles(roles)])
 }
-
-export const showMetrics: Handler<'metrics'> = call =>
-  `${[...ofNode(call), ...ofProcess(call)].map(familyText).join('')}# EOF\n`
 
 function ofNode ({ node, tickMs }: Service): readonly Family[] {
   const view = node.view()
@@ -71,17 +68,31 @@ function ofProcess ({ node }: Service): readonly Family[] {
 const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'bytes'): Family =>
   ({ name, type: 'gauge', about, samples: [[{}, value]], ...(unit && { unit }) })
 
-function familyText ({ name, type, about, unit, samples }: Family): string {
-  const full = `hivemind_${name}`
-  const suffix = type === 'counter' ? '_total' : type === 'info' ? '_info' : ''
-  const lines = [`# TYPE ${full} ${type}`, ...(unit ? [`# UNIT ${full} ${unit}`] : []), `# HELP ${full} ${about}`]
-  for (const [labels, value] of samples) lines.push(`${full}${suffix}${labelText(labels)} ${value}`)
-  return `${lines.join('\n')}\n`
+function ofProblems (problems: readonly ClusterProblem[]): readonly Family[] {
+  const about = 'on a voter those of the cluster, on another node its own'
+  return [{
+    name: 'problems', type: 'gauge', about: `Problems by severity: ${about}.`,
+    samples: ['critical', 'warning', 'info'].map(severity =>
+      [{ severity }, problems.filter(problem => problem.severity === severity).length])
+  }, {
+    name: 'problem', type: 'gauge', about: `1 for each problem: ${about}.`,
+    samples: problems.map(({ role, type, object, severity }) =>
+      [{ role, type, object: object.replace(/^(user|person)\/.*/, '$1'), severity }, 1])
+  }]
 }
 
-function labelText (labels: Readonly<Record<string, string>>): string {
-  const pairs = Object.entries(labels).map(
-    ([name, value]) => `${name}="${value.replace(/[\\"\n]/g, found => found === '\n' ? '\\n' : `\\${found}`)}"`
-  )
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+function ofRoles (roles: ReadonlyMap<string, RoleMetrics | null>): readonly Family[] {
+  const all = [...roles]
+  return [
+    {
+      name: 'role_up', type: 'gauge', about: 'Whether a role that this node holds works, and has told its metrics.',
+      samples: all.map(([role, told]) => [{ role }, Number(told !== null)])
+    },
+    {
+      name: 'role_dropped_samples', type: 'gauge', about: 'Samples of a role that exceed the limit, and are left out.',
+      samples: all.map(([role, told]) => [{ role }, told?.dropped ?? 0])
+    },
+    ...all.flatMap(([role, told]) => (told?.metrics ?? []).map(metric =>
+      ({ ...metric, name: `${role.replace(/^hivemind-/, '').replace(/\W/g, '_')}_${metric.name}` })))
+  ]
 }

@@ -1,0 +1,67 @@
+/** What is wrong according to the log: nodes that are down, roles that nobody can hold, updates that stopped. Pure. */
+import type { NodeId } from '@hivemind/base'
+import {
+  type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, type Role, runsOn
+} from '@hivemind/control'
+import type { Finding } from './finding.ts'
+
+export const clusterFindings = (control: Control): readonly Finding[] => [
+  ...unreachableNodes(control),
+  ...[...control.roles.values()].flatMap(role =>
+    [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
+]
+
+const nameOf = ({ members }: Control, id: NodeId): string => members.get(id)?.name ?? id
+
+function unreachableNodes (control: Control): readonly Finding[] {
+  const failures = [...control.failures.values()].filter(
+    ({ id }) => control.members.has(id) && isUnreachable(control, id)
+  )
+  return failures.map(({ id, at, stopped }) => {
+    const [name, isVoter] = [nameOf(control, id), control.voters.includes(id)]
+    const forGood = isVoter ? `hivemind cp replace ${name} NEW` : `hivemind node remove ${name}`
+    return {
+      role: '', type: 'unreachable', object: `node/${name}`, severity: isVoter ? 'critical' : 'warning', since: at,
+      cause: `${isVoter ? 'voter' : 'node'} ${name} ${stopped === true ? 'was stopped' : 'is unreachable'}`,
+      remedy: `Start its agent; hivemind member why ${name} shows who misses it. If it is lost for good: ${forGood}`
+    }
+  })
+}
+
+const NAMES_SHOWN = 3
+
+/** A role that matches no node waits for one, such as a machine of a pool: that is no problem. */
+function missingHolder (control: Control, role: Role): readonly Finding[] {
+  if (holdersOf(control, role).length > 0) return []
+  const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
+  if (matching.length === 0) return []
+  const obstacleOf = (id: NodeId): string => isUnreachable(control, id) ? 'is unreachable'
+    : isDraining(control, id) ? 'is draining'
+      : mayHold(control, role, id) ? 'has not got it yet' : 'is no voter, which this role needs'
+  const reasons = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
+  const more = matching.length > NAMES_SHOWN ? `, and ${matching.length - NAMES_SHOWN} more cannot take it` : ''
+  return [{
+    role: '', type: 'no-holder', object: `role/${role.id}`, severity: 'critical',
+    cause: `no node holds role ${role.id}: ${reasons.join(', ')}${more}`,
+    remedy: `Bring one of these nodes back, or choose others: hivemind role enable ${role.id} --on NODE`
+  }]
+}
+
+function stoppedUpdate (control: Control, { id, update }: Role): readonly Finding[] {
+  if (update?.failed == null) return []
+  const { member, problem } = update.failed
+  return [{
+    role: '', type: 'update-stopped', object: `role/${id}`, severity: 'warning', afterMs: 0,
+    cause: `the update of role ${id} to ${update.to.version} has stopped on ${nameOf(control, member)}: ${problem}`,
+    remedy: `Repair it and run hivemind role update ${id} --resume, or go back: hivemind role update ${id} --abort`
+  }]
+}
+
+function missingProviders (control: Control, role: Role): readonly Finding[] {
+  const missing = role.requires.length === 0 ? [] : missingCapabilities(control, role)
+  return missing.length === 0 ? [] : [{
+    role: '', type: 'capability-missing', object: `role/${role.id}`, severity: 'warning',
+    cause: `role ${role.id} requires ${missing.join(', ')}, which no node provides`,
+    remedy: 'Enable a role with that capability, or start the nodes that hold one: hivemind role list'
+  }]
+}

@@ -1,0 +1,39 @@
+/**
+ * Turns findings into problems without flapping. A finding becomes a problem when it is still there after some time,
+ * and ends when it has been gone for some time; so one that comes and goes is one problem. Pure.
+ */
+import { type Finding, keyOf, type NodeProblem } from './finding.ts'
+
+/** Both are a little below a multiple of the interval of checks, whose timer is not exact. */
+export const BEGIN_MS = 9_500
+export const END_MS = 14_500
+
+interface Tracked {
+  readonly finding: Finding
+  /** By the wall clock. */
+  readonly since: number
+  /** By the steady clock. */
+  readonly firstMs: number
+  readonly lastMs: number
+}
+
+export class Debounce {
+  readonly #endMs: number
+  readonly #tracked = new Map<string, Tracked>()
+
+  /** @param endMs - 0 for findings that are certain, such as those from the log */
+  constructor (endMs = END_MS) { this.#endMs = endMs }
+
+  /** @param findings - all that there are now. @returns the problems */
+  update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
+    const present = new Map(findings.toReversed().map(finding => [keyOf(finding), finding]))
+    for (const [key, finding] of present) {
+      const { since = wallMs, firstMs = steadyMs } = this.#tracked.get(key) ?? {}
+      this.#tracked.set(key, { finding, since: Math.min(finding.since ?? since, since), firstMs, lastMs: steadyMs })
+    }
+    for (const [key, { lastMs }] of this.#tracked)
+      if (!present.has(key) && steadyMs - lastMs >= this.#endMs) this.#tracked.delete(key)
+    return [...this.#tracked.values()].flatMap(({ finding: { afterMs = BEGIN_MS, ...rest }, since, firstMs, lastMs }) =>
+      lastMs - firstMs >= afterMs ? [{ ...rest, since }] : [])
+  }
+}

@@ -1,0 +1,27 @@
+/** Merges what the nodes report into the problems of the cluster. Pure. */
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
+
+/** `node` is null for what follows from the log. */
+export interface Report { readonly node: string | null, readonly problems: readonly NodeProblem[] }
+
+const NAMES_MAX = 16
+export const CLUSTER_PROBLEMS_MAX = 1_000
+
+/** Of equal problems the worst one gives the cause, and its node is named first. */
+export function mergeProblems (reports: readonly Report[]): readonly ClusterProblem[] {
+  const all = reports.flatMap(({ node, problems }) => problems.map(problem => ({ node, problem })))
+  const merged = [...Map.groupBy(all, ({ problem }) => keyOf(problem)).values()].flatMap(equal => {
+    const sorted = equal.toSorted((one, other) => byUrgency(one.problem, other.problem))
+    const nodes = [...new Set(sorted.flatMap(({ node }) => node ?? []))]
+    const since = equal.reduce((first, { problem }) => Math.min(first, problem.since), Infinity)
+    return sorted.slice(0, 1).map(({ problem }) =>
+      ({ ...problem, since, nodes: nodes.slice(0, NAMES_MAX), nodeCount: nodes.length }))
+  }).sort(byUrgency)
+  const next = merged[CLUSTER_PROBLEMS_MAX]
+  return next === undefined ? merged : [...merged.slice(0, CLUSTER_PROBLEMS_MAX), {
+    role: '', type: 'more-problems', object: 'cluster', severity: next.severity, since: next.since, nodes: [],
+    nodeCount: 0, cause: `the cluster has ${merged.length - CLUSTER_PROBLEMS_MAX} more problems than are listed`,
+    remedy: 'Repair the listed ones. The lists of the roles show all.'
+  }]
+}

@@ -1,0 +1,197 @@
+/**
+ * The monitor of a node: checks every five seconds what is wrong here, and publishes it as a host fact. A voter stores
+ * these facts of all nodes, and so knows the problems of the cluster; other nodes ask a voter.
+ *
+ * Every member may send both calls: they only read.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { NodeId } from '@hivemind/base'
+import { isUnreachable } from '@hivemind/control'
+import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
+import { clusterStatus, degradedReason, isDegraded, type Kernel } from '@hivemind/kernel'
+import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+import type { HttpsView } from '../http/https/port.ts'
+import type { LocalNode } from '../http/local-node.ts'
+import type { Logger } from '../logging.ts'
+import type { Runtime } from '../runtime/runtime.ts'
+import { clusterFindings } from './cluster-findings.ts'
+import { Debounce } from './debounce.ts'
+import type { Finding, NodeProblem } from './finding.ts'
+import { mergeProblems, type Report } from './merge.ts'
+import type { RoleReports } from './role-reports.ts'
+
+export interface MonitorNeeds {
+  readonly kernel: Kernel
+  readonly runtime: Pick<Runtime, 'feed' | 'wallClock'>
+  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
+  readonly log: Pick<Logger, 'warn'>
+  /** Null while this node has no roles. */
+  readonly roleReports: () => RoleReports | null
+  readonly https: () => HttpsView | null
+  readonly node: () => LocalNode
+  readonly tickMs: number
+}
+
+const CHECK_MS = 5_000
+/** The next voter is asked when the one before has not answered by then. */
+const HEDGE_MS = 250
+const VOTER_MS = 3_000
+const PROBLEMS_FACT = 'problems'
+/** Where the HTTPS port listens; absent while it is closed. */
+const HTTPS_FACT = 'https'
+/** Of the text of metrics in one frame, and of problems. */
+const CHUNK = { characters: 64 * 1024, problems: 50 } as const
+
+export class Monitor {
+  readonly #needs: MonitorNeeds
+  readonly #ofNode = new Debounce()
+  readonly #ofCluster = new Debounce(0)
+  #own: readonly NodeProblem[] = []
+  #published = { problems: '[]', https: '' }
+  #timer: NodeJS.Timeout | null = null
+
+  constructor (needs: MonitorNeeds) {
+    this.#needs = needs
+    const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
+    needs.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
+    needs.calls.handle('metrics', async function * () {
+      const { exposition } = await import('./metrics.ts')
+      yield * chunksOf(await exposition({ node: needs.node(), tickMs: needs.tickMs }), CHUNK.characters)
+    })
+  }
+
+  start (): void { this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref() }
+
+  stop (): void {
+    if (this.#timer !== null) clearInterval(this.#timer)
+    this.#timer = null
+  }
+
+  /** Whether this node stores the facts of all nodes: voters and learners do. */
+  get knowsAll (): boolean { return isReplica(this.#needs.kernel.feed) }
+
+  /** The problems of the cluster. Never rejects. */
+  async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
+    const told = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
+    return { problems: told ?? await this.knownProblems(), complete: this.knowsAll || told !== null }
+  }
+
+  /** All problems on a voter; on another node its own. */
+  async knownProblems (): Promise<readonly ClusterProblem[]> {
+    const { kernel } = this.#needs
+    const reports: Report[] = [
+      { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#own }
+    ]
+    for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
+      const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
+      if (fact !== undefined)
+        reports.push({ node: name, problems: (await import('./problem-fact.ts')).decodeProblems(fact) })
+    }
+    return mergeProblems(reports)
+  }
+
+  /** The metrics of the roles that this node holds. */
+  async roleMetrics (): Promise<ReadonlyMap<string, RoleMetrics | null>> {
+    return await this.#needs.roleReports()?.metrics() ?? new Map()
+  }
+
+  /** The metrics of another node as text. @throws {HivemindError} HIVE_NET_* */
+  async expositionOf (id: NodeId, signal: AbortSignal): Promise<string> {
+    return (await collect(this.#needs.calls.call(id, 'metrics', null, signal, true))).join('')
+  }
+
+  /** Where the HTTPS port of a node listens, as `host:port`; null when it is closed or that is unknown. */
+  httpsOf (id: NodeId): string | null {
+    const fact = this.#fact(id, HTTPS_FACT)
+    return fact === undefined ? null : Buffer.from(fact).toString()
+  }
+
+  /** The facts that this node has on a topic of roles, by the member that published them. */
+  topic (name: string): ReadonlyMap<string, StoredContents> {
+    return this.#needs.kernel.topics.get(name)?.stored ?? new Map()
+  }
+
+  #fact (id: NodeId, key: string): Uint8Array | undefined {
+    return factsOf(this.#needs.kernel.feed, id)?.facts.get(key)
+  }
+
+  #checkCluster (): readonly NodeProblem[] {
+    const { kernel, runtime } = this.#needs
+    const noQuorum: readonly Finding[] = !isDegraded(kernel) ? [] : [{
+      role: '', type: 'no-quorum', object: 'cluster', severity: 'critical', cause: degradedReason(kernel),
+      remedy: 'Start the voters that are down: hivemind cp peers. If they are lost for good: hivemind recover plan'
+    }]
+    const findings = [...noQuorum, ...this.knowsAll ? clusterFindings(kernel.control) : []]
+    return this.#ofCluster.update(findings, performance.now(), runtime.wallClock.now())
+  }
+
+  async #check (): Promise<void> {
+    const { kernel, runtime, roleReports, node, https, log } = this.#needs
+    try {
+      this.#checkCluster()
+      const { diskFull } = node().agentStatus()
+      const findings = [...nodeFindings(kernel.name, diskFull, https()), ...await roleReports()?.findings() ?? []]
+      this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
+      await this.#publish()
+    } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
+  }
+
+  async #publish (): Promise<void> {
+    const { kernel, runtime, https } = this.#needs
+    const [own, port] = [this.#own, https()]
+    const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
+    if (now.problems === this.#published.problems && now.https === this.#published.https) return
+    const problems = own.length === 0 ? null : (await import('./problem-fact.ts')).encodeProblems(kernel.name, own)
+    if (this.#timer === null || kernel.phase !== 'member') return
+    this.#published = now
+    const listen = now.https === '' ? null : new Uint8Array(Buffer.from(now.https))
+    runtime.feed({
+      type: 'publish',
+      facts: [
+        { key: PROBLEMS_FACT, value: problems },
+        { key: HTTPS_FACT, value: listen }
+      ]
+    })
+  }
+
+  /** Voters with an open connection come first. @returns null when none answers in time */
+  async #askVoters (timeoutMs: number): Promise<readonly ClusterProblem[] | null> {
+    const { kernel, calls } = this.#needs
+    const voters = kernel.control.voters.filter(id => !isUnreachable(kernel.control, id))
+      .sort((one, other) => Number(kernel.open.has(other)) - Number(kernel.open.has(one)))
+    const waitMs = clusterStatus(kernel).leader === null ? Math.min(timeoutMs, 2 * HEDGE_MS) : timeoutMs
+    const ended = new AbortController()
+    const { signal } = ended
+    const answers = voters.map(async (id, at) => {
+      if (at > 0) await delay(at * HEDGE_MS, null, { signal })
+      return (await collect(calls.call(id, 'problems', null, signal))).flat() as ClusterProblem[]
+    })
+    return await Promise.race([Promise.any(answers), delay(waitMs, null, { signal })])
+      .catch(() => null).finally(() => ended.abort())
+  }
+}
+
+function nodeFindings (node: string, diskFull: string | null, https: HttpsView | null): readonly Finding[] {
+  const about = { role: '', object: `node/${node}` }
+  return [
+    ...diskFull === null ? [] : [{
+      ...about, type: 'disk-full', severity: 'critical', cause: diskFull,
+      remedy: `Free some space on ${node}. The agent goes on by itself.`
+    } as const],
+    ...https === null || https.problem === '' ? [] : [{
+      ...about, type: 'https-closed', severity: 'warning', cause: `the HTTPS port is closed: ${https.problem}`,
+      remedy: `On ${node}, choose another address or certificate: hivemind agent https on`
+    } as const]
+  ]
+}
+
+async function collect (values: AsyncIterable<unknown>): Promise<unknown[]> {
+  const all: unknown[] = []
+  for await (const value of values) all.push(value)
+  return all
+}
+
+function * chunksOf<Whole extends string | readonly unknown[]> (whole: Whole, size: number): Generator<unknown> {
+  for (let at = 0; at < whole.length; at += size) yield whole.slice(at, at + size)
+}

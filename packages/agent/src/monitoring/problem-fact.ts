@@ -1,0 +1,41 @@
+/**
+ * The problems of a node as one of its host facts, which all voters store. It is compressed, since a node's facts have
+ * 32 KiB together and the texts of problems repeat.
+ */
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
+import { parseNodeProblems } from '@hivemind/role/protocol'
+import { byUrgency, type NodeProblem } from './finding.ts'
+
+const FACT_BYTES_MAX = 4 * 1024
+const PROBLEMS_MAX = 200
+/** What a modified node can make a voter unpack. */
+const TEXT_BYTES_MAX = 256 * 1024
+
+/** Those that do not fit are counted in one more problem. */
+export function encodeProblems (node: string, problems: readonly NodeProblem[]): Uint8Array {
+  const sorted = problems.toSorted(byUrgency)
+  for (let count = Math.min(sorted.length, PROBLEMS_MAX - 1); ; count = Math.floor(count * 0.75)) {
+    const next = sorted[count]
+    const text = Buffer.from(JSON.stringify([...sorted.slice(0, count), ...next === undefined ? [] : [{
+      role: '', type: 'more-problems', object: `node/${node}`, severity: next.severity, since: next.since,
+      cause: `node ${node} has ${sorted.length - count} more problems than are listed`,
+      remedy: 'Repair the listed ones. The lists of the roles show all.'
+    } satisfies NodeProblem]]))
+    const bytes = brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 5 } })
+    if (bytes.length <= FACT_BYTES_MAX && text.length <= TEXT_BYTES_MAX) return new Uint8Array(bytes)
+  }
+}
+
+/** Each version of a fact is unpacked once. */
+const decoded = new WeakMap<Uint8Array, readonly NodeProblem[]>()
+
+/** None for a fact that cannot be read: another release may use another form. */
+export function decodeProblems (fact: Uint8Array): readonly NodeProblem[] {
+  let problems = decoded.get(fact)
+  try {
+    problems ??= parseNodeProblems(JSON.parse(String(brotliDecompressSync(fact, { maxOutputLength: TEXT_BYTES_MAX }))))
+      .slice(0, PROBLEMS_MAX)
+  } catch { problems = [] }
+  decoded.set(fact, problems)
+  return problems
+}

@@ -1,0 +1,59 @@
+/** Targets for Prometheus: the agents, and the instances of services. Pure. */
+import type { TargetGroup } from '@hivemind/api'
+import { type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import type { Control, Member } from '@hivemind/control'
+import type { StoredContents } from '@hivemind/feed'
+import { publishedServices } from '@hivemind/role/protocol'
+import { parseFacts } from '../roles/state-updates.ts'
+
+type Members = Pick<Control, 'members' | 'voters'>
+
+const ANY_ADDRESS: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
+
+/**
+ * Every member, also one that is down. A voter whose HTTPS port is open is scraped there. Any other node is
+ * scraped through this agent: it needs no open port and no trusted certificate, and never gets the token of Prometheus.
+ *
+ * @param httpsOf - where the port of a node listens
+ * @param relay - the address at which Prometheus has reached this agent
+ */
+export const nodeTargets = (control: Members, httpsOf: (id: NodeId) => string | null, relay: string): TargetGroup[] =>
+  [...control.members.values()].map(member => {
+    const address = control.voters.includes(member.id) ? httpsAddress(member, httpsOf(member.id)) : null
+    return {
+      targets: [address ?? relay],
+      labels: {
+        instance: member.name,
+        ...(address === null && { __param_node: member.name }),
+        ...labelsOf(control, member)
+      }
+    }
+  })
+
+function httpsAddress (member: Member, listen: string | null): string | null {
+  if (listen === null) return null
+  const { host, port } = parseHostPort(listen)
+  return withPort(ANY_ADDRESS.has(host) ? hostOf(member) : host, port)
+}
+
+/** Every instance, whatever its health: Prometheus finds out by itself which ones are down. */
+export const serviceTargets = (
+  control: Members, published: ReadonlyMap<string, StoredContents>, wanted: string | undefined
+): TargetGroup[] => [...control.members.values()].flatMap(member => {
+  const { services } = publishedServices({ facts: parseFacts(published.get(member.id)?.contents.facts ?? []) })
+  return services.filter(({ name }) => wanted === undefined || name === wanted).map(service => ({
+    targets: [withPort(service.address ?? hostOf(member), service.port)],
+    labels: {
+      ...labelsOf(control, member), __meta_hivemind_service: service.name, __meta_hivemind_health: service.health,
+      __meta_hivemind_service_tags: `,${service.tags.join(',')},`
+    }
+  }))
+})
+
+const hostOf = ({ addresses: [first = '127.0.0.1'] }: Member): string => parsePeerAddress(first, 1).host
+
+const labelsOf = ({ voters }: Members, { id, name, tags = {} }: Member): Record<string, string> => ({
+  __meta_hivemind_node: name, __meta_hivemind_voter: String(voters.includes(id)),
+  ...Object.fromEntries(Object.entries(tags).map(([key, value]) =>
+    [`__meta_hivemind_tag_${key.replace(/[^a-z0-9]/g, '_')}`, value]))
+})

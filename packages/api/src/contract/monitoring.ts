@@ -1,0 +1,27 @@
+import * as z from 'zod'
+import type { RouteContract } from '../contract.ts'
+import { METRICS_MEDIA } from '../paths.ts'
+import { health } from '../schemas/health.ts'
+import { problemList, targetGroup } from '../schemas/monitoring.ts'
+import { found } from './route-errors.ts'
+
+export const monitoringContract = {
+  'problem-list': { about: 'List the problems of the cluster, worst first.', response: problemList, errors: [] },
+  'livez': { about: 'Liveness probe: the process runs and responds.', response: health, errors: [] },
+  'readyz': { about: 'Readiness probe: the agent is a working member.', response: health, errors: [] },
+  'healthz': { about: 'Health check with all results of a level; 503 when one fails.', response: health, errors: [] },
+  'metrics': {
+    about: 'Get the metrics of this node or of another one, in the OpenMetrics text format.',
+    response: z.string(),
+    media: METRICS_MEDIA,
+    errors: [...found, 'HIVE_API_NOT_KNOWN']
+  },
+  'prometheus-nodes': {
+    about: 'List the agents as targets for Prometheus.', response: z.array(targetGroup), errors: ['HIVE_API_NOT_KNOWN']
+  },
+  'prometheus-services': {
+    about: 'List the instances of services as targets for Prometheus.',
+    response: z.array(targetGroup),
+    errors: ['HIVE_API_NOT_KNOWN']
+  }
+} as const satisfies Readonly<Record<string, RouteContract>>

@@ -1,0 +1,40 @@
+/** `hivemind problems`. */
+import { EXIT, type ExitCode } from '@hivemind/base'
+import { defineCommand } from '../../framework/command.ts'
+import { INCOMPLETE } from '../../output/health.ts'
+import { problemsText } from '../../output/problems-text.ts'
+import { resultOf } from '../../output/reply.ts'
+import { showOrWatch } from '../../output/watch.ts'
+
+export const problems = defineCommand({
+  name: 'problems',
+  about: 'List all that is wrong in the cluster, with the cause and what to do.',
+  details: 'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
+    'problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 also ' +
+    'with problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use hivemind-lite ' +
+    'health.',
+  examples: ['hivemind problems', 'hivemind problems -w', 'hivemind problems -o json'],
+  operands: [],
+  options: {},
+  watches: true,
+  async run (_given, context) {
+    const client = await context.client()
+    let exit: ExitCode = EXIT.ok
+    return await showOrWatch(
+      context,
+      async () => {
+        const reply = await client.call('problem-list')
+        const { items, complete } = reply
+        exit = complete ? EXIT.ok : EXIT.degraded
+        const shown = resultOf(
+          reply,
+          style =>
+            [problemsText(items, style), complete ? '' : INCOMPLETE].filter(text => text !== '').join('\n') ||
+            'no problems'
+        )
+        return { ...shown, more: { complete } }
+      },
+      () => exit
+    )
+  }
+})
