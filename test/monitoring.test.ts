@@ -19,7 +19,7 @@ await fleet.join('d', 'a')
 const ran = async (line: string, node = 'a'): Promise<string> => expectOk(await fleet.run(node, line.split(' '))).stdout
 const prometheus = await startPrometheus(fleet, ['a', 'b', 'c'])
 t.teardown(prometheus.stop)
-await ran(`role enable ${pathOf('../packages/agent/test/fixtures/reporting-role.ts')} --on d`)
+await ran(`role enable ${pathOf('../packages/role/test/fixtures/reporting-role.ts')} --on d`)
 await ran('role enable host')
 
 const problemsAt = async (node: string) => (await fleet.agent(node).client.call('problem-list')).items
