@@ -80,6 +80,15 @@ t.test('a lower permission limits the tokens that a person has', async t => {
   t.match(await as('otto', ['node', 'drain', 'a']), { code: 4, stderr: /person:otto has the permission viewer/ })
 })
 
+t.test('a command that fails after its first write does not say that nothing was changed', async t => {
+  await admin('person', 'add', 'uwe', '--admin')
+  await admin('access-token', 'create', 'uwe-old', '--person', 'uwe')
+  await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/uwe-old')
+  t.match(await fleet.run('a', ['access-token', 'revoke', '--person', 'uwe']), {
+    stderr: /HIVE_RESOURCE_PARENT: .*the command had written entry \d+\)\n.*it is unknown/
+  })
+})
+
 const signIn = async (person: string, home = person): Promise<void> => {
   const { item: { link } } = JSON.parse(await admin('person', 'link', person, '-o', 'json'))
   expectOk(await as(home, ['auth', 'login', link]))

@@ -1,5 +1,5 @@
 /** Errors of roles: of their code, their manifest, their configuration, and their messages. */
-import { defineErrors, type ErrorDetails, errorFactory, sharedErrors } from '@hivemind/base'
+import { defineErrors, type ErrorDetails, errorFactory, HivemindError, sharedErrors } from '@hivemind/base'
 
 const FINAL = { changed: 'no', retry: 'no' } as const
 
@@ -100,13 +100,23 @@ export const errors = defineErrors({
     exit: 1, status: 502, changed: 'no', retry: 'yes'
   },
   HIVE_ROLE_ENDED: {
-    about: 'The role process exited before it answered.',
-    hint: 'See its last output: hivemind role show NAME.',
+    about: 'The role process exited before it answered. A request may have been carried out, or a part of it.',
+    hint: 'See why, and its last output: hivemind role show NAME.',
     exit: 1, status: 502, changed: 'no', retry: 'yes'
   }
 })
 
 export const errorOf = errorFactory({ ...sharedErrors, ...errors })
+
+/** An error as it goes between an agent and a role. Only its sender knows whether something was changed. */
+export interface Refusal {
+  readonly code: string
+  readonly message: string
+  readonly changed?: ErrorDetails['changed'] | undefined
+}
+
+export const refusalError = ({ code, message, changed }: Refusal): HivemindError =>
+  new HivemindError({ ...errorFrom(code, message), ...changed !== undefined && { changed } })
 
 /** The error for a code that another process sent. An invalid code becomes HIVE_ROLE_PROTOCOL. */
 export function errorFrom (code: string, message: string): ErrorDetails {

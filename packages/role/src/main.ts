@@ -4,11 +4,11 @@
  * It exits when the agent is gone, sends an invalid message, or when the role has an uncaught error.
  */
 import { Socket } from 'node:net'
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import type { ErrorDetails, } from '@hivemind/base'
 import { receivedTopics } from './context/broadcasts.ts'
 import type { Role } from './definition/definition.ts'
 import { missingPackages, type SystemPackages } from './definition/system-packages.ts'
-import { errorFrom } from './errors.ts'
+import { refusalError } from './errors.ts'
 import { AGENT_LINE_MAX, type FromAgent, type FromRole, type Origin, PROTOCOL, readFromAgent } from './protocol.ts'
 import { interrupted } from './runner/actions.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
@@ -72,7 +72,7 @@ class RoleMain {
       case 'rows': return this.#runner?.apply(message)
       case 'now': return this.#runner?.update(message)
       case 'again': return this.#runner?.again()
-      case 'lease': return this.#lease.renew(message.untilMs)
+      case 'lease': return this.#lease.renew(message.untilMs, message.renewals)
       case 'revoke': return void this.#revoke(message)
       case 'answer': return this.#answer(message)
       case 'reply': return this.#takeReply(message)
@@ -144,7 +144,7 @@ class RoleMain {
     const proposal = this.#proposals.get(id)
     this.#proposals.delete(id)
     if (place !== null) proposal?.resolve(place)
-    else proposal?.reject(new HivemindError(errorFrom(error?.code ?? '', error?.message ?? 'no reason was given')))
+    else proposal?.reject(refusalError(error ?? { code: '', message: 'no reason was given' }))
   }
 
   #request (name: string, input: unknown, fence: number, origin?: Origin): Promise<unknown> {
@@ -159,7 +159,7 @@ class RoleMain {
     const request = this.#requests.get(id)
     this.#requests.delete(id)
     if (refusal === null) request?.resolve(value)
-    else request?.reject(new HivemindError(errorFrom(refusal.code, refusal.message)))
+    else request?.reject(refusalError(refusal))
   }
 
   async #act ({ id, type: _type, ...act }: FromAgent & { type: 'act' }): Promise<void> {

@@ -57,7 +57,7 @@ const feed = z.object({
 })
 const self = z.object({ id, name: id })
 const config = z.record(z.string(), z.unknown())
-const error = z.object({ code: z.string().max(64), message: text })
+const error = z.object({ code: z.string().max(64), message: text, changed: z.enum(['no', 'unknown']).optional() })
 const position = z.object({ index, term: index, epoch: index, txid: z.string().max(64).optional() })
 const packages = z.array(id).max(64)
 
@@ -107,9 +107,9 @@ export const fromAgent = z.discriminatedUnion('type', [
   z.object({ type: z.literal('now'), index, fence: index.min(1), degraded: z.boolean() }),
   /**
    * This node has confirmed with a quorum that it holds the role: it may work until then, in milliseconds since the
-   * system started. Null for a role without a lease.
+   * system started. Null for a role without a lease. `renewals`: the file descriptor on which the watchdog gets it.
    */
-  z.object({ type: z.literal('lease'), untilMs: z.number().nullable() }),
+  z.object({ type: z.literal('lease'), untilMs: z.number().nullable(), renewals: index.optional() }),
   /**
    * Stop all work, clean up for this reason, and answer `revoked`. `after`: the fence under which an earlier process of
    * the role has worked, which did not clean up.

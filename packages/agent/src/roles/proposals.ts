@@ -4,7 +4,7 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
-import type { NodeId, WallMs } from '@hivemind/base'
+import type { ErrorDetails, NodeId, WallMs } from '@hivemind/base'
 import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
@@ -41,8 +41,8 @@ export class Proposals {
 
   async propose (role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
     const { id } = proposal
-    const refuse = (code: string, message: string): void =>
-      send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000) } })
+    const refuse = (code: string, message: string, changed?: ErrorDetails['changed']): void =>
+      send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000), changed } })
     if (this.#pending >= PROPOSALS_MAX)
       return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
     this.#pending++
@@ -57,14 +57,18 @@ export class Proposals {
       return send({ type: 'answer', id, place: { index, term, epoch, txid }, refusal: null })
     }
     const error = result?.error ?? (answer.type === 'refused' ? answer.error : null)
-    refuse(error?.code ?? 'HIVE_ROLE_PROTOCOL', error?.message ?? 'the leader gave no answer')
+    refuse(
+      error?.code ?? 'HIVE_ROLE_PROTOCOL',
+      error?.message ?? 'the leader gave no answer',
+      error?.changed ?? 'unknown'
+    )
   }
 
   /** Write several facts in one request to the leader. The answer has the position or the error of each. */
   async proposeAll (role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
     const { id, input } = request
-    const refuse = ({ code, message }: { readonly code: string, readonly message: string }): void =>
-      send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000) } })
+    const refuse = ({ code, message, changed }: Pick<ErrorDetails, 'code' | 'message' | 'changed'>): void =>
+      send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } })
     const { data } = batchInput.safeParse(input)
     if (data === undefined)
       return refuse(errorFromCode('HIVE_ROLE_PROTOCOL', `expected up to ${BATCH_MAX} facts and their cause`))
@@ -78,10 +82,10 @@ export class Proposals {
     const problem = await this.#untilSent(last)
     this.#pendingBatches--
     if (answer.type === 'refused') return refuse(answer.error)
-    if (problem !== null) return refuse({ code: 'HIVE_ROLE_BEHIND', message: problem })
+    if (problem !== null) return refuse({ code: 'HIVE_ROLE_BEHIND', message: problem, changed: 'unknown' })
     const value: BatchAnswer = results.map(result => result.type === 'applied'
       ? { index: result.index, term: result.term, epoch: result.epoch, txid: result.txid }
-      : { code: result.error.code, message: result.error.message.slice(0, 1_000) })
+      : { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed })
     send({ type: 'reply', id, value, refusal: null })
   }
 

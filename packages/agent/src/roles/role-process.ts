@@ -6,7 +6,7 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
-import type { Duplex, Readable } from 'node:stream'
+import type { Duplex, Readable, Writable } from 'node:stream'
 import {
   bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits, type ReleaseReason,
   ROLE_LINE_MAX, readFromRole
@@ -16,6 +16,7 @@ import type { Account } from '../processes/account.ts'
 import { setChildPriority } from '../processes/priority.ts'
 import { spawnChild } from '../processes/spawn.ts'
 import { RunningTime } from '../runtime/running-time.ts'
+import { HangDetector, threadStateOf } from './hang-detector.ts'
 import { Output } from './output.ts'
 
 
@@ -37,11 +38,8 @@ export interface RoleProcessNeeds {
 }
 
 export const ROLE_TIMES = {
-  /** Interval of health checks (ping), and how long a role may be silent before it is killed. */
+  /** Interval of health checks (ping). */
   pingMs: 2_000,
-  silenceMs: 10_000,
-  /** Loading its code may take longer than that on a busy node. */
-  startMs: 30_000,
   /** Time to stop work after the role is revoked, before the process is killed. */
   revokeMs: 2_000
 } as const
@@ -49,8 +47,10 @@ export const ROLE_TIMES = {
 /** Of the heap, the part for new objects. The default of Node needs up to 100 MB more, for little speed. */
 const SEMI_SPACE_MB = 4
 const MIB = 1024 * 1024
-/** A role that sends more messages than this in a second is flooding the agent. */
+/** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
 const MESSAGES_PER_SECOND = 2_000
+/** The watchdog of its lease reads from this file descriptor. */
+const RENEWALS_FD = 4
 
 export class RoleProcess {
   readonly #needs: RoleProcessNeeds
@@ -61,10 +61,12 @@ export class RoleProcess {
   readonly #timer: NodeJS.Timeout
   /** Its silence is measured when health is checked. */
   readonly #time = new RunningTime(ROLE_TIMES.pingMs)
-  #lastMessageAt = 0
-  #started = false
+  readonly #hangs = new HangDetector()
+  readonly #renewals: Writable
   #messages = 0
   #secondAt = 0
+  /** How long the agent's event loop had been busy at the last message. */
+  #agentBusyMs = performance.eventLoopUtilization().active
   #nextPing = 0
   #killReason: string | null = null
   #exited = false
@@ -76,6 +78,8 @@ export class RoleProcess {
   #revokeTimer: NodeJS.Timeout | undefined
   #revokedFor: ReleaseReason | null = null
   #leaseMs = Infinity
+  /** When a renewal last came after the end of the lease. */
+  #lateRenewalMs = -Infinity
 
   constructor (needs: RoleProcessNeeds) {
     this.#needs = needs
@@ -94,8 +98,9 @@ export class RoleProcess {
         ...(account === null ? {} : { USER: account.user })
       },
       ...(account === null ? {} : { uid: account.uid, gid: account.gid }),
-      stdio: ['ignore', 'pipe', 'pipe', 'pipe']
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe']
     })
+    this.#renewals = (this.#child.stdio[RENEWALS_FD] as Writable).on('error', () => {}) // Its exit follows.
     setChildPriority(this.#child.pid, limits)
     this.#output = new Output((stream, line) => log.info({ role, stream }, line))
     this.#output.read('stdout', this.#child.stdout as Readable)
@@ -109,8 +114,7 @@ export class RoleProcess {
       broken: reason => this.kill(`it sent an invalid message: ${reason}`)
     })
     this.#child.on('error', error => this.#exit(`it could not be started: ${error.message}`))
-    this.#child.on('exit', (code, signal) =>
-      this.#exit(signal === null ? `it exited with code ${code}` : `it was ended by ${signal}`))
+    this.#child.on('exit', (code, signal) => this.#exit(this.#exitReason(code, signal)))
     this.#timer = setInterval(() => this.#checkHealth(), ROLE_TIMES.pingMs).unref()
   }
 
@@ -122,13 +126,19 @@ export class RoleProcess {
   /** Whether it reads what it is sent. While it lags, nothing more is sent. */
   get keepsUp (): boolean { return this.#lines.waiting < ROLE_LINE_MAX }
 
-  send (message: FromAgent): void { this.#lines.write(message) }
+  send (message: FromAgent): void {
+    const isServed = (message.type === 'answer' || message.type === 'reply') && message.refusal === null
+    if (isServed) this.#messages-- // That work goes no faster than the agent does it.
+    this.#lines.write(message)
+  }
 
   /** Tell it how long it may work, by `bootMs`; `Infinity` for a role without a lease. */
   renewLease (untilMs: number): void {
     if (untilMs === this.#leaseMs) return
+    if (this.#leaseMs <= bootMs()) this.#lateRenewalMs = bootMs()
     this.#leaseMs = untilMs
-    this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs })
+    if (untilMs !== Infinity) this.#renewals.write(`${untilMs}\n`)
+    this.send({ type: 'lease', untilMs: untilMs === Infinity ? null : untilMs, renewals: RENEWALS_FD })
   }
 
   /** Why it had to stop its work last. */
@@ -150,7 +160,7 @@ export class RoleProcess {
   }
 
   /** Whether its lease has expired: then it ended itself, and that is no crash. */
-  get hasLapsed (): boolean { return this.#leaseMs <= bootMs() }
+  get hasLapsed (): boolean { return this.#leaseMs <= bootMs() || bootMs() - this.#lateRenewalMs < ROLE_TIMES.pingMs }
 
   /** Kill it at once. @param reason - reported as the reason of its exit */
   kill (reason: string): void {
@@ -169,13 +179,10 @@ export class RoleProcess {
   #read (value: unknown): void {
     if (this.#exited) return
     const now = this.#time.ms
-    this.#lastMessageAt = now
-    if (now - this.#secondAt >= 1_000) [this.#secondAt, this.#messages] = [now, 0]
-    if (++this.#messages > MESSAGES_PER_SECOND)
-      return this.kill(`it sent more than ${MESSAGES_PER_SECOND} messages in a second`)
+    this.#hangs.heard(now)
+    if (this.#isFlooding(now)) return this.kill(`it sent more than ${MESSAGES_PER_SECOND} messages in a second`)
     const message = readFromRole(value)
     if (message === null) return this.kill(`it sent an invalid message: ${JSON.stringify(value)?.slice(0, 120)}`)
-    this.#started = true
     if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.
     if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
     if (message.type === 'revoked') clearTimeout(this.#revokeTimer)
@@ -184,13 +191,30 @@ export class RoleProcess {
     this.#reconcilingMs = message.reconcilingMs ?? 0
   }
 
+  /** Count a message. Those that piled up while the agent was busy arrive together, and count for that time. */
+  #isFlooding (now: number): boolean {
+    if (now - this.#secondAt >= 1_000) [this.#secondAt, this.#messages] = [now, 0]
+    const { active } = performance.eventLoopUtilization()
+    const stalledSeconds = Math.floor((active - this.#agentBusyMs) / 1_000)
+    this.#agentBusyMs = active
+    this.#messages += 1 - stalledSeconds * MESSAGES_PER_SECOND
+    return this.#messages > MESSAGES_PER_SECOND
+  }
+
+  #exitReason (code: number | null, signal: string | null): string {
+    if (signal === null) return `it exited with code ${code}`
+    if (signal !== 'SIGKILL') return `it was ended by ${signal}`
+    return this.hasLapsed
+      ? 'its lease expired: the agent did not confirm it with a quorum in time, since it is cut off or overloaded'
+      : 'it was ended by SIGKILL, and not by the agent; the kernel does that when memory runs out'
+  }
+
   #checkHealth (): void {
     const rss = this.rssBytes()
     if (rss > this.#memoryMiB * MIB)
       return this.kill(`it used ${Math.round(rss / MIB)} MiB of memory, at most ${this.#memoryMiB} are allowed`)
-    const silentMs = this.#time.ms - this.#lastMessageAt
-    if (silentMs > (this.#started ? ROLE_TIMES.silenceMs : ROLE_TIMES.startMs))
-      return this.kill(`it did not respond for ${Math.round(silentMs / 1_000)} s`)
+    const hang = this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
+    if (hang !== null) return this.kill(hang)
     this.send({ type: 'ping', id: ++this.#nextPing })
   }
 
@@ -199,6 +223,7 @@ export class RoleProcess {
     this.#exited = true
     clearInterval(this.#timer)
     clearTimeout(this.#revokeTimer)
+    this.#renewals.destroy()
     this.#needs.exited(this.#killReason ?? reason)
   }
 }

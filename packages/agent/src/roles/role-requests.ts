@@ -33,10 +33,10 @@ export class RoleRequests {
         throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent knows no request ${name}`))
       return { type: 'reply', id, value: await handler({ ...caller, author, reason }, input) ?? null, refusal: null }
     } catch (error) {
-      const { code, message } = error instanceof HivemindError
-        ? error
-        : { code: 'HIVE_ROLE_PROTOCOL', message: String((error as Error).message) }
-      return { type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000) } }
+      const { code, message, changed } = error instanceof HivemindError
+        ? error.details
+        : { code: 'HIVE_ROLE_PROTOCOL', message: String((error as Error).message), changed: 'unknown' as const }
+      return { type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } }
     } finally {
       const left = (this.#pending.get(role) ?? 1) - 1
       if (left === 0) this.#pending.delete(role)

@@ -23,10 +23,10 @@ export class RoleRestarts {
 
   started (): void { this.#startedAt = performance.now() }
 
-  /** Count an exit that nobody wanted. */
-  exited (reason: string): void {
+  /** Note an exit that nobody wanted. @param isCrash - false if the role is not to blame, so that it does not count */
+  exited (reason: string, isCrash: boolean): void {
     this.#lastExit = reason
-    this.#exits = countExits(this.#exits, performance.now() - this.#startedAt)
+    if (isCrash) this.#exits = countExits(this.#exits, performance.now() - this.#startedAt)
   }
 
   /** Restart it after a backoff. @returns what happens, for the agent's log */
@@ -40,6 +40,7 @@ export class RoleRestarts {
   /** Failures of one revision of the role say nothing about the next one, which starts at once. */
   reset (): void {
     this.#exits = 0
+    this.#lastExit = ''
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
   }

@@ -119,7 +119,7 @@ export class RoleSupervisor {
     const send = process === null || this.#phase !== 'working'
       ? null
       : (id: number): void => process.send({ type: 'ask', id, ask, input, ...terms, readsOnly })
-    return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs)
+    return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs, !readsOnly && !terms.dryRun)
   }
 
   localStatus (): LocalRoleStatus {
@@ -274,12 +274,14 @@ export class RoleSupervisor {
     this.#actions.interruptAll(reason)
     this.#state = new StateSender()
     this.#progress.ready = false
-    this.#calls.failAll()
+    this.#calls.failAll(reason)
     this.#broadcasts.stop()
     this.#messages.proposals.sent(Infinity)
     this.#onStopped?.()
-    if (!this.#mayRun() || hasLapsed || this.#revision !== role.revision) return this.#reconcile()
-    this.#restarts.exited(reason)
-    if (this.#refused === '') this.#warn(this.#restarts.schedule())
+    const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
+    if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash)
+    if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined
+    if (reason !== NOT_NEEDED) this.#warn(`role process exited: ${reason}`)
+    this.#reconcile()
   }
 }

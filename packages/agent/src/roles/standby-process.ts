@@ -69,7 +69,7 @@ class StandbyProcess {
       clearTimeout(this.#timer)
       this.#loaded.reject(new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', reason)))
       this.#notifyDrained()
-      this.#calls.failAll()
+      this.#calls.failAll(reason)
     }
     this.#loaded.promise.then(() => { this.#isLoaded = true }, () => {}) // Each request reports a failure.
     this.#process = needs.start(role, {
@@ -108,7 +108,7 @@ class StandbyProcess {
         } as const
         updated.then(
           async () => (await this.#process).send(message),
-          () => this.#calls.failAll()
+          (error: Error) => this.#calls.failAll(error.message)
         )
       },
       deadlineMs

@@ -1,6 +1,6 @@
 /** `context.proposeAll`: many writes to the log in few requests. */
 import { HivemindError } from '@hivemind/base'
-import { errorFrom } from '../errors.ts'
+import { type Refusal, refusalError } from '../errors.ts'
 import type { LogPosition, RoleFact } from '../state/state.ts'
 import { causeText, type WriteOptions } from './writes.ts'
 
@@ -17,7 +17,7 @@ export const BATCH_REQUEST = 'propose-all'
 export const CHECK_REQUEST = 'check-all'
 export interface BatchInput { readonly facts: readonly RoleFact[], readonly cause: string }
 /** The answer of the agent: for each write its position, or the error. */
-export type BatchAnswer = ReadonlyArray<LogPosition | { readonly code: string, readonly message: string }>
+export type BatchAnswer = ReadonlyArray<LogPosition | Refusal>
 
 /** Writes in one request, and their JSON: well below the longest line of a role. */
 export const BATCH_MAX = 500
@@ -61,5 +61,5 @@ export const makeProposeAll = (
 }
 
 const resultOf = (answer: BatchAnswer[number]): WriteResult => 'code' in answer
-  ? { error: new HivemindError(errorFrom(answer.code, answer.message)) }
+  ? { error: refusalError(answer) }
   : { position: answer }

@@ -41,6 +41,14 @@ export function checkAsk (
   return { ask, input }
 }
 
+/** The same error, for an ask that may have changed something before it. */
+export const afterChanges = (error: unknown): HivemindError =>
+  new HivemindError({ ...askError(error).details, changed: 'unknown' })
+
+/** Whether an ask was cut short, and did not refuse by itself. `fetch` fails with a TypeError. */
+export const isInterruption = (error: unknown): boolean =>
+  error instanceof TypeError || error instanceof ReferenceError || askError(error).code === 'HIVE_ROLE_REVOKED'
+
 /** What the caller gets for an error that the code of an ask has thrown. */
 export function askError (error: unknown): HivemindError {
   if (error instanceof HivemindError) return error

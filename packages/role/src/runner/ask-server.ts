@@ -5,7 +5,7 @@ import {
   CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS, LIST_PROBLEMS, NEXT_VALUES,
   ROLE_LINE_MAX, resource
 } from '../protocol.ts'
-import { askError } from './ask-checks.ts'
+import { afterChanges, askError, isInterruption } from './ask-checks.ts'
 import { AskStreams, type AskWrites, isStream } from './ask-streams.ts'
 import type { Runner } from './runner.ts'
 
@@ -22,16 +22,20 @@ export class AskServer {
   async answer (message: AskMessage): Promise<Answered> {
     const { id } = message
     const writes: AskWrites = {}
+    let isDone = false
     try {
       const value = await this.#answerTo(message, writes) ?? null
       if (value === STREAMS) return { type: 'answered', id, value: null, refusal: null, streams: true }
+      isDone = true
       const size = JSON.stringify(value).length
       if (size > ROLE_LINE_MAX / 2)
         throw new Error(`the answer has ${size} characters, at most ${ROLE_LINE_MAX / 2} are allowed`)
       return { type: 'answered', id, value, refusal: null, ...writes }
     } catch (error) {
-      const { code, message: text, exit } = askError(error).details
-      const refusal = { code, message: text.slice(0, 4_000), notFound: exit === EXIT.notFound }
+      const mayChange = !message.readsOnly && message.dryRun !== true
+      const hasBegun = writes.written !== undefined || (mayChange && (isDone || isInterruption(error)))
+      const { code, message: text, exit, changed } = (hasBegun ? afterChanges(error) : askError(error)).details
+      const refusal = { code, message: text.slice(0, 4_000), changed, notFound: exit === EXIT.notFound }
       return { type: 'answered', id, value: null, refusal }
     }
   }

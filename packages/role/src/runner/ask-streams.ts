@@ -5,6 +5,7 @@
 import { roleError } from '../context/context.ts'
 import { ROLE_LINE_MAX } from '../protocol.ts'
 import type { LogPosition } from '../state/state.ts'
+import { afterChanges } from './ask-checks.ts'
 
 /** The last write of an ask so far. */
 export interface AskWrites { written?: LogPosition }
@@ -73,7 +74,7 @@ export class AskStreams {
       if (next === null || (next !== 'end' && 'error' in next && values.length > 0)) break
       if (next === 'end' || 'error' in next) {
         this.end(id)
-        if (next !== 'end') throw next.error
+        if (next !== 'end') throw stream.writes.written === undefined ? next.error : afterChanges(next.error)
         return { values, done: true, ...stream.writes }
       }
       stream.next = null

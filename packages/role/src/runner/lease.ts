@@ -1,7 +1,7 @@
 /**
  * The lease of a role with a limited number of holders, in the role's process. The agent renews it. When it expires
  * while the role works, the process is killed, and the programs that it runs, also if the agent or this event loop is
- * blocked: the watchdog is a thread.
+ * blocked: the watchdog is a thread. It also reads the renewals itself, so a role that is busy keeps its lease.
  *
  * After a suspension of the machine the watchdog needs up to `POLL_MS`; `context.confirm()` notices at once.
  */
@@ -13,27 +13,40 @@ const POLL_MS = 250
 
 /** CommonJS, because it runs from a string: the process may not be able to read files of the agent. */
 const WATCHDOG = `
-const { workerData } = require('node:worker_threads')
+const { parentPort, workerData: { shared, renewals } } = require('node:worker_threads')
+const { Socket } = require('node:net')
 const { uptime } = require('node:os')
-const expiry = new Float64Array(workerData, 0, 1)
-const signal = new Int32Array(workerData, 8, 1)
-const programs = new Int32Array(workerData, 16, ${PROGRAMS_MAX})
-for (;;) {
-  const changes = Atomics.load(signal, 0)
-  const left = expiry[0] - uptime() * 1000
+const expiry = new Float64Array(shared, 0, 1)
+const programs = new Int32Array(shared, 8, ${PROGRAMS_MAX})
+let renewed = 0
+let unread = ''
+let timer
+if (renewals !== undefined) {
+  new Socket({ fd: renewals, writable: false }).on('error', () => {}).on('data', chunk => {
+    const lines = (unread + chunk).split('\\n')
+    unread = lines.pop()
+    for (const line of lines) if (Number(line) > renewed) renewed = Number(line)
+  })
+}
+function check () {
+  const left = Math.max(expiry[0], renewed) - uptime() * 1000
   if (left <= 0) {
     for (const pid of programs) if (pid > 1) try { process.kill(-pid, 'SIGKILL') } catch {}
     process.kill(process.pid, 'SIGKILL')
   }
-  Atomics.wait(signal, 0, changes, left === Infinity ? Infinity : Math.max(1, Math.min(left, ${POLL_MS})))
-}`
+  clearTimeout(timer)
+  if (left < Infinity) timer = setTimeout(checkSoon, Math.min(left, ${POLL_MS}))
+}
+// If this thread was late, renewals may wait to be read.
+const checkSoon = () => setImmediate(check)
+parentPort.on('message', checkSoon)
+checkSoon()`
 
 export class Lease {
-  readonly #shared = new SharedArrayBuffer(16 + 4 * PROGRAMS_MAX)
+  readonly #shared = new SharedArrayBuffer(8 + 4 * PROGRAMS_MAX)
   readonly #expiry = new Float64Array(this.#shared, 0, 1)
-  readonly #changes = new Int32Array(this.#shared, 8, 1)
   /** Process groups of running programs. */
-  readonly #programs = new Int32Array(this.#shared, 16, PROGRAMS_MAX)
+  readonly #programs = new Int32Array(this.#shared, 8, PROGRAMS_MAX)
   readonly #places = new Map<string, number>()
   #watchdog: Worker | null = null
   /** Null for a role without a lease. */
@@ -42,11 +55,16 @@ export class Lease {
 
   constructor () { this.#expiry[0] = Infinity }
 
-  /** The agent confirmed that this node holds the role. @param untilMs - by `bootMs`; null when it needs no lease */
-  renew (untilMs: number | null): void {
+  /**
+   * The agent confirmed that this node holds the role.
+   *
+   * @param untilMs - by `bootMs`; null when it needs no lease
+   * @param renewals - a file descriptor to which the agent writes each `untilMs` as a line as well
+   */
+  renew (untilMs: number | null, renewals?: number): void {
     this.#untilMs = untilMs
     this.#expire(untilMs ?? Infinity)
-    if (untilMs !== null) this.#watchdog ??= startWatchdog(this.#shared)
+    if (untilMs !== null) this.#watchdog ??= startWatchdog(this.#shared, renewals)
     for (const notify of this.#waiting) notify()
   }
 
@@ -70,8 +88,7 @@ export class Lease {
 
   #expire (atMs: number): void {
     this.#expiry[0] = atMs
-    Atomics.add(this.#changes, 0, 1)
-    Atomics.notify(this.#changes, 0)
+    this.#watchdog?.postMessage(null)
   }
 
   /** Time until it expires; 0 or less afterwards. */
@@ -93,10 +110,10 @@ export class Lease {
   }
 }
 
-function startWatchdog (shared: SharedArrayBuffer): Worker {
+function startWatchdog (shared: SharedArrayBuffer, renewals: number | undefined): Worker {
   const watchdog = new Worker(WATCHDOG, {
     eval: true,
-    workerData: shared,
+    workerData: { shared, renewals },
     execArgv: [],
     resourceLimits: { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 2 }
   })

@@ -60,7 +60,7 @@ export async function * answerHere (
   try {
     yield { values: [] }
     while (!done && !signal.aborted) {
-      const page = await ask(NEXT_VALUES) as StreamPage
+      const page = await ask(NEXT_VALUES).catch(error => { throw withinStream(error, request) }) as StreamPage
       if (page.values.length > 0) yield { values: page.values, written: page.written }
       done = page.done
     }
@@ -69,6 +69,14 @@ export async function * answerHere (
     if (!done) end() // Also if the signal was aborted before this listened.
   }
 }
+
+/** Errors of the request for a page, which say nothing about the ask that has begun. */
+const PAGE_ERRORS: ReadonlySet<string> = new Set(['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ASK', 'HIVE_BUSY'])
+
+const withinStream = (error: unknown, { readsOnly, dryRun }: RoleAsk): unknown =>
+  error instanceof HivemindError && PAGE_ERRORS.has(error.code) && !readsOnly && dryRun !== true
+    ? new HivemindError({ ...error.details, changed: 'unknown' }, { cause: error })
+    : error
 
 /** Names of requests that roles define. Others are the agent's own. */
 const ASK = /^[a-z][a-z0-9-]{0,62}$/

@@ -98,6 +98,7 @@ function hereRows (here: RoleHere | null, on = 'here'): ReadonlyArray<readonly [
     ...report === '' ? [] : [['report', printable(report)] as const],
     ...problem === '' ? [] : [['problem', printable(problem)] as const],
     ...crashes === 0 ? [] : [['crashes', `${crashes}; the last: ${printable(lastEnd)}`] as const],
+    ...crashes > 0 || lastEnd === '' ? [] : [['last exit', printable(lastEnd)] as const],
     ...againMs === null ? [] : [['restart in', formatDuration(againMs)] as const],
     ...words.map((line, at): readonly [string, string] => [at === 0 ? 'last output' : '', printable(line)])
   ]

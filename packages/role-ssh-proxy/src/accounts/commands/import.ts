@@ -25,6 +25,8 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
   const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
+  const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
+  if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
   for (const [at, { line, name, user }] of plan.steps.entries()) {
     const error = results[at]?.error
     if (error !== undefined) refused.push({ line, name, problem: error.message })
