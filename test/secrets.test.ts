@@ -63,14 +63,14 @@ t.test('a secret reaches the role on every node, and each change of it', async t
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
   t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]),
-    { stderr: /starts when it gets a secret: hivemind secret set token --roles fleet/ })
+    { stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/ })
   await until('the role misses the secret', async () =>
     (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"'))
 
   t.match(await fleet.run('d', ['secret', 'set', 'token'], { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
   await on('b', ['secret', 'set', 'token'], `${values[0]}\n`)
   await until('the role may not read it', async () =>
-    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --roles fleet'))
+    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet'))
   await on('b', ['secret', 'set', 'token', '--keep-value', '--roles', 'fleet'])
   for (const name of NODES) await reads(name, values[0] ?? '')
   await on('c', ['secret', 'set', 'token', '--file', '-'], values[1])

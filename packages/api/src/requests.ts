@@ -112,7 +112,7 @@ const requests = {
   'secret-show': { params: secrets.secretParams },
   'secret-set': { body: secrets.secretBody },
   'secret-remove': { params: secrets.secretParams, query: members.reasonQuery },
-  'secret-rotate': { body: members.reasonBody },
+  'secret-rotate': { body: secrets.secretRotateBody },
   'secret-found': { body: z.strictObject({}) },
   'secret-unlock': { body: secrets.secretUnlockBody },
   'access-show': { query: access.accessQuery },

@@ -3,40 +3,48 @@
  *
  * Values are in memory only. They reach neither the kernel nor its trace, which get encrypted ones.
  */
-import { randomBytes } from 'node:crypto'
+import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import {
   errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, precheck, presentSecretKey, type Secret
 } from '@hivemind/control'
-import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
+import type { ProposeResult, } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
 import { actorFor } from '../roles/authors.ts'
 import { keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
-import { decodeRecoveryKey, encodeRecoveryKey } from './recovery-key.ts'
+import { decodeRecoveryKey } from './recovery-key.ts'
+import { Rotation, type RotationNeeds, rotationClaim } from './rotation.ts'
 import type {
-  ChangeNote, SecretRead, SecretReadRequest, SecretRotated, SecretSetRequest, SecretWriteRequest, SecretWritten,
+  ChangeNote,
+  SecretRead,
+  SecretReadRequest,
+  SecretRotated,
+  SecretRotateRequest,
+  SecretSetRequest,
+  SecretWriteRequest,
+  SecretWritten,
   VoterRequests
 } from './voter-requests.ts'
+import { CATCH_UP_MS, draftOf, WRITE_MS, writeAll } from './writes.ts'
 
-export interface SecretsNeeds extends KeyExchangeNeeds {
-  readonly request: (request: Request, deadlineMs: number) => Promise<Answer>
-  /** Apply everything that was committed before the call. @returns false if that is impossible within the time */
-  readonly catchUp: (timeoutMs: number) => Promise<boolean>
-}
+export type SecretsNeeds = KeyExchangeNeeds & RotationNeeds
 
-const WRITE_MS = 5_000
-const CATCH_UP_MS = 2_000
 /** Writes of others may come first. */
 const TRIES_MAX = 5
+
+type ShownKey = Pick<SecretWritten, 'recoveryKey' | 'isNewKey'>
+const NO_KEY: ShownKey = { recoveryKey: null }
 
 export class Secrets implements VoterRequests {
   readonly #needs: SecretsNeeds
   readonly keys: KeyExchange
+  readonly rotation: Rotation
 
   constructor (needs: SecretsNeeds) {
     this.#needs = needs
     this.keys = new KeyExchange(needs)
+    this.rotation = new Rotation(needs)
   }
 
   /** Set a value, who may read it, or both. */
@@ -44,7 +52,7 @@ export class Secrets implements VoterRequests {
 
   /** @param check - throws when the present state does not permit it */
   async #set ({ name, value, roles, ...note }: SecretSetRequest, check: () => void): Promise<SecretWritten> {
-    let recoveryKey: string | null = null
+    let shown: ShownKey = NO_KEY
     for (let tries = 1; ; tries++) {
       await this.#catchUp()
       check()
@@ -53,43 +61,47 @@ export class Secrets implements VoterRequests {
       const from = before?.version ?? 0
       const bytes = value === null ? await this.#open(before as Secret) : Buffer.from(value, 'base64')
       const present = await this.#presentKey(note) // Last: only a successful answer shows a new recovery key.
-      recoveryKey ??= present.recoveryKey
+      if (shown === NO_KEY) shown = present.shown
       const key = keyId(present.key)
       const sealed = seal(present.key, bytes, { name, version: from + 1 })
       const body = { name, from, roles: roles ?? before?.roles ?? [], key, sealed }
       const result = await this.#propose('secret-set', body, note)
       if (result.type === 'applied') {
         const { index, term, epoch, txid } = result
-        return { index, term, epoch, txid, name, version: from + 1, recoveryKey }
+        return { index, term, epoch, txid, name, version: from + 1, ...shown }
       }
       if (result.error.code !== 'HIVE_SECRET_CHANGED' || tries >= TRIES_MAX) throw new HivemindError(result.error)
     }
   }
 
-  /** Make a new key, and encrypt all secrets with it. */
-  async rotate (note: ChangeNote): Promise<SecretRotated> {
+  /** Use a new key, and encrypt all secrets with it. The same recovery key again continues that. */
+  async rotate ({ recoveryKey, ...note }: SecretRotateRequest): Promise<SecretRotated> {
+    const { control, keyring } = this.#needs
+    const chosen = recoveryKey === undefined ? undefined : decodeRecoveryKey(recoveryKey)
     await this.#catchUp()
-    const key = await this.#replaceKey(note)
-    const unreadable: string[] = []
-    const left: string[] = []
-    for (const { id } of [...this.#needs.control().secrets.values()]) {
-      const outcome = await this.#reseal(id, key, note)
-      if (outcome === 'locked') unreadable.push(id)
-      if (outcome === 'failed') left.push(id)
-    }
-    const { secrets, appliedIndex: index } = this.#needs.control()
+    const key = chosen === undefined ? await this.#replaceKey(note) : await this.#useChosen(chosen, note)
+    await this.keys.fetch([...control().secretKeys.keys()])
+    await this.rotation.finish(keyId(key), note)
+    const { secrets, appliedIndex: index } = control()
+    const old = [...secrets.values()].filter(secret => secret.key !== keyId(key))
+    const unreadable = old.filter(secret => keyring.get(secret.key) === undefined).map(({ id }) => id)
+    const left = old.map(({ id }) => id).filter(id => !unreadable.includes(id))
     return { index, secrets: secrets.size, unreadable, left, recoveryKey: encodeRecoveryKey(key) }
   }
 
-  async #reseal (name: string, key: Buffer, note: ChangeNote): Promise<'done' | 'locked' | 'failed'> {
-    const secret = this.#needs.control().secrets.get(name)
-    if (secret === undefined || secret.key === keyId(key)) return 'done' // Changed in the meantime.
-    const { version } = secret
-    const value = await this.#open(secret).catch(() => null)
-    if (value === null) return 'locked'
-    const body = { name, version, key: keyId(key), sealed: seal(key, value, { name, version }) }
-    const result = await this.#propose('secret-resealed', body, note)
-    return result.type === 'applied' || result.error.code === 'HIVE_SECRET_CHANGED' ? 'done' : 'failed'
+  /** The claim is written first, so that no leader sees the key without it. */
+  async #useChosen (key: Buffer, note: ChangeNote): Promise<Buffer> {
+    const { control, keyring } = this.#needs
+    keyring.add([key])
+    if (presentSecretKey(control()) === keyId(key)) return key
+    const claim = rotationClaim(keyId(key))
+    const claimed = control().keys.has(claim.key) ? null : await this.#propose('key-claimed', claim, note)
+    if (claimed?.type === 'refused') throw new HivemindError({ ...claimed.error, changed: 'no' })
+    return await this.#replaceKey(note, key).catch(async (error: unknown) => {
+      if (error instanceof HivemindError && error.details.changed === 'no')
+        await this.#propose('key-released', claim, note)
+      throw error
+    })
   }
 
   /** The first key of a new cluster, before it has secrets. @returns null when there is one already */
@@ -126,7 +138,7 @@ export class Secrets implements VoterRequests {
     const secret = state.secrets.get(name)
     if (secret === undefined) throw unknown(name)
     if (!secret.roles.includes(role))
-      throw denied(`role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --roles ${role}`)
+      throw denied(`role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`)
     if (fenceOf(state, role, from) === null) throw denied(`${from} does not hold role ${role}`)
     return { value: (await this.#open(secret)).toString('base64'), index: secret.changedIndex }
   }
@@ -146,8 +158,8 @@ export class Secrets implements VoterRequests {
     const actor = actorFor(author, from === self ? writer : actorFor(writer, `voter@${nameOf(self)}`))
     const note = { actor, reason: reason || `role ${role}` }
     if (value !== null) {
-      const { index, recoveryKey } = await this.#set({ name, value, roles: readers, ...note }, check)
-      if (recoveryKey !== null)
+      const { index, isNewKey } = await this.#set({ name, value, roles: readers, ...note }, check)
+      if (isNewKey === true)
         this.#needs.log.warn({}, 'secrets have a key now: hivemind secret rotate shows one to keep')
       return { index }
     }
@@ -168,7 +180,7 @@ export class Secrets implements VoterRequests {
   }
 
   /** The key for new values. The first one, or one that replaces a lost one, is made now. */
-  async #presentKey (note: ChangeNote): Promise<{ readonly key: Buffer, readonly recoveryKey: string | null }> {
+  async #presentKey (note: ChangeNote): Promise<{ readonly key: Buffer, readonly shown: ShownKey }> {
     const { control, keyring } = this.#needs
     const id = presentSecretKey(control())
     if (id !== '' || keyring.newest === '') {
@@ -177,9 +189,9 @@ export class Secrets implements VoterRequests {
         throw locked(`no voter that can be reached has the key; ${unreachable.join(', ')} may have it`)
     }
     const known = keyring.get(id === '' ? keyring.newest : id)
-    if (known !== undefined && id !== '') return { key: known, recoveryKey: null }
+    if (known !== undefined && id !== '') return { key: known, shown: NO_KEY }
     const key = await this.#replaceKey({ ...note, reason: '' }, known)
-    return { key, recoveryKey: encodeRecoveryKey(key) }
+    return { key, shown: { recoveryKey: encodeRecoveryKey(key), isNewKey: known === undefined } }
   }
 
   /** Write to the log that another key is used from now on. @returns the key */
@@ -190,7 +202,7 @@ export class Secrets implements VoterRequests {
     if (check !== null) throw new HivemindError(check) // Before other voters are bothered, which may be too old.
     const key = known ?? await this.keys.create()
     if (known !== undefined && !await this.keys.share([keyId(known)]))
-      throw locked('the first key did not reach a majority of the voters')
+      throw locked('the key did not reach a majority of the voters')
     const result = await this.#propose('secret-key-changed', { key: keyId(key), from }, note)
     if (result.type === 'refused') throw new HivemindError(result.error)
     return key
@@ -210,21 +222,11 @@ export class Secrets implements VoterRequests {
   async #propose<Type extends keyof EntryBodies> (
     type: Type, body: EntryBodies[Type], note: ChangeNote
   ): Promise<ProposeResult> {
-    const { request, catchUp } = this.#needs
-    const answer = await request({ type: 'propose', drafts: [draftOf(type, body, note)] }, WRITE_MS)
-    if (answer.type === 'refused') return { type: 'refused', error: answer.error }
-    invariant(answer.type === 'proposed' && answer.results[0] !== undefined, 'one draft has one result')
-    await catchUp(CATCH_UP_MS)
-    return answer.results[0]
+    const [result] = await writeAll(this.#needs, [draftOf(type, body, note)])
+    invariant(result !== undefined, 'one draft has one result')
+    return result
   }
 }
-
-const draftOf = <Type extends keyof EntryBodies>(
-  type: Type, body: EntryBodies[Type], { actor = 'operator', reason }: ChangeNote
-) => ({
-  type, version: 1, txid: randomBytes(16).toString('hex'), actor, cause: '', reason, trace: '', session: '',
-  sequence: 0, body
-})
 
 const locked = (message: string): HivemindError => new HivemindError(errorOf('HIVE_SECRET_LOCKED', message))
 const denied = (message: string): HivemindError => new HivemindError(errorOf('HIVE_SECRET_DENIED', message))

@@ -36,8 +36,9 @@ export class SecretService {
     this.audit = new AuditLog(directory, log)
     const { self } = kernel
     const control = () => kernel.control
+    const leader = () => clusterStatus(kernel).leader?.id ?? null
     this.#secrets = new Secrets({
-      self, control, calls, log, keyring: this.#keyring,
+      self, control, calls, log, leader, keyring: this.#keyring,
       request: async (request, deadlineMs) => await runtime.request(request, deadlineMs),
       catchUp: async timeoutMs => {
         if (isDegraded(kernel)) return false
@@ -45,10 +46,12 @@ export class SecretService {
         return answer.type === 'read-index' && await runtime.appliedIndex.waitFor(answer.index, timeoutMs)
       }
     })
-    const leader = () => clusterStatus(kernel).leader?.id ?? null
     this.peers = { calls, leader, voters: () => control().voters }
     this.ask = connectVoters(this.#secrets, { self, control, calls, leader, audit: this.audit })
-    runtime.appliedIndex.subscribe(() => this.#secrets.keys.reconcile())
+    runtime.appliedIndex.subscribe(() => {
+      this.#secrets.keys.reconcile()
+      this.#secrets.rotation.reconcile()
+    })
   }
 
   /** Before this voter leaves the cluster. @throws {HivemindError} HIVE_SECRET_LOCKED when others lack the keys */
@@ -61,6 +64,7 @@ export class SecretService {
 
   stop (): void {
     this.#secrets.keys.stop()
+    this.#secrets.rotation.stop()
     void this.audit.close()
   }
 }

@@ -27,9 +27,14 @@ export interface SecretWritten {
   readonly txid: string
   readonly name: string
   readonly version: number
-  /** Only when a new key was made. */
+  /** Only when a key is used for the first time. */
   readonly recoveryKey: string | null
+  /** With it: false for the key that `found` has shown. */
+  readonly isNewKey?: boolean
 }
+
+/** Voters of 0.1.1 ignore the key, and make one. */
+export interface SecretRotateRequest extends ChangeNote { readonly recoveryKey?: string | undefined }
 
 export interface SecretRotated {
   readonly index: number
@@ -56,7 +61,7 @@ export interface SecretWriteRequest extends SecretReadRequest, Origin {
 /** Each one is a call to another agent as well, named `secret-` and its name. */
 export interface VoterRequests {
   set (request: SecretSetRequest, from: NodeId): Promise<SecretWritten>
-  rotate (request: ChangeNote, from: NodeId): Promise<SecretRotated>
+  rotate (request: SecretRotateRequest, from: NodeId): Promise<SecretRotated>
   found (request: object, from: NodeId): Promise<{ readonly recoveryKey: string | null }>
   unlock (request: { readonly recoveryKey: string }, from: NodeId): Promise<{ readonly secrets: number }>
   readable (request: object, from: NodeId): Promise<{ readonly keys: readonly string[] }>

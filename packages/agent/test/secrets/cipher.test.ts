@@ -1,8 +1,9 @@
 /** Secrets are encrypted for one name and version, and recovery keys find typing errors. */
 import { randomBytes } from 'node:crypto'
+import { encodeRecoveryKey } from '@hivemind/api'
 import t from 'tap'
 import { createKey, keyId, seal, unseal } from '../../src/secrets/cipher.ts'
-import { decodeRecoveryKey, encodeRecoveryKey } from '../../src/secrets/recovery-key.ts'
+import { decodeRecoveryKey } from '../../src/secrets/recovery-key.ts'
 
 const key = createKey()
 const owner = { name: 'token', version: 2 }

@@ -16,3 +16,9 @@ export const secretBody = z.strictObject({
   reason: reason.optional()
 })
 export const secretUnlockBody = z.strictObject({ recoveryKey: z.string().max(256) })
+export const secretRotateBody = z.strictObject({
+  recoveryKey: z.string().max(256).optional().meta({
+    description: 'The new key, which the caller has made and kept. Only with it does an interrupted rotation finish by itself.'
+  }),
+  reason: reason.optional()
+})

@@ -10,16 +10,24 @@ export const secret = z.object({
   readable: z.boolean().nullable().meta({
     description: 'Whether voters have the key that it is encrypted with; null when no voter answered.'
   }),
+  needsOldKey: z.boolean().optional().meta({ description: 'Whether the last rotation has not reached it yet.' }),
   changedIndex: index,
   changedAt: time
 }).meta({ id: 'Secret' })
 export type Secret = z.output<typeof secret>
 
 const recoveryKey = z.string().nullable().meta({
-  description: 'Needed to restore secrets from a backup. It is shown only when a new key was made; otherwise null.'
+  description: 'Needed to restore secrets from a backup. It is shown only when a key is made or first used; otherwise null.'
 })
 export const secretWritten = written
-  .extend({ secret: z.object({ name: z.string(), version: z.int().min(0) }), recoveryKey })
+  .extend({
+    secret: z.object({ name: z.string(), version: z.int().min(0) }),
+    recoveryKey,
+    isNewKey: z
+      .boolean()
+      .optional()
+      .meta({ description: 'With a recovery key: false if it is the one of secret-found.' })
+  })
   .meta({ id: 'SecretWritten' })
 export const secretRemoved = written.extend({ secret: z.object({ name: z.string() }) }).meta({ id: 'SecretRemoved' })
 export const secretKeyRotated = z.object({

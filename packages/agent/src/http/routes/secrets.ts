@@ -1,7 +1,7 @@
 /** Routes of secrets. Values only pass through: voters encrypt them. */
 import { errorOf, type Secret as Shown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import type { Secret } from '@hivemind/control'
+import { presentSecretKey, type Secret } from '@hivemind/control'
 import type { Call, Handler } from '../service.ts'
 import { list, one, timeText } from '../service.ts'
 import { catchUp, draft, proposeOne } from '../write-commands.ts'
@@ -42,8 +42,8 @@ export const removeSecret: Handler<'secret-remove'> = async call => {
 }
 
 export const rotateKey: Handler<'secret-rotate'> = async call => {
-  const note = { reason: call.body.reason ?? '', actor: call.caller.actor }
-  const rotated = await call.node.askVoter('rotate', note, call.deadlineMs)
+  const { reason = '', recoveryKey } = call.body
+  const rotated = await call.node.askVoter('rotate', { reason, recoveryKey, actor: call.caller.actor }, call.deadlineMs)
   await waitForApplied(call, rotated.index)
   return one(call, 'SecretKeyRotated', {
     ...rotated, unreadable: [...rotated.unreadable], left: [...rotated.left]
@@ -68,7 +68,9 @@ async function shownBy ({ node }: AnyCall): Promise<(secret: Secret) => Shown> {
   const keys = node.control().secrets.size === 0
     ? null
     : await node.askVoter('readable', {}, READABLE_MS).then(answer => new Set(answer.keys), () => null)
+  const present = presentSecretKey(node.control())
   return ({ id: name, version, roles, key, changedIndex, changedAt }) => ({
-    name, version, roles: [...roles], readable: keys?.has(key) ?? null, changedIndex, changedAt: timeText(changedAt)
+    name, version, roles: [...roles], readable: keys?.has(key) ?? null, needsOldKey: key !== present,
+    changedIndex, changedAt: timeText(changedAt)
   })
 }

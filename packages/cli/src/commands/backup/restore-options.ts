@@ -20,7 +20,7 @@ export interface Restored {
   /** Roles and jobs that start with the agent or, if `paused`, would have. */
   readonly work: { readonly roles: readonly string[], readonly jobs: readonly string[] }
   readonly paused: boolean
-  readonly secrets: { readonly readable: number, readonly unreadable: readonly string[] }
+  readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
   readonly written: {
     readonly index: number
     readonly term: number

@@ -21,10 +21,15 @@ interface Check { readonly check: string, readonly found: string, readonly expec
 export const backupVerify = defineCommand({
   name: 'backup verify',
   about: 'Test a backup by restoring it to a temporary cluster.',
-  details: 'The temporary cluster runs on 127.0.0.1, runs no roles or jobs, and is deleted afterwards.',
-  examples: ['hivemind backup verify monday.hivebak', 'hivemind backup verify monday.hivebak --json'],
+  details: 'The temporary cluster runs on 127.0.0.1, runs no roles or jobs, and is deleted afterwards. With the ' +
+    'recovery key, every secret is decrypted too.',
+  examples: [
+    'hivemind backup verify monday.hivebak',
+    'hivemind backup verify monday.hivebak --recovery-key-file recovery.key'
+  ],
   operands: [{ name: 'FILE', about: 'Backup file.' }],
   options: {
+    'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
       kind: 'duration',
       value: 'TIME',
@@ -32,11 +37,11 @@ export const backupVerify = defineCommand({
       about: 'Maximum time to wait until the temporary cluster works.'
     }
   },
-  async run ({ options: { wait }, operands: [given = ''] }, context) {
+  async run ({ options: { wait, 'recovery-key-file': keyFile }, operands: [given = ''] }, context) {
     const file = resolve(given)
     const began = performance.now()
     const checked = await checkBackup(context, file)
-    const checks = await testRestore(context, file, checked, wait)
+    const { checks, secrets } = await testRestore(context, file, keyFile, checked, wait)
     const failed = checks.filter(({ ok }) => !ok)
     context.output.show({
       kind: 'BackupVerified',
@@ -49,16 +54,30 @@ export const backupVerify = defineCommand({
             : 'the backup does not work'
         ].join('\n')
     })
+    if (keyFile === undefined && secrets.unreadable.length > 0) {
+      context.progress.print(`warning: ${secrets.unreadable.length} secrets were not tested. They need ` +
+        `${keysText(secrets.keys)}: add --recovery-key-file FILE`)
+    }
     if (failed.length === 0) return EXIT.ok
     const [{ check, found, expected } = { check: '', found: '', expected: '' }] = failed
     throw new HivemindError(errorOf('HIVE_CLI_VERIFY', `${check}: found ${found}, expected ${expected}`))
   }
 })
 
+const keysText = (keys: number): string =>
+  keys === 1 ? 'the recovery key' : `${keys} recovery keys, one a line, since a rotation was unfinished`
+
+function secretsCheck ({ readable, unreadable, keys }: Restored['secrets']): Check {
+  const all = readable + unreadable.length
+  const ok = readable === all
+  const found = `${readable} of ${all}${ok ? '' : `; they need ${keysText(keys)}`}`
+  return { check: 'secrets that the recovery key decrypts', found, expected: `${all} of ${all}`, ok }
+}
+
 /** Restore the backup, start the agent, compare the state, stop it and clean up. */
 async function testRestore (
-  context: Context, file: string, checked: BackupCheck, waitMs: number
-): Promise<readonly Check[]> {
+  context: Context, file: string, keyFile: string | undefined, checked: BackupCheck, waitMs: number
+): Promise<{ readonly checks: readonly Check[], readonly secrets: Restored['secrets'] }> {
   context.io.cleansUp = true
   const directory = temporaryDirectory('verify', dirname(file))
   const dataDir = join(directory, 'v')
@@ -69,6 +88,7 @@ async function testRestore (
       listen,
       advertise: undefined,
       paused: true, // It must not do the work of the real cluster.
+      'recovery-key-file': keyFile,
       'dry-run': false,
       reason: 'backup verify'
     })
@@ -77,7 +97,9 @@ async function testRestore (
       const client = await waitUntilAnswering(context, dataDir, started, waitMs)
       await waitUntilLeading(context, dataDir, started, client, waitMs)
       context.progress.step('checking the restored cluster')
-      return await compareState(client, checked, restored)
+      const { secrets } = restored
+      const checks = await compareState(client, checked, restored)
+      return { checks: keyFile === undefined ? checks : [...checks, secretsCheck(secrets)], secrets }
     } finally {
       await stopAgents(context, [{ dataDir, pid: started.pid }], waitMs, 'kill')
     }

@@ -76,7 +76,7 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
         `cluster ${status.cluster?.name} (${status.cluster?.id}) epoch ${status.epoch}\nagent ${status.name}, pid ` +
           `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
     })
-    showRecoveryKey(context, recoveryKey)
+    showRecoveryKey(context, recoveryKey, 'first')
     if (output.form === 'table') {
       progress.hint(`next: hivemind join-token create --data-dir ${dataDir}`)
       progress.hint(`      hivemind join ${status.agent.advertise[0]} --token TOKEN --name NAME --data-dir DIR`)

@@ -52,7 +52,7 @@ function judgeUnready (name: string, unready: readonly RoleNode[]): Verdict {
     return {
       state: 'absent',
       isFinal: true,
-      lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --roles ${name}`]
+      lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --add-roles ${name}`]
     }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
   // Only a change of its view makes a role reconcile again that has done all it can.

@@ -6,12 +6,21 @@ import { usageError } from '../../framework/options.ts'
 export const readableText = ({ readable }: Pick<Secret, 'readable'>): string =>
   readable === null ? 'unknown' : readable ? 'yes' : 'no: its key is lost'
 
-/** A recovery key is shown once, apart from the result, so that nobody overlooks it. */
-export function showRecoveryKey (context: Context, recoveryKey: string | null): void {
+/** How a recovery key relates to those that were shown before. */
+const KEY_NOTES = {
+  first: 'It stays the key of this cluster until "hivemind secret rotate".',
+  same: 'This is no second key: the cluster has had it since "hivemind init". It is not shown again.',
+  new: 'It replaces any earlier one, which only older backups need. It is not shown again.',
+  /** An agent of 0.1.1 does not tell which it is. */
+  unknown: 'If "hivemind init" showed another one, this one counts. It is not shown again.'
+} as const
+
+/** A recovery key is shown apart from the result, so that nobody overlooks it. */
+export function showRecoveryKey (context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {
   if (recoveryKey === null || context.output.form !== 'table') return
   context.output.write(`\nrecovery key  ${recoveryKey}\n`)
   context.progress.hint('Keep it outside of the cluster, such as in a password manager. Without it, the secrets in a ' +
-    'backup cannot be restored. It is not shown again.')
+    `backup cannot be restored. ${KEY_NOTES[which]}`)
 }
 
 /** `fleet,web`; an empty text means no role. @throws {HivemindError} HIVE_CLI_USAGE */

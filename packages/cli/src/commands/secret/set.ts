@@ -1,5 +1,6 @@
 /** `hivemind secret set NAME`. */
-import { EXIT, LIMITS } from '@hivemind/base'
+import type { Client } from '@hivemind/api'
+import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
@@ -11,32 +12,59 @@ export const secretSet = defineCommand({
   about: 'Set a secret, and which roles may read it.',
   details: 'The value comes from --file, from stdin, or from a prompt that does not show it; it is never an argument. ' +
     'It can be any bytes, at most ' + `${LIMITS.secretBytesMax / 1024} KiB. A file is used as it is; when stdin has a ` +
-    'single line, its line end is dropped. The first secret of a cluster may show a recovery key.',
+    'single line, its line end is dropped. The first secret of a cluster shows the recovery key of init again.',
   examples: [
     'hivemind secret set provider-token --roles fleet',
     'hivemind secret set tls.key --file /etc/ssl/private/site.key --roles nginx',
     'pass show cloud/token | hivemind secret set provider-token',
-    'hivemind secret set provider-token --keep-value --roles fleet,dns'
+    'hivemind secret set provider-token --keep-value --add-roles dns'
   ],
   operands: [{ name: 'NAME', about: 'Name of the secret: lower-case letters, digits, dots and dashes.' }],
   options: {
     file: { kind: 'text', short: 'f', value: 'FILE', about: 'File with the value; - for stdin, byte for byte.' },
     roles: {
       kind: 'text', value: 'ROLES', repeats: ',',
-      about: 'Roles that may read it, separated by commas. By default they stay the same; a new secret has none.'
+      about: 'All roles that may read it, separated by commas. By default they stay the same; a new secret has none.'
     },
-    'keep-value': { kind: 'flag', about: 'Keep the value, and change only --roles.' },
+    'add-roles': { kind: 'text', value: 'ROLES', repeats: ',', about: 'More roles that may read it; the others stay.' },
+    'keep-value': { kind: 'flag', about: 'Keep the value, and change only the roles.' },
     reason: reasonOption
   },
-  async run ({ operands: [name = ''], options: { file, roles, reason, 'keep-value': keeps } }, context) {
-    if (keeps && (roles === undefined || file !== undefined))
-      throw usageError('--keep-value only changes who may read the secret: use it with --roles, and without --file')
-    const given = roles === undefined ? {} : { roles: parseRoles(roles) }
+  async run ({ operands: [name = ''], options }, context) {
+    const { file, roles: all, 'add-roles': more, reason, 'keep-value': keeps } = options
+    if (all !== undefined && more !== undefined) throw usageError('--roles names all roles, so it excludes --add-roles')
+    const listed = all ?? more
+    if (keeps && (listed === undefined || file !== undefined)) {
+      throw usageError(
+        '--keep-value only changes who may read the secret: use it with --roles or --add-roles, and without --file'
+      )
+    }
+    const named = listed === undefined ? undefined : parseRoles(listed)
     const value = keeps ? {} : { value: (await readSecretValue(context, file, name)).toString('base64') }
     const client = await context.client()
-    const reply = await client.call('secret-set', { body: { name, ...value, ...given, ...reasonOf(reason) } })
-    showWritten(context, reply, `set ${name}, version ${reply.item.secret.version}`)
-    showRecoveryKey(context, reply.item.recoveryKey)
+    const before = named === undefined ? [] : await readersOf(client, name)
+    const roles = more === undefined ? named : [...new Set([...before, ...(named ?? [])])]
+    const reply = await client.call('secret-set', {
+      body: { name, ...value, ...(roles && { roles }), ...reasonOf(reason) }
+    })
+    const { secret, recoveryKey, isNewKey } = reply.item
+    showWritten(context, reply, `set ${name}, version ${secret.version}`)
+    const lost = before.filter(role => roles?.includes(role) === false)
+    if (lost.length > 0) {
+      context.progress.print(`warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
+        `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`)
+    }
+    showRecoveryKey(context, recoveryKey, isNewKey === undefined ? 'unknown' : isNewKey ? 'new' : 'same')
     return EXIT.ok
   }
 })
+
+/** The roles that may read a secret; none for a new one. */
+async function readersOf (client: Client, name: string): Promise<readonly string[]> {
+  try {
+    return (await client.call('secret-show', { params: { name } })).item.roles
+  } catch (error) {
+    if (error instanceof HivemindError && error.code === 'HIVE_NOT_FOUND') return []
+    throw error
+  }
+}

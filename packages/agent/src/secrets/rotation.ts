@@ -1,0 +1,89 @@
+/**
+ * The second half of a rotation: encrypts all secrets with the present key. If the voter that began it fails, the
+ * leader finishes it.
+ *
+ * It does so only for a key that the admin had before the rotation began; a claimed unique key records that, since all
+ * releases understand one. Finishing any other would leave no secret that a known recovery key opens.
+ */
+import type { NodeId } from '@hivemind/base'
+import { type Draft, type EntryBodies, presentSecretKey } from '@hivemind/control'
+import { seal, unseal } from './cipher.ts'
+import type { KeyExchangeNeeds } from './key-exchange.ts'
+import type { ChangeNote } from './voter-requests.ts'
+import { draftOf, type WriteNeeds, writeAll } from './writes.ts'
+
+export interface RotationNeeds extends WriteNeeds, Pick<KeyExchangeNeeds, 'self' | 'control' | 'keyring'> {
+  readonly leader: () => NodeId | null
+}
+
+/** Time for the voter that began it, and between attempts. */
+const RESUME_MS = 5_000
+/** Encrypted values in one request to the leader. */
+const BATCH_CHARACTERS = 256 * 1024
+
+/** The claim that says: finish the rotation to this key. */
+export const rotationClaim = (keyId: string): EntryBodies['key-claimed'] =>
+  ({ key: `rotation-${keyId}`, holder: 'secrets' })
+
+export class Rotation {
+  readonly #needs: RotationNeeds
+  #timer: NodeJS.Timeout | null = null
+  #stopped = false
+
+  constructor (needs: RotationNeeds) { this.#needs = needs }
+
+  /** Look for an unfinished rotation, after each change of the state. */
+  reconcile (): void {
+    const { control, self } = this.#needs
+    const { voters, keys, secretKeys } = control()
+    if (this.#stopped || this.#timer !== null || secretKeys.size === 0 || !voters.includes(self)) return
+    if (!keys.has(rotationClaim(presentSecretKey(control())).key)) return
+    this.#timer = setTimeout(() => void this.#resume(), RESUME_MS).unref()
+  }
+
+  stop (): void {
+    this.#stopped = true
+    if (this.#timer !== null) clearTimeout(this.#timer)
+  }
+
+  async #resume (): Promise<void> {
+    const { control, leader, self } = this.#needs
+    const key = presentSecretKey(control())
+    if (leader() === self && control().keys.has(rotationClaim(key).key))
+      await this.finish(key, { actor: 'voter', reason: 'an interrupted rotation is finished' })
+    this.#timer = null
+    this.reconcile()
+  }
+
+  /** Encrypt with a key, as far as the old ones are here and the leader accepts it. */
+  async finish (keyId: string, note: ChangeNote): Promise<void> {
+    const { control } = this.#needs
+    const claims = [...control().secretKeys.keys()].map(rotationClaim)
+    for (const batch of this.#batches(keyId, note)) {
+      const results = await writeAll(this.#needs, batch)
+      if (results.some(result => result.type === 'refused' && result.error.code !== 'HIVE_SECRET_CHANGED')) return
+    }
+    const { secretKeys, keys } = control()
+    const releases = claims.filter(({ key }) => keys.has(key)).map(claim => draftOf('key-released', claim, note))
+    if (secretKeys.size === 1 && secretKeys.has(keyId) && releases.length > 0) await writeAll(this.#needs, releases)
+  }
+
+  * #batches (id: string, note: ChangeNote): Generator<readonly Draft[], void, void> {
+    const { control, keyring } = this.#needs
+    const key = keyring.get(id)
+    if (key === undefined) return
+    let [batch, characters]: [Draft[], number] = [[], 0]
+    for (const { id: name, version, key: oldId, sealed } of [...control().secrets.values()]) {
+      const old = oldId === id ? undefined : keyring.get(oldId)
+      const value = old === undefined ? null : unseal(old, sealed, { name, version })
+      if (value === null) continue
+      const body = { name, version, key: id, sealed: seal(key, value, { name, version }) }
+      batch.push(draftOf('secret-resealed', body, note))
+      characters += sealed.length
+      if (characters < BATCH_CHARACTERS) continue
+      yield batch
+      ;[batch, characters] = [[], 0]
+    }
+    if (batch.length > 0) yield batch
+  }
+}

@@ -1,0 +1,28 @@
+/** Recovery keys: a key of secrets as text that people keep, `hmr_` and base64url of a checksum and the key. */
+import { hash, randomBytes } from 'node:crypto'
+
+const PREFIX = 'hmr_'
+const KEY_BYTES = 32
+const CHECKSUM_BYTES = 4
+
+export const encodeRecoveryKey = (key: Uint8Array): string =>
+  PREFIX + Buffer.concat([checksum(key), key]).toString('base64url')
+
+/** A key for `secret-rotate`, which the caller can keep before the cluster uses it. */
+export const newRecoveryKey = (): string => encodeRecoveryKey(randomBytes(KEY_BYTES))
+
+/**
+ * White space is ignored, because pasted keys may have line breaks.
+ *
+ * @returns the key, or why the text is none; that never contains the key
+ */
+export function parseRecoveryKey (text: string): Buffer | string {
+  const dense = text.replace(/\s+/g, '')
+  if (!dense.startsWith(PREFIX)) return `it does not start with ${PREFIX}`
+  const bytes = Buffer.from(dense.slice(PREFIX.length), 'base64url')
+  const key = bytes.subarray(CHECKSUM_BYTES)
+  if (key.length !== KEY_BYTES) return `it has ${dense.length} characters, expected 52`
+  return checksum(key).equals(bytes.subarray(0, CHECKSUM_BYTES)) ? key : 'its checksum is wrong'
+}
+
+const checksum = (key: Uint8Array): Buffer => hash('sha256', key, 'buffer').subarray(0, CHECKSUM_BYTES)
