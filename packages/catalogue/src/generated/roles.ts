@@ -8,8 +8,9 @@ import { host } from './host.ts'
 import { hypervisor } from './hypervisor.ts'
 import { placement } from './placement.ts'
 import { nginx } from './nginx.ts'
+import { hivemindNotifier } from './hivemind-notifier.ts'
 import { packageServer } from './package-server.ts'
 import { sshProxy } from './ssh-proxy.ts'
 import { accounts } from './accounts.ts'
 
-export const SHIPPED_ROLES: readonly ShippedRole[] = [certificates, dns, fleet, floatingIp, host, hypervisor, placement, nginx, packageServer, sshProxy, accounts]
+export const SHIPPED_ROLES: readonly ShippedRole[] = [certificates, dns, fleet, floatingIp, host, hypervisor, placement, nginx, hivemindNotifier, packageServer, sshProxy, accounts]

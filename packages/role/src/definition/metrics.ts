@@ -21,8 +21,9 @@ export interface Metric {
   readonly samples: ReadonlyArray<readonly [labels: Labels, value: number, suffix?: string]>
 }
 
+/** A value such as 0 / 0 is unknown, and so is left out. */
 const listOf = (samples: Samples<number> | number): Metric['samples'] =>
-  typeof samples === 'number' ? [[{}, samples]] : [...samples]
+  (typeof samples === 'number' ? [[{}, samples] as const] : [...samples]).filter(([, value]) => Number.isFinite(value))
 
 /** A value that goes up and down: one number, or one for each set of labels. */
 export const gauge = (name: string, about: string, samples: Samples<number> | number): Metric =>

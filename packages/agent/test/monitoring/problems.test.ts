@@ -1,0 +1,65 @@
+/** From findings to the problems of the cluster: without flapping, within their limits, and merged. */
+import { createHash } from 'node:crypto'
+import { brotliCompressSync } from 'node:zlib'
+import t from 'tap'
+import { Debounce } from '../../src/monitoring/debounce.ts'
+import type { NodeProblem } from '../../src/monitoring/finding.ts'
+import { mergeProblems } from '../../src/monitoring/merge.ts'
+import { expositionText } from '../../src/monitoring/open-metrics.ts'
+import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
+
+const FINDING = {
+  role: 'nginx', type: 'no-instance', object: 'route/shop', severity: 'warning', cause: 'it has none', remedy: 'Start one.'
+} as const
+const PROBLEM: NodeProblem = { ...FINDING, since: 5 }
+
+t.test('a finding is a problem when it lasts, and one problem while it comes and goes', async t => {
+  // A character for each check: x if it is found, and if it is listed.
+  for (const [found, listed] of [
+    ['x.......', '........'],
+    ['xx......', '........'],
+    ['xxx.....', '..xxx...'],
+    ['xxxxxxxx', '..xxxxxx'],
+    ['x.x.x..x', '..xxxxxx'],
+    ['x...x...', '........'],
+    ['xxx...xx', '..xxx...']
+  ] as const) {
+    const debounce = new Debounce()
+    const shown = [...found].map((mark, at) => debounce.update(mark === 'x' ? [FINDING] : [], at * 5_000, at * 5_000))
+    t.equal(shown.map(({ length }) => length === 1 ? 'x' : '.').join(''), listed, found)
+    t.ok(shown.flat().every(({ since }) => since === 0))
+  }
+})
+
+t.test('equal problems of many nodes are one, with the worst cause and the first time', async t => {
+  const reports = Array.from({ length: 40 }, (_, at) => ({
+    node: `n${at}`, problems: [at === 30 ? { ...PROBLEM, severity: 'critical', cause: 'worst', since: 9 } as const : PROBLEM]
+  }))
+  const [merged, ...others] = mergeProblems(reports)
+  t.match(merged, { severity: 'critical', cause: 'worst', since: 5, nodeCount: 40, nodes: { 0: 'n30', length: 16 } })
+  t.same(others, [])
+})
+
+t.test('problems that do not fit into the fact of a node are counted, and the worst are kept', async t => {
+  const noise = (at: number): string => createHash('sha512').update(String(at)).digest('base64')
+  const many = Array.from({ length: 300 }, (_, at): NodeProblem =>
+    ({ ...PROBLEM, object: `route/r${at}`, cause: noise(at), severity: at === 299 ? 'critical' : 'warning' }))
+  const fact = encodeProblems('b', many)
+  const read = decodeProblems(fact)
+  t.ok(fact.length <= 4_096)
+  t.equal(read[0]?.object, 'route/r299')
+  t.equal(read.at(-1)?.cause, `node b has ${301 - read.length} more problems than are listed`)
+  t.same(decodeProblems(encodeProblems('b', [PROBLEM])), [PROBLEM])
+})
+
+t.test('a fact of a modified node that is invalid, or huge when unpacked, is ignored', async t => {
+  for (const text of ['{}', JSON.stringify([{ ...PROBLEM, since: 1e30 }]), `[${' '.repeat(1_000_000)}]`])
+    t.same(decodeProblems(brotliCompressSync(text, { params: { 1: 1 } })), [])
+  t.same(decodeProblems(new Uint8Array([1, 2, 3])), [])
+})
+
+t.test('a name or a series that comes twice does not spoil a scrape', async t => {
+  const family = { name: 'x', type: 'gauge', about: 'a\nb', samples: [[{ k: '"' }, 1], [{ k: '"' }, 2]] } as const
+  t.equal(expositionText([family, { ...family, about: 'other' }]),
+    '# TYPE hivemind_x gauge\n# HELP hivemind_x a\\nb\nhivemind_x{k="\\""} 1\n# EOF\n')
+})

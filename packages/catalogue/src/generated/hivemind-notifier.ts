@@ -1,0 +1,30 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { ShippedRole } from '../shipped-role.ts'
+
+export const hivemindNotifier: ShippedRole = {
+  name: "hivemind-notifier",
+  about: "Sends a notice by mail or web hook when a problem lasts, and when it has ended.",
+  module: "@hivemind/role-notifier",
+  holders: "one",
+  systemPackages: [],
+  topics: [],
+  secrets: ["hivemind-webhook","hivemind-smtp"],
+  settings: [
+    {"name":"mail","type":"object","about":"Notices by mail. The server is in the secret hivemind-smtp.","required":false},
+    {"name":"mail.from","type":"text","about":"Sender.","required":true},
+    {"name":"mail.to","type":"list of text","about":"Recipients.","required":true},
+    {"name":"afterSeconds","type":"whole number, 0 to 86400","about":"Seconds for which a problem must be listed until it is sent, and gone until its end is sent.","required":false,"default":"60"},
+    {"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"The least severity that is sent.","required":false,"default":"\"info\""}
+  ],
+  kinds: [
+    {"name":"hivemind-notice","fields":[{"name":"channel","type":"\"webhook\", \"mail\"","about":"","required":true},{"name":"role","type":"text","about":"","required":false,"default":"\"\""},{"name":"type","type":"text","about":"","required":false,"default":"\"\""},{"name":"object","type":"text","about":"","required":false,"default":"\"\""},{"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"","required":true},{"name":"cause","type":"text","about":"","required":false,"default":"\"\""},{"name":"since","type":"whole number, from 0","about":"","required":true},{"name":"nodes","type":"list of text","about":"","required":true}]}
+  ],
+  protects: {"reserved":[],"privileged":["hivemind-notice"],"admin":[]},
+  asks: [
+    {"name":"notice-test","reads":false,"permission":{"needs":"operator"}}
+  ],
+  actions: [],
+  commands: [
+    {"name":"notice test","ask":"notice-test","reads":false,"permission":{"needs":"operator"},"fields":[],"about":"Send a test message on each channel that is set up.","examples":["hivemind notice test"],"arguments":[],"columns":["channel","result"]}
+  ]
+}

@@ -1,0 +1,121 @@
+/**
+ * The holder: sends what is due on each channel, and then records it in the log. So a crash in between sends a notice
+ * twice, with the same id, and none is lost. Without a quorum it remembers what it has sent until it can write.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Context, Problem } from '@hivemind/role'
+import { backoffMs } from '@hivemind/system'
+import { openChannel, type Send } from './channels.ts'
+import { CHANNELS, type Channel, type Config, SECRETS } from './config.ts'
+import { Delay, keyOf, type Notice, type Situation, unsent } from './due.ts'
+import { digestOf, messageOf } from './message.ts'
+import { NOTICE, type NotifierView, type Sent } from './view.ts'
+
+export type NotifierContext = Context<Config, NotifierView>
+
+const RETRY_MS = 5_000
+const RETRY_MS_MAX = 60_000
+
+class Outbox {
+  readonly sent: Map<string, Sent>
+  readonly delay = new Delay()
+  /** Null if the channel is not set up; undefined while its secret must be read. */
+  send: Send | null | undefined
+  failure: { readonly cause: string, readonly tries: number, readonly retryAtMs: number } | null = null
+
+  constructor (sent: readonly Sent[]) { this.sent = new Map(sent.map(one => [keyOf(one), one])) }
+}
+
+export class NotifierHolder {
+  readonly #now: () => number
+  #held: { readonly fence: number, readonly outboxes: ReadonlyMap<Channel, Outbox> } | null = null
+
+  /** @param now - a steady clock */
+  constructor (now: () => number = () => performance.now()) { this.#now = now }
+
+  /** A secret may have changed: read them again, and try a channel that has failed at once. */
+  reconcile ({ degraded }: NotifierContext): void {
+    if (degraded) return // None has changed, and perhaps no voter is there to tell them.
+    for (const outbox of this.#held?.outboxes.values() ?? []) {
+      outbox.send = undefined
+      outbox.failure &&= { ...outbox.failure, retryAtMs: 0 }
+    }
+  }
+
+  async run (context: NotifierContext): Promise<void> {
+    const outboxes = await this.#outboxes(context)
+    const { problems, complete } = await context.problems()
+    const { degraded, view: { down } } = context
+    const situation = { problems: complete || degraded ? problems : null, down, degraded }
+    await Promise.all([...outboxes].map(async ([channel, outbox]) =>
+      await this.#deliver(channel, outbox, situation, context)))
+    if (!degraded) await record([...outboxes.values()].flatMap(({ sent }) => [...sent.values()]), context)
+  }
+
+  /** A new holder first reads all that the one before has recorded. */
+  async #outboxes (context: NotifierContext): Promise<ReadonlyMap<Channel, Outbox>> {
+    const { fence, degraded } = context
+    if (this.#held?.fence === fence) return this.#held.outboxes
+    if (!degraded) await context.refresh()
+    const logged = context.view.logged.map(({ definition }) => definition)
+    const outboxes = new Map(
+      CHANNELS.map(channel => [channel, new Outbox(logged.filter(one => one.channel === channel))])
+    )
+    this.#held = { fence, outboxes }
+    return outboxes
+  }
+
+  async #deliver (channel: Channel, outbox: Outbox, situation: Situation, context: NotifierContext): Promise<void> {
+    const { config, cluster, signal } = context
+    const due = outbox.delay.lasting(unsent(situation, outbox.sent, config), this.#now(), config.afterSeconds * 1_000)
+    if (this.#now() < (outbox.failure?.retryAtMs ?? 0)) return
+    try {
+      const send = outbox.send === undefined ? await openChannel(channel, context) : outbox.send
+      outbox.send = send
+      // The end of what was only worth knowing is not.
+      const told = due.filter(({ state, problem }) => state === 'began' || problem.severity !== 'info')
+      if (send === null) outbox.sent.clear()
+      else if (told.length > 0) await send(messageOf(cluster, told))
+      if (send !== null) for (const notice of due) remember(channel, outbox, notice)
+      outbox.failure = null
+    } catch (error) {
+      signal.throwIfAborted()
+      const tries = (outbox.failure?.tries ?? 0) + 1
+      const retryAtMs = this.#now() + backoffMs(tries, RETRY_MS, RETRY_MS_MAX)
+      outbox.failure = { cause: (error as Error).message, tries, retryAtMs }
+    }
+  }
+
+  problems (): readonly Problem[] {
+    const outboxes = [...this.#held?.outboxes ?? []]
+    const failures = outboxes.flatMap(([channel, { failure }]): Problem[] => failure === null ? [] : [{
+      type: 'not-sent', object: `channel/${channel}`, severity: 'warning',
+      cause: `notices cannot be sent by ${channel}: ${failure.cause}`,
+      remedy: `Correct the secret ${SECRETS[channel]} or the settings, and try it: hivemind notice test`
+    }])
+    const isUnused = failures.length === 0 && outboxes.length > 0 && outboxes.every(([, one]) => one.send === null)
+    return !isUnused ? failures : [{
+      type: 'no-channel', object: 'role/hivemind-notifier', severity: 'warning',
+      cause: 'no notices are sent, since neither a web hook nor mail is set up',
+      remedy: `Set the URL of a web hook: hivemind secret set ${SECRETS.webhook} --roles hivemind-notifier`
+    }]
+  }
+}
+
+function remember (channel: Channel, { sent }: Outbox, { state, problem }: Notice): void {
+  const { role, type, object, severity, cause, since, nodes } = problem
+  if (state === 'ended') sent.delete(keyOf(problem))
+  else sent.set(keyOf(problem), { channel, role, type, object, severity, cause, since, nodes: [...nodes] })
+}
+
+/** Make the log equal to what was sent. */
+async function record (sent: readonly Sent[], { view, resources }: NotifierContext): Promise<void> {
+  const wanted = new Map(sent.map(one => [`${one.channel}-${digestOf(keyOf(one))}`, one]))
+  for (const { row, definition: logged } of view.logged) {
+    const definition = wanted.get(row.name)
+    wanted.delete(row.name)
+    if (definition === undefined) await resources.remove(row)
+    else if (!isDeepStrictEqual(definition, logged)) await resources.change(row, { definition })
+  }
+  for (const [name, definition] of wanted) await resources.create(NOTICE.name, name, { definition })
+}

@@ -1,0 +1,30 @@
+/** The role `hivemind-notifier`: tells people about problems that last, and about their end. See docs/monitoring.md. */
+import { logSchemas } from '@hivemind/contracts'
+import { defineRole } from '@hivemind/role'
+import { asks, commands } from './commands.ts'
+import { config, SECRETS } from './config.ts'
+import { NotifierHolder } from './holder.ts'
+import { NOTICE, selectView } from './view.ts'
+
+/** Tests give it a holder with their own clock. */
+export const notifierRole = (holder: NotifierHolder) => defineRole({
+  name: 'hivemind-notifier',
+  version: '1.0.0',
+  about: 'Sends a notice by mail or web hook when a problem lasts, and when it has ended.',
+  holders: 'one',
+  degraded: 'continue', // A lost quorum is the problem that matters most.
+  watches: { members: true, resources: [NOTICE.name] },
+  proposes: { resources: [NOTICE.name] },
+  protects: { privileged: [NOTICE.name] }, // It reads the URLs, and could hide that something is wrong.
+  secrets: Object.values(SECRETS),
+  kinds: logSchemas(NOTICE),
+  config,
+  select: selectView,
+  reconcile: (_view, context) => holder.reconcile(context),
+  every: { notices: { ms: 5_000, run: async context => await holder.run(context) } },
+  problems: () => holder.problems(),
+  asks,
+  commands
+})
+
+export const role = notifierRole(new NotifierHolder())

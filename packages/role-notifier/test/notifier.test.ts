@@ -1,0 +1,133 @@
+/** The role in its harness, with a real web hook and a real mail server on 127.0.0.1, and a clock of the test. */
+import { createServer as createHttpServer } from 'node:http'
+import { type AddressInfo, createServer, type Server } from 'node:net'
+import type { ClusterProblem } from '@hivemind/role'
+import { harness } from '@hivemind/role/harness'
+import t, { type Test } from 'tap'
+import { NotifierHolder } from '../src/holder.ts'
+import { notifierRole } from '../src/index.ts'
+
+const ROUTE: ClusterProblem = {
+  role: 'nginx', type: 'no-instance', object: 'route/shop', severity: 'warning', cause: 'it has no instance',
+  remedy: 'Start one.', since: 1_000, nodes: ['b'], nodeCount: 1
+}
+const ofAgent = (type: string, object: string): ClusterProblem => ({ ...ROUTE, role: '', type, object, nodes: [] })
+
+async function listen (t: Test, server: Server): Promise<number> {
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => server.close())
+  return (server.address() as AddressInfo).port
+}
+
+async function start (t: Test, { config = {}, secrets = {}, resources = [] as never[] } = {}) {
+  const hook = { status: 204, authorization: '', bodies: [] as Array<{ text: string, notices: Array<Record<string, string>> }> }
+  const port = await listen(t, createHttpServer(async (request, response) => {
+    const body = JSON.parse(Buffer.concat(await request.toArray()).toString())
+    hook.authorization = request.headers.authorization ?? ''
+    if (hook.status === 204) hook.bodies.push(body)
+    response.writeHead(hook.status, { connection: 'close' }).end()
+  }))
+  let now = 0
+  const node = harness(notifierRole(new NotifierHolder(() => now)), {
+    config, secrets: { 'hivemind-webhook': `http://ann:p%40ss@127.0.0.1:${port}/key\r\n`, ...secrets }
+  })
+  t.teardown(async () => await node.stop())
+  await node.apply({ resources }).grant().settled()
+  /** @returns what is sent while the cluster has these problems for so long */
+  async function during (seconds: number, problems: readonly ClusterProblem[], complete = true): Promise<string[]> {
+    node.clusterProblems = { problems, complete }
+    const before = hook.bodies.length
+    for (const end = now + seconds * 1_000; now < end; now += 5_000) await node.run('every.notices')
+    return hook.bodies.slice(before).flatMap(({ notices }) => notices.map(one => `${one['state']} ${one['type']}`))
+  }
+  return { node, hook, during }
+}
+
+t.test('a problem that lasts is sent once, again when it gets worse, and so is its end', async t => {
+  const { node, hook, during } = await start(t)
+  t.same(await during(55, [ROUTE]), [], 'a short one is not')
+  t.same(await during(600, []), [])
+  t.same(await during(600, [ROUTE]), ['began no-instance'])
+  t.equal(hook.bodies[0]?.text, 'Cluster test\nwarning: route/shop: it has no instance (on b)\n  Start one.')
+  t.equal(hook.authorization, `Basic ${btoa('ann:p@ss')}`)
+  t.same([...await during(55, []), ...await during(600, [{ ...ROUTE, cause: 'other words' }])], [], 'nor a short break')
+  t.same(await during(600, [{ ...ROUTE, severity: 'critical' }]), ['began no-instance'])
+  t.same(await during(600, [ROUTE]), [])
+  t.same(await during(600, []), ['ended no-instance'])
+  t.same(node.resources, [])
+})
+
+t.test('the next holder sends the end of a problem, and not its beginning again', async t => {
+  const first = await start(t)
+  await first.during(90, [ROUTE])
+  const next = await start(t, { resources: first.node.resources as never[] })
+  t.same(await next.during(600, [ROUTE]), [])
+  t.same(await next.during(600, []), ['ended no-instance'])
+})
+
+t.test('no end is sent while it is unknown', async t => {
+  const { node, during } = await start(t)
+  await during(90, [ROUTE])
+  t.same(await during(600, [], false), [], 'no voter answers')
+  t.same(await during(600, [ofAgent('role-failing', 'role/nginx')]), ['began role-failing'])
+  node.apply({ members: [{ id: 'B', name: 'b', addresses: [], reachable: false }] })
+  t.same(await during(600, []), ['ended role-failing'], 'its node is down')
+  node.apply({ members: [] })
+  t.same(await during(600, []), ['ended no-instance'])
+})
+
+t.test('without a quorum only that is sent, and recorded later', async t => {
+  const { node, during } = await start(t)
+  await during(5, [])
+  await node.degrade(true)
+  t.same(await during(600, [ofAgent('no-quorum', 'cluster'), ROUTE], false), ['began no-quorum'])
+  await node.degrade(false)
+  t.same(await during(600, []), ['ended no-quorum'])
+})
+
+t.test('info is sent without its end, unless the setting leaves it out', async t => {
+  const budget = { ...ROUTE, type: 'budget-50', severity: 'info' } as const
+  const { node, during } = await start(t)
+  t.same([...await during(600, [budget]), ...await during(600, [])], ['began budget-50'])
+  t.same(node.resources, [])
+  t.same(await (await start(t, { config: { severity: 'warning' } })).during(600, [budget]), [])
+})
+
+t.test('a channel that fails is a problem, and gets the notice when it works again', async t => {
+  const { node, hook, during } = await start(t)
+  hook.status = 403
+  t.same(await during(600, [ROUTE]), [])
+  t.match(await node.problems(), [{ type: 'not-sent', cause: 'notices cannot be sent by webhook: the web hook answered 403' }])
+  await t.rejects(node.ask('notice-test'), { message: 'webhook: the web hook answered 403' })
+  hook.status = 204
+  t.same(await during(90, [ROUTE]), ['began no-instance'])
+  t.same(await node.problems(), [])
+  await node.setSecret('hivemind-webhook', 'hooks.example.org/KEY').settled()
+  await during(90, [])
+  t.match(await node.problems(), [{ cause: /^(?!.*KEY).*is invalid; expected one that begins with https:/ }])
+  await node.setSecret('hivemind-webhook', null).settled()
+  await during(5, [])
+  t.match(await node.problems(), [{ type: 'no-channel' }])
+})
+
+t.test('many problems are one mail, and their text calls nobody in a chat', async t => {
+  const mails: string[] = []
+  const port = await listen(t, createServer(socket => {
+    let data: string | null = null
+    socket.on('error', () => {}).write('220 ready\r\n')
+    socket.on('data', chunk => {
+      data = data === null ? String(chunk).startsWith('DATA') ? '' : null : data + String(chunk)
+      if (data?.endsWith('\r\n.\r\n')) [mails[mails.length], data] = [data, null]
+      if (data === null || data === '') socket.write(data === '' ? '354 go on\r\n' : '250 ok\r\n')
+    })
+  }))
+  const { hook, during } = await start(t, {
+    config: { mail: { from: 'hive@example.org', to: ['ops@example.org'] } },
+    secrets: { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
+  })
+  const many = Array.from({ length: 30 }, (_, at) => ({ ...ROUTE, object: `route/r${at}`, cause: '<!channel> @all' }))
+  t.equal((await during(600, many)).length, 30)
+  t.equal(mails.length, 1)
+  t.match(mails[0], /^Subject: test: 30 notices, first warning: route\/r0.*and 10 more/ms)
+  t.notMatch(hook.bodies[0]?.text, /<!channel|@all/)
+})

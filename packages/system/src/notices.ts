@@ -1,0 +1,60 @@
+/** Sends a notice to a web hook or by mail. Their URLs contain keys and passwords, so no error quotes them. */
+
+export interface Mail {
+  readonly from: string
+  readonly to: readonly string[]
+  readonly subject: string
+  readonly text: string
+  /** The same whenever this mail is sent, so that the receiver can drop a second one. */
+  readonly id: string
+}
+
+const TIMEOUT_MS = 10_000
+
+function parseUrl (text: string, protocols: readonly string[], what: string): URL {
+  const url = URL.parse(text.trim())
+  if (url !== null && protocols.includes(url.protocol) && url.hostname !== '') return url
+  throw new Error(`the URL of ${what} is invalid; expected one that begins with ${protocols.join('// or ')}//`)
+}
+
+/** A user and a password in the URL are sent as basic authentication. @throws when it is not accepted */
+export async function postJson (webHook: string, body: object, signal: AbortSignal): Promise<void> {
+  const url = parseUrl(webHook, ['https:', 'http:'], 'the web hook')
+  const { unescape: decode } = await import('node:querystring')
+  const credentials =
+    url.username === '' ? '' : Buffer.from(decode(`${url.username}:${url.password}`)).toString('base64')
+  url.username = url.password = ''
+  const response = await fetch(url, {
+    method: 'POST', redirect: 'manual', body: JSON.stringify(body),
+    headers: { 'content-type': 'application/json', ...credentials !== '' && { authorization: `Basic ${credentials}` } },
+    signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+  }).catch((error: Error) => {
+    throw new Error(`the web hook did not answer: ${error.cause instanceof Error ? error.cause.message : error.name}`)
+  })
+  await response.body?.cancel()
+  if (!response.ok) throw new Error(`the web hook answered ${response.status}`)
+}
+
+/** @param server - such as `smtps://user:password@mail.example.org`. @throws when it is not accepted */
+export async function sendMail (server: string, { from, to, subject, text, id }: Mail): Promise<void> {
+  parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
+  const { createTransport } = await import('nodemailer')
+  const transport = createTransport({
+    url: server.trim(), connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS
+  })
+  try {
+    await transport.sendMail({
+      from, to: [...to], subject: subject.slice(0, 200), text: `${text}\n`, messageId: `<${id}@hivemind.invalid>`
+    })
+  } finally { transport.close() }
+}
+
+/** The URL in a secret; null when the secret is not set, and so the channel is not in use. */
+export async function urlIn (read: (name: string) => Promise<string>, secret: string): Promise<string | null> {
+  try {
+    return await read(secret)
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code === 'HIVE_SECRET_UNKNOWN') return null
+    throw error
+  }
+}
