@@ -19,8 +19,9 @@ const RETRY_MS_MAX = 60_000
 class Outbox {
   readonly sent: Map<string, Sent>
   readonly delay = new Delay()
-  /** Null if the channel is not set up; undefined while its secret must be read. */
+  /** Null if the channel is not set up; undefined while that is unknown. */
   send: Send | null | undefined
+  mustReadSecret = true
   failure: { readonly cause: string, readonly tries: number, readonly retryAtMs: number } | null = null
 
   constructor (sent: readonly Sent[]) { this.sent = new Map(sent.map(one => [keyOf(one), one])) }
@@ -37,7 +38,7 @@ export class NotifierHolder {
   reconcile ({ degraded }: NotifierContext): void {
     if (degraded) return // None has changed, and perhaps no voter is there to tell them.
     for (const outbox of this.#held?.outboxes.values() ?? []) {
-      outbox.send = undefined
+      outbox.mustReadSecret = true
       outbox.failure &&= { ...outbox.failure, retryAtMs: 0 }
     }
   }
@@ -70,8 +71,11 @@ export class NotifierHolder {
     const due = outbox.delay.lasting(unsent(situation, outbox.sent, config), this.#now(), config.afterSeconds * 1_000)
     if (this.#now() < (outbox.failure?.retryAtMs ?? 0)) return
     try {
-      const send = outbox.send === undefined ? await openChannel(channel, context) : outbox.send
-      outbox.send = send
+      if (outbox.mustReadSecret || outbox.send === undefined) {
+        [outbox.mustReadSecret, outbox.send] = [false, undefined]
+        outbox.send = await openChannel(channel, context)
+      }
+      const { send } = outbox
       // The end of what was only worth knowing is not.
       const told = due.filter(({ state, problem }) => state === 'began' || problem.severity !== 'info')
       if (send === null) outbox.sent.clear()

@@ -20,13 +20,20 @@ async function listen (t: Test, server: Server): Promise<number> {
 }
 
 async function start (t: Test, { config = {}, secrets = {}, resources = [] as never[] } = {}) {
-  const hook = { status: 204, authorization: '', bodies: [] as Array<{ text: string, notices: Array<Record<string, string>> }> }
-  const port = await listen(t, createHttpServer(async (request, response) => {
-    const body = JSON.parse(Buffer.concat(await request.toArray()).toString())
-    hook.authorization = request.headers.authorization ?? ''
-    if (hook.status === 204) hook.bodies.push(body)
-    response.writeHead(hook.status, { connection: 'close' }).end()
-  }))
+  const hook = {
+    status: 204,
+    authorization: '',
+    bodies: [] as Array<{ text: string, notices: Array<Record<string, string>> }>
+  }
+  const port = await listen(
+    t,
+    createHttpServer(async (request, response) => {
+      const body = JSON.parse(Buffer.concat(await request.toArray()).toString())
+      hook.authorization = request.headers.authorization ?? ''
+      if (hook.status === 204) hook.bodies.push(body)
+      response.writeHead(hook.status, { connection: 'close' }).end()
+    })
+  )
   let now = 0
   const node = harness(notifierRole(new NotifierHolder(() => now)), {
     config, secrets: { 'hivemind-webhook': `http://ann:p%40ss@127.0.0.1:${port}/key\r\n`, ...secrets }
@@ -97,7 +104,9 @@ t.test('a channel that fails is a problem, and gets the notice when it works aga
   const { node, hook, during } = await start(t)
   hook.status = 403
   t.same(await during(600, [ROUTE]), [])
-  t.match(await node.problems(), [{ type: 'not-sent', cause: 'notices cannot be sent by webhook: the web hook answered 403' }])
+  t.match(await node.problems(), [
+    { type: 'not-sent', cause: 'notices cannot be sent by webhook: the web hook answered 403' }
+  ])
   await t.rejects(node.ask('notice-test'), { message: 'webhook: the web hook answered 403' })
   hook.status = 204
   t.same(await during(90, [ROUTE]), ['began no-instance'])
@@ -113,12 +122,12 @@ t.test('a channel that fails is a problem, and gets the notice when it works aga
 t.test('many problems are one mail, and their text calls nobody in a chat', async t => {
   const mails: string[] = []
   const port = await listen(t, createServer(socket => {
-    let data: string | null = null
+    let body: string | null = null
     socket.on('error', () => {}).write('220 ready\r\n')
     socket.on('data', chunk => {
-      data = data === null ? String(chunk).startsWith('DATA') ? '' : null : data + String(chunk)
-      if (data?.endsWith('\r\n.\r\n')) [mails[mails.length], data] = [data, null]
-      if (data === null || data === '') socket.write(data === '' ? '354 go on\r\n' : '250 ok\r\n')
+      body = body === null ? String(chunk).startsWith('DATA') ? '' : null : body + String(chunk)
+      if (body?.endsWith('\r\n.\r\n')) [mails[mails.length], body] = [body, null]
+      if (body === null || body === '') socket.write(body === '' ? '354 go on\r\n' : '250 ok\r\n')
     })
   }))
   const { hook, during } = await start(t, {

@@ -9,7 +9,12 @@ import { expositionText } from '../../src/monitoring/open-metrics.ts'
 import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
 
 const FINDING = {
-  role: 'nginx', type: 'no-instance', object: 'route/shop', severity: 'warning', cause: 'it has none', remedy: 'Start one.'
+  role: 'nginx',
+  type: 'no-instance',
+  object: 'route/shop',
+  severity: 'warning',
+  cause: 'it has none',
+  remedy: 'Start one.'
 } as const
 const PROBLEM: NodeProblem = { ...FINDING, since: 5 }
 
@@ -33,7 +38,8 @@ t.test('a finding is a problem when it lasts, and one problem while it comes and
 
 t.test('equal problems of many nodes are one, with the worst cause and the first time', async t => {
   const reports = Array.from({ length: 40 }, (_, at) => ({
-    node: `n${at}`, problems: [at === 30 ? { ...PROBLEM, severity: 'critical', cause: 'worst', since: 9 } as const : PROBLEM]
+    node: `n${at}`,
+    problems: [at === 30 ? ({ ...PROBLEM, severity: 'critical', cause: 'worst', since: 9 } as const) : PROBLEM]
   }))
   const [merged, ...others] = mergeProblems(reports)
   t.match(merged, { severity: 'critical', cause: 'worst', since: 5, nodeCount: 40, nodes: { 0: 'n30', length: 16 } })
