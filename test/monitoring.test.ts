@@ -1,10 +1,13 @@
 /**
- * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands and
- * Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
+ * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands, a web
+ * hook and Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
  * Method: three voters, a node that does not vote, the real Prometheus and the real Ansible.
  */
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
@@ -21,6 +24,19 @@ const prometheus = await startPrometheus(fleet, ['a', 'b', 'c'])
 t.teardown(prometheus.stop)
 await ran(`role enable ${pathOf('../packages/role/test/fixtures/reporting-role.ts')} --on d`)
 await ran('role enable host')
+
+const notices: string[] = []
+const hook = createServer(async (request, response) => {
+  const { notices: got } = JSON.parse(Buffer.concat(await request.toArray()).toString())
+  for (const { state, type } of got) notices.push(`${state} ${type}`)
+  response.writeHead(204, { connection: 'close' }).end()
+}).listen(0, '127.0.0.1')
+t.teardown(() => hook.close())
+await once(hook, 'listening')
+const input = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/key\n`
+expectOk(await fleet.run('a', ['secret', 'set', 'hivemind-webhook', '--roles', 'hivemind-notifier'], { input }))
+await ran('role enable hivemind-notifier --on a --set afterSeconds=0')
+const notice = (wanted: string) => until(`the notice "${wanted}"`, async () => notices.includes(wanted))
 
 const problemsAt = async (node: string) => (await fleet.agent(node).client.call('problem-list')).items
 const problem = (type: string, node = 'b') =>
@@ -85,6 +101,7 @@ t.test('a problem of a role shows on every node, in every command and as an aler
     stdout: /^WARNING[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/
   })
   t.match(await alert('HivemindCriticalProblem'), { role: 'fault-finder', type: 'leak', object: 'fault/pump1' })
+  await notice('began leak')
 
   await ran('resource remove fault/pump1 --yes')
   await ran('resource create fault throw')
@@ -95,6 +112,9 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   await none()
   await until('no alert', async () => (await prometheus.alerts()).length === 0)
   t.match(await health('b'), { code: 0 })
+  await notice('ended leak')
+  t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'ended leak'])
+  t.match(await ran('notice test'), /webhook +sent/)
 })
 
 t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {
@@ -110,6 +130,7 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
   await fleet.kill('b')
   await problem('no-quorum', 'a')
   await alert('HivemindNoQuorum')
+  await notice('began no-quorum')
   await t.rejects(fleet.agent('a').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
   const failed = await prometheus.failedDiscoveries()
   await until('more failed discoveries', async () => await prometheus.failedDiscoveries() > failed + 2)
