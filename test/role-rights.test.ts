@@ -1,5 +1,6 @@
 /**
- * Goal: a request to a role gives nobody a program or a file of another node.
+ * Goal: a request to a role gives nobody a program or a file of another node, and the role of a team can
+ * declare the same.
  * Method: a voter `a` and a member `b` with the roles host and package-server; root, an operator and an admin on `b`.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -121,4 +122,64 @@ t.test('only root on a voter adds the package that new machines install', async 
     { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
   t.match(await onVoter('resource', 'list', 'package'), /no resources/)
   t.match(await onVoter('package', 'add', file), /only-for-root.*\nindex \d+/)
+})
+
+const VAULT = `import { defineAsk, defineRole } from '@hivemind/role'
+import * as z from 'zod'
+const input = z.object({})
+const note = async (_, { resources }) => { await resources.create('grant', 'g' + Math.random(), {}) }
+export const role = defineRole({
+  name: 'vault', version: '1.0.0', holders: 'one', config: input, select: () => 0, reconcile () {},
+  proposes: { resources: ['grant'] },
+  protects: { reserved: ['lease'], privileged: ['grant'], admin: ['policy'] },
+  asks: { open: defineAsk(input, () => 'open', { needs: 'admin' }) },
+  commands: { open: { about: 'Open it.' } },
+  actions: { note: { input, needs: 'operator', run: note }, wipe: { input, needs: 'admin', run: note } }
+})`
+const SILENT = `import { defineAsk, defineRole } from '@hivemind/role'
+import * as z from 'zod'
+const input = z.object({})
+export const role = defineRole({
+  name: 'bell', version: '1.0.0', holders: 'one', config: input, select: () => 0, reconcile () {},
+  asks: { ring: defineAsk(input, () => 'ding'), look: defineAsk(input, () => 1, { reads: true }) },
+  actions: { polish: { input, run () {} } }
+})`
+function written (name: string, code: string): string {
+  writeFileSync(join(directory, `${name}.ts`), code)
+  return join(directory, `${name}.ts`)
+}
+
+t.test('a role of a team that declares nothing answers every node, and its author is warned', async t => {
+  const path = written('bell', SILENT)
+  const warning = /no permission is declared for ask ring, action polish:/
+  t.match(await run(['role', 'test', path]), { code: 0, stderr: warning })
+  await onVoter('role', 'enable', path, '--on', 'a')
+  t.match(await onVoter('role', 'doctor', 'bell'), warning)
+  t.match(await as('root', ['role', 'ask', 'bell', 'ring']), { code: 0, stdout: /ding/ })
+})
+
+t.test('a role of a team keeps asks, actions and kinds for admins and voters', async t => {
+  await onVoter('role', 'enable', written('vault', VAULT))
+  const forbidden = { code: 4, stderr: /needs (an )?admin/ }
+  t.match(await as('operator', ['vault', 'open']), forbidden)
+  t.match(await as('operator', ['auth', 'can', 'open', 'vault']), { code: 4, stdout: /needs an admin/ })
+  t.match(await as('admin', ['vault', 'open']), { code: 0 })
+  t.match(await as('root', ['resource', 'create', 'lease', 'x']), { code: 9 })
+  t.match(await as('operator', ['resource', 'create', 'policy', 'x']), forbidden)
+  t.match(await as('operator', ['task', 'run', 'vault', 'wipe']), forbidden)
+  t.match(await as('operator', ['cron', 'add', 'w', '0 0 1 1 *', 'vault', 'wipe']), forbidden)
+})
+
+t.test('what an action writes names who ordered the task or added the job, and why', async t => {
+  const { client } = fleet.agent('a')
+  const { meta: { index } } = await client.call('role-list')
+  const authors = async (): Promise<string[]> => (await client.call('log-read', { query: { from: index } })).items
+    .filter(({ type }) => type === 'role-wrote').map(({ actor, reason }) => `${actor}: ${reason}`)
+  expectOk(await as('operator', ['task', 'run', 'vault', 'note', '--reason', 'audit']))
+  expectOk(await as('admin', ['cron', 'add', 'w', '* * * * * *', 'vault', 'wipe', '--reason', 'routine']))
+  await until('a tick', async () => (await authors()).length > 1)
+  await onVoter('cron', 'pause', 'w')
+  t.same((await authors()).slice(0, 2),
+    ['token:operator-b@a via role:vault@a: audit', 'token:admin-b@a via role:vault@a: routine'])
+  for (const verb of ['run', 'resume']) t.match(await as('operator', ['cron', verb, 'w']), { code: 4 }, verb)
 })

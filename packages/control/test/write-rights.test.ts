@@ -5,8 +5,8 @@
 import { nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import {
-  authorityOf, type Control, checkAsker, checkRemoteAsker, checkWriter, type EntryType, type JoinRequest, limitsMembers,
-  mayHold, mayInherit, type Role
+  authorityOf, type Control, checkAsker, checkRemoteAsker, checkUnderstood, checkWriter, type EntryType,
+  type JoinRequest, limitsMembers, mayHold, mayInherit, type Role
 } from '../src/index.ts'
 import { apply, asking, enabling, founded, token } from './entries.ts'
 
@@ -82,6 +82,28 @@ t.test('kinds that a role defines are reserved, and so are users and machines be
   t.equal(apply(control, 'resource-created', body).error, null)
   t.ok(refused(control, 'resource-removed', { id: 'R1', from: 1 }))
   t.ok(refused(control, 'resource-changed', { ...body, from: 1 }))
+})
+
+t.test('the kinds of shipped roles are reserved while these are disabled', async t => {
+  const control = cluster()
+  for (const kind of ['package', 'fence', 'network-address', 'ssh-usage', 'image', 'dns-record', 'spending'])
+    t.ok(refused(control, 'resource-created', { kind }), kind)
+})
+
+t.test('a manifest reserves kinds, and a privileged one keeps its writers on voters', async t => {
+  const control = cluster()
+  const protects = { reserved: ['lease'], privileged: ['grant'], admin: ['policy'] }
+  const proposes = { events: [], resources: ['grant'], keys: [] }
+  apply(control, 'role-enabled', enabling('writer', { proposes }))
+  const holds = (): boolean => mayHold(control, control.roles.get('writer') as Role, b)
+  const creations = (): boolean[] => ['lease', 'grant', 'policy'].map(kind => refused(control, 'resource-created', { kind }))
+  t.same([holds(), ...creations()], [true, false, false, false])
+  const body = enabling('vault', { protects })
+  t.match(checkUnderstood(control, { type: 'role-enabled', body }), { code: 'HIVE_UPGRADE_PENDING', message: /0\.1\.2/ })
+  t.equal(apply(control, 'role-enabled', body).error, null)
+  t.same([holds(), ...creations()], [false, true, true, true])
+  const fact = { type: 'key-claimed', body: { key: 'name-policy/x' } }
+  t.ok(refused(control, 'role-wrote', { role: 'writer', member: b, fence: 1, fact }), 'nor does a role take a name')
 })
 
 t.test('no member takes the name of a token, and a token is found by its kind', async t => {

@@ -72,7 +72,9 @@ const askTerms = origin.extend({
   /** Another node got the request, and chose this one. */
   passedOn: z.boolean().optional(),
   /** The rights of the caller on this node. Absent for asks of the agent itself. */
-  asker: z.object({ permission: z.enum(PERMISSIONS), isLocal: z.boolean().optional() }).optional(),
+  asker: z.object({
+    permission: z.enum(PERMISSIONS), isLocal: z.boolean().optional(), isVoter: z.boolean().optional()
+  }).optional(),
   dryRun: z.boolean().optional(),
   /** This process does not hold the role, and answers because no holder does. */
   standby: z.boolean().optional()

@@ -42,10 +42,11 @@ export function checkDraft (caller: Caller, control: Applied, draft: Draft): voi
 export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'node'>): Asker {
   if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer' }
   const [control, { self }] = [node.control(), node.view()]
-  const { permission } = checkVoterOnly(control, self, '') === null
+  const isVoter = checkVoterOnly(control, self, '') === null
+  const { permission } = isVoter
     ? caller
     : tokenHolder(caller.token, control, node.now(), hostOf(control.members.get(self)))
-  return { permission: permission ?? 'viewer', isLocal: true }
+  return { permission: permission ?? 'viewer', isLocal: true, isVoter }
 }
 
 function requirePermission ({ permission, actor }: Caller, needed: Permission, what: string): void {

@@ -37,6 +37,8 @@ export interface Asker {
   readonly permission: Permission
   /** Whether it is root on the node that answers, or has the account or the group of its agent. */
   readonly isLocal?: boolean | undefined
+  /** With `isLocal`: whether that node may change everything. */
+  readonly isVoter?: boolean | undefined
 }
 
 /** @returns undefined for an ask that declares nothing */
@@ -54,9 +56,10 @@ const WHO = { viewer: 'a viewer', operator: 'an operator', admin: 'an admin' } a
 
 /** @returns whom the ask needs, if the caller is not enough; null if it is */
 export function missingRight (
-  { needs, ownNode = false }: Pick<AskPermission, 'needs' | 'ownNode'>, { permission, isLocal = false }: Asker
+  { needs, ownNode = false }: Pick<AskPermission, 'needs' | 'ownNode'>,
+  { permission, isLocal = false, isVoter = false }: Asker
 ): string | null {
-  if (isLocal && (ownNode || permission === 'admin')) return null
+  if (isLocal && (ownNode || isVoter)) return null
   if (needs === 'root') return `root on the node that answers${ownNode ? '' : ', which must be a voter'}`
   if (PERMISSIONS.indexOf(permission) >= PERMISSIONS.indexOf(needs)) return null
   return `${WHO[needs]}${ownNode ? ', or root on the node that answers' : ''}`

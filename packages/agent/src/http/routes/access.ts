@@ -66,11 +66,10 @@ function decide (call: AccessCall, route: RouteName): NonNullable<CallerAccess['
 function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonNullable<CallerAccess['decision']> {
   const { caller: { actor, token }, node, query: { role = '', ownNode } } = call
   const [control, { self, name }] = [node.control(), node.view()]
-  const { permission, isLocal: isRoot = false } = askerOf(call)
-  const isDelegated = token !== '' && checkAsker(control, self, role) !== null
-  const isLocal = isRoot && !isDelegated && fenceOf(control, role, self) !== null
+  const { permission, isVoter, isLocal: isRoot = false } = askerOf(call)
+  const isLocal = isRoot && fenceOf(control, role, self) !== null
   const declared = { needs, ownNode: ownNode === 'true' }
-  const missing = missingRight(declared, { permission, isLocal })
+  const missing = missingRight(declared, { permission, isLocal, isVoter })
   const who = isRoot && token === '' && permission === 'viewer'
     ? `${name} does not vote, and ${actor} is not signed in`
     : `${actor} has the permission ${permission}`

@@ -1,7 +1,7 @@
 /** Requests to roles, on this node and on others. Streamed answers are sent as they come, or collected. */
 import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
-import { checkAsker } from '@hivemind/control'
+import { checkAsker, fenceOf } from '@hivemind/control'
 import type { AnswerPart, RoleAsk } from '../../roles/reach/answers.ts'
 import { ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
@@ -28,8 +28,9 @@ export const queryRole: Handler<'role-look'> = async call => {
 
 export const askRole: Handler<'role-ask'> = async call => {
   const { body: { input, on, reason, dryRun }, caller: { token }, node, params: { name: role } } = call
-  // What the role here then writes would be refused, since this node does not vote.
-  const denied = token === '' ? null : checkAsker(node.control(), node.view().self, role)
+  const [control, { self }] = [node.control(), node.view()]
+  // The holder would refuse it, since this node does not vote.
+  const denied = token === '' || fenceOf(control, role, self) !== null ? null : checkAsker(control, self, role)
   if (denied !== null) throw new HivemindError(denied)
   return await answer(call, { input, readsOnly: false, on, reason, dryRun })
 }

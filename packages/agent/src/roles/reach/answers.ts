@@ -128,7 +128,7 @@ function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
     (given ?? {}) as Partial<Record<string, unknown>>
   if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
     throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))
-  const { permission: named, isLocal } = Object(asker) as Partial<Record<string, unknown>>
+  const { permission: named, isLocal, isVoter } = Object(asker) as Partial<Record<string, unknown>>
   // Agents of 0.1.1 name no permission: their callers who may write are operators at least.
   const permission = PERMISSIONS.find(one => one === named) ?? (readsOnly === false ? 'operator' : 'viewer')
   return {
@@ -138,7 +138,7 @@ function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
     deadlineMs: Number(deadlineMs),
     readsOnly: readsOnly !== false,
     passedOn: passedOn === true,
-    asker: { permission, isLocal: isLocal === true },
+    asker: { permission, isLocal: isLocal === true, isVoter: isVoter === true },
     dryRun: dryRun === true,
     author: typeof author === 'string' ? author : undefined,
     reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
