@@ -110,9 +110,10 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
   const key = join(fleet.directory, 'key')
   for (const name of ['ada', 'bob', 'cy'])
     spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', name, '-f', `${key}-${name}`])
-  const table = ['bob', 'cy'].map(name => readFileSync(`${key}-${name}.pub`, 'utf8')).join('')
+  const lineOf = (name: string): string => readFileSync(`${key}-${name}.pub`, 'utf8')
+  const table = lineOf('bob') + lineOf('cy')
   t.same(await entriesOf('role-wrote', async () => {
-    expectOk(await by('operator', 'b', ['user', 'add', 'ada', `${key}-ada.pub`, '--reason', 'hired']))
+    expectOk(await by('operator', 'b', ['user', 'add', 'ada', lineOf('ada').trim(), '--reason', 'hired']))
     expectOk(await by('admin', 'a', ['user', 'import', '-', '--reason', 'moved'], table))
     const ask = { role: 'accounts', ask: 'user-remove', input: { name: 'ada' }, reason: 'left' }
     await cluster.as('operator at b').askRole(ask)

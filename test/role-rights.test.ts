@@ -158,6 +158,14 @@ t.test('a role of a team that declares nothing answers every node, and its autho
   t.match(await as('root', ['role', 'ask', 'bell', 'ring']), { code: 0, stdout: /ding/ })
 })
 
+t.test('an operator has no code loaded by adding its processes', async t => {
+  const mark = join(directory, 'loaded')
+  const at = written('other', `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '')`)
+  for (const more of [[], ['--dry-run']])
+    t.match(await as('operator@laptop', ['process', 'add', at, '--on', 'a', ...more]), { code: 4, stderr: /needs admin/ })
+  t.notOk(existsSync(mark))
+})
+
 t.test('a role of a team keeps asks, actions and kinds for admins and voters', async t => {
   await onVoter('role', 'enable', written('vault', VAULT))
   const forbidden = { code: 4, stderr: /needs (an )?admin/ }

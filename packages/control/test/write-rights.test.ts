@@ -96,10 +96,14 @@ t.test('a manifest reserves kinds, and a privileged one keeps its writers on vot
   const proposes = { events: [], resources: ['grant'], keys: [] }
   apply(control, 'role-enabled', enabling('writer', { proposes }))
   const holds = (): boolean => mayHold(control, control.roles.get('writer') as Role, b)
-  const creations = (): boolean[] => ['lease', 'grant', 'policy'].map(kind => refused(control, 'resource-created', { kind }))
+  const creations = (): boolean[] =>
+    ['lease', 'grant', 'policy'].map(kind => refused(control, 'resource-created', { kind }))
   t.same([holds(), ...creations()], [true, false, false, false])
   const body = enabling('vault', { protects })
-  t.match(checkUnderstood(control, { type: 'role-enabled', body }), { code: 'HIVE_UPGRADE_PENDING', message: /0\.1\.2/ })
+  t.match(checkUnderstood(control, { type: 'role-enabled', body }), {
+    code: 'HIVE_UPGRADE_PENDING',
+    message: /0\.1\.2/
+  })
   t.equal(apply(control, 'role-enabled', body).error, null)
   t.same([holds(), ...creations()], [false, true, true, true])
   const fact = { type: 'key-claimed', body: { key: 'name-policy/x' } }

@@ -49,7 +49,8 @@ export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'nod
   return { permission: permission ?? 'viewer', isLocal: true, isVoter }
 }
 
-function requirePermission ({ permission, actor }: Caller, needed: Permission, what: string): void {
+/** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
+export function requirePermission ({ permission, actor }: Caller, needed: Permission, what: string): void {
   if (permission !== null && includesPermission(permission, needed)) return
   throw new HivemindError(permission === null
     ? errorOf(

@@ -4,7 +4,6 @@ import { type CallerAccess, PATHS, permissionOf, type RouteName, readAccessToken
 import { HivemindError } from '@hivemind/base'
 import {
   type Control,
-  checkAsker,
   checkVoterOnly,
   checkWriter,
   fenceOf,

@@ -9,6 +9,7 @@ import {checkProcessRemoved, checkProcessWanted, errorOf as controlErrorOf, type
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { type ProcessStatus, readStatus } from '../../processes/process-status.ts'
+import { requirePermission } from '../authorisation.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
 import { catchUp, draft, memberNamed, proposeOne } from '../write-commands.ts'
 import { waitForApplied } from './resources.ts'
@@ -156,6 +157,7 @@ async function describeRole (
     const hint = 'List them: hivemind role list; enable one with: hivemind role enable SOURCE.'
     throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no role "${text}" is enabled`, { hint }))
   }
+  requirePermission(call.caller, 'admin', 'loading the code of a role') // Reading its manifest runs it.
   const runsHere = member === call.node.view().self
   const { name: role, ...manifest } = await call.node.describeRole(source, {}, undefined, runsHere)
   const before = call.node.control().roles.get(role)
