@@ -162,7 +162,10 @@ t.test('an operator has no code loaded by adding its processes', async t => {
   const mark = join(directory, 'loaded')
   const at = written('other', `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '')`)
   for (const more of [[], ['--dry-run']])
-    t.match(await as('operator@laptop', ['process', 'add', at, '--on', 'a', ...more]), { code: 4, stderr: /needs admin/ })
+    t.match(await as('operator@laptop', ['process', 'add', at, '--on', 'a', ...more]), {
+      code: 4,
+      stderr: /needs admin/
+    })
   t.notOk(existsSync(mark))
 })
 
