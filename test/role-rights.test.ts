@@ -162,7 +162,7 @@ t.test('an operator has no code loaded by adding its processes', async t => {
   const mark = join(directory, 'loaded')
   const at = written('other', `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '')`)
   for (const more of [[], ['--dry-run']])
-    t.match(await as('operator@laptop', ['process', 'add', at, '--on', 'a', ...more]), {
+    t.match(await as('operator@laptop', ['node', 'add', 'a', '--role', at, ...more]), {
       code: 4,
       stderr: /needs admin/
     })
