@@ -1,6 +1,6 @@
 /**
- * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands, a web
- * hook and Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
+ * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands, a
+ * web hook and Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
  * Method: three voters, a node that does not vote, the real Prometheus and the real Ansible.
  */
 import { execFileSync } from 'node:child_process'
@@ -115,6 +115,11 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   await notice('ended leak')
   t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'ended leak'])
   t.match(await ran('notice test'), /webhook +sent/)
+})
+
+t.test('a managed process that has failed is a problem', async t => {
+  await fleet.run('a', ['process', 'add', 'fault-finder', '--on', 'd'])
+  t.match(await problem('process-failed'), { object: /^process\/.*doomed/, cause: /has failed: .*1/, nodes: ['d'] })
 })
 
 t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {

@@ -11,6 +11,12 @@ const refused = {
   lacks: [], refusal: problem({ code: 'HIVE_JOIN_DENIED', detail: 'unknown machine' })
 }
 
+const leak = {
+  role: 'pumps', type: 'leak', object: 'pump/a', severity: 'critical' as const, cause: 'it leaks', remedy: 'Close it.',
+  since: '2026-01-01T00:00:00.000Z', nodes: ['b'], nodeCount: 1
+}
+const NO_PROBLEMS = { critical: 0, warning: 0, info: 0, complete: true, worst: [] }
+
 interface Expected { readonly word: string, readonly status: number, readonly health: number, readonly doctor: number }
 const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expected]> = [
   ['a healthy cluster', status(), { word: 'HEALTHY', status: 0, health: 0, doctor: 0 }],
@@ -24,6 +30,19 @@ const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expec
   ],
   [
     'a cluster with an unreachable node', status({ members: members({ unreachable: 1, names: ['d'] }) }),
+    { word: 'WARNING', status: 0, health: 1, doctor: 0 }
+  ],
+  [
+    'a critical problem of a role', status({ problems: { ...NO_PROBLEMS, critical: 1, worst: [leak] } }),
+    { word: 'WARNING', status: 0, health: 1, doctor: 0 }
+  ],
+  [
+    'a problem that is only worth knowing',
+    status({ problems: { ...NO_PROBLEMS, info: 1, worst: [{ ...leak, severity: 'info' }] } }),
+    { word: 'HEALTHY', status: 0, health: 0, doctor: 0 }
+  ],
+  [
+    'problems that no voter tells', status({ problems: { ...NO_PROBLEMS, complete: false } }),
     { word: 'WARNING', status: 0, health: 1, doctor: 0 }
   ],
   [
@@ -42,7 +61,10 @@ const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expec
 
 for (const [name, item, expected] of CASES) {
   t.test(`all commands agree about ${name}`, async t => {
-    const agent = await answering({ 'status': () => ({ item }) })
+    const agent = await answering({
+      'status': () => ({ item }),
+      'problem-list': () => ({ items: item.problems?.worst ?? [], complete: true })
+    })
     t.teardown(agent.close)
     const shown = await ran(['status', '--addr', agent.addr])
     const doctor = await ran(['doctor', '--addr', agent.addr])

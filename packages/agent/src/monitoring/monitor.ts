@@ -19,6 +19,7 @@ import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mergeProblems, type Report } from './merge.ts'
+import { nodeFindings, processFindings } from './node-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 
 export interface MonitorNeeds {
@@ -131,7 +132,10 @@ export class Monitor {
     try {
       this.#checkCluster()
       const { diskFull } = node().agentStatus()
-      const findings = [...nodeFindings(kernel.name, diskFull, https()), ...await roleReports()?.findings() ?? []]
+      const findings = [
+        ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel),
+        ...await roleReports()?.findings() ?? []
+      ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       await this.#publish()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
@@ -170,20 +174,6 @@ export class Monitor {
     return await Promise.race([Promise.any(answers), delay(waitMs, null, { signal })])
       .catch(() => null).finally(() => ended.abort())
   }
-}
-
-function nodeFindings (node: string, diskFull: string | null, https: HttpsView | null): readonly Finding[] {
-  const about = { role: '', object: `node/${node}` }
-  return [
-    ...diskFull === null ? [] : [{
-      ...about, type: 'disk-full', severity: 'critical', cause: diskFull,
-      remedy: `Free some space on ${node}. The agent goes on by itself.`
-    } as const],
-    ...https === null || https.problem === '' ? [] : [{
-      ...about, type: 'https-closed', severity: 'warning', cause: `the HTTPS port is closed: ${https.problem}`,
-      remedy: `On ${node}, choose another address or certificate: hivemind agent https on`
-    } as const]
-  ]
 }
 
 async function collect (values: AsyncIterable<unknown>): Promise<unknown[]> {
