@@ -64,8 +64,10 @@ export async function openAccount (
   const external = externalAccount === undefined || hmacKey === null
     ? {} : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
   const client = new acme.Client({ directoryUrl: directory, accountKey, ...external })
+  // An account that exists is updated with this, and some CAs refuse an update without a list of contacts.
   await client.createAccount({
-    termsOfServiceAgreed: true, ...contact === undefined ? {} : { contact: [`mailto:${contact}`] }
+    termsOfServiceAgreed: true,
+    contact: contact === undefined ? [] : [`mailto:${contact}`]
   })
   return client
 }
