@@ -47,7 +47,11 @@ export class Provisioner {
   /** @throws the first error, when each machine has had its turn */
   async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
     const isBusy = machines.some(({ state }) => NEEDS_LISTING.has(state))
-    const listing = await this.#access.list(provider, context.cluster.id, isBusy)
+    const listing = await this.#access.list(provider, context.cluster.id, isBusy).catch((error: unknown) => {
+      // It refuses everything, as with a revoked token. Orders need not wait once it lists machines again.
+      this.#backoff.forgetRefusals()
+      throw error
+    })
     if (listing === null) return
     const steps = machines.map(async machine => await this.#advanceOne(machine, listing, provider, context))
     const failed = (await Promise.allSettled(steps)).find(({ status }) => status === 'rejected')

@@ -48,5 +48,10 @@ export class StartBackoff {
     return delayMs
   }
 
+  /** The cause of refusals may be gone. Pools whose machines did not start go on waiting. */
+  forgetRefusals (): void {
+    for (const [pool, { failures }] of this.#delays) if (failures === 0) this.#delays.delete(pool)
+  }
+
   ready (pool: string): void { this.#delays.delete(pool) }
 }
