@@ -152,6 +152,8 @@ t.test('a crashed guest can be started again, and the image stays as it is', { s
   t.match(await until(guest, 'none'), { ended: 0 })
   await boot()
   t.match(await driver.status(guest), { process: 'running', run: 1 })
+  const { cpuSeconds = 0, memoryBytes = 0 } = driver.usage?.(guest) ?? {}
+  t.ok(cpuSeconds > 0 && memoryBytes > 10_000_000, `it uses ${cpuSeconds} s and ${memoryBytes} bytes`)
   await driver.stop(guest)
   t.match(await driver.status(guest), { process: 'none', ended: 0 })
   t.equal(createHash('sha256').update(readFileSync(image.path)).digest('hex'), image.sha256)

@@ -4,14 +4,15 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { checksText } from '../../output/checks-text.ts'
-import { type Examined, roleChecks } from './role-checks.ts'
+import { type Examined, problemCheck, roleChecks } from './role-checks.ts'
 
 export const roleDoctor = defineCommand({
   name: 'role doctor',
-  about: 'Check a role on this node and show how to fix problems.',
+  about: 'Check a role and show how to fix problems.',
   details: 'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
-    'without a quorum, and its process (state, crashes, memory) on this node, or else on one that holds it. It changes nothing. Exit code 1 means ' +
-    'that a check failed, 5 that there is no such role.',
+    'without a quorum, its process (state, crashes, memory) on this node or else on one that holds it, and the ' +
+    'problems that it reports. It changes nothing. Exit code 1 means that a check failed or a problem is critical, 5 ' +
+    'that there is no such role.',
   examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {},
@@ -19,7 +20,12 @@ export const roleDoctor = defineCommand({
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const status = await client.status()
-    const items = roleChecks(role, await examined(context, name), status, await holderOf(context, role))
+    // An agent of 0.1.1 knows no problems.
+    const problems = status.problems === undefined ? [] : (await client.call('problem-list')).items
+    const items = [
+      ...roleChecks(role, await examined(context, name), status, await holderOf(context, role)),
+      ...problems.filter(problem => problem.role === name).map(problemCheck)
+    ]
     context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
     return items.some(({ verdict }) => verdict === 'failing') ? EXIT.failure : EXIT.ok
   }

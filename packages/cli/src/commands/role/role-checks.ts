@@ -1,5 +1,5 @@
 /** Health checks of a role for `hivemind role doctor`. */
-import type { Reply, Role, RoleNode, Status } from '@hivemind/api'
+import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, type HivemindError } from '@hivemind/base'
 import { formatDuration } from '../../output/units.ts'
 import { type Check, check, type Row } from '../cluster/checks.ts'
@@ -18,6 +18,11 @@ export const roleChecks = (role: Role, examined: Examined, status: Status, holde
     ...codeChecks(role, examined), ...kindChecks(role), ...holderChecks(role), degradedCheck(role, status),
     ...holder === null ? processChecks(role) : holderProcessChecks(holder)
   ].map(row => check('local', row))
+
+const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
+
+export const problemCheck = ({ object, severity, cause, remedy }: ClusterProblem): Check =>
+  check('cluster', [object, VERDICTS[severity], cause, remedy])
 
 /** Whether the schemas of its resource kinds match its code; an aborted update may leave others. */
 const kindChecks = ({ kinds }: Role): Row[] => kinds.length === 0 ? [] : [[
