@@ -4,7 +4,6 @@
  * providers, in a network namespace of their own. HIVEMIND_TEST_HEALTHY_SECONDS=600 makes the healthy phase last ten
  * minutes.
  */
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
@@ -196,10 +195,8 @@ const FAULTS: readonly Fault[] = [{
   repair: all('vm define huge --memory 64M')
 }, {
   causes: { 'guest-fails vm/crash': /exit code 1|keeps crashing/ }, lists: ['vm list'],
-  async make () {
-    await hivemind('vm define crash --driver container --image box --memory 64M --command', '["/bin/busybox","false"]')
-    await hivemind('vm start crash --detach')
-  },
+  make: all('vm define crash --driver container --image box --memory 64M --command ["/bin/busybox","false"]',
+    'vm start crash --detach'),
   repair: all('vm stop crash')
 }, {
   causes: { 'update-stopped role/pages': /exited 3 times/ }, lists: ['role doctor pages'],
@@ -208,10 +205,8 @@ const FAULTS: readonly Fault[] = [{
 }]
 
 async function importCertificate (days: number): Promise<void> {
-  execFileSync('openssl', [
-    ...`req -x509 -newkey rsa:2048 -nodes -days ${days} -subj /CN=own.test`.split(' '),
-    '-addext', 'subjectAltName=DNS:own.test', '-keyout', path('own.key'), '-out', path('own.pem')
-  ], { stdio: 'ignore' })
+  const words = `req -x509 -newkey rsa:2048 -nodes -days ${days} -subj /CN=own.test -addext subjectAltName=DNS:own.test`
+  runSystem('openssl', ...words.split(' '), '-keyout', path('own.key'), '-out', path('own.pem'))
   await hivemind('certificate import', path('own.pem'), '--key', path('own.key'))
 }
 

@@ -83,12 +83,7 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
     'nothing: 20 free connections, 10 of them on machines that are not ready',
     { freeHigh: 0 }
   ],
-  [
-    'the last machines stay',
-    'ready 0, ready 0',
-    'nothing: 20 free connections, 10 of them on machines that are not ready',
-    { minimum: 2 }
-  ],
+  ['the last machines stay', 'ready 0, ready 0', 'nothing: 20 free connections', { minimum: 2 }],
   ['users of a drained machine must fit on the others', 'ready 5, ready 3', 'nothing: 12 free connections']
 ]
 
