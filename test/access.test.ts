@@ -59,6 +59,26 @@ t.test('an operator creates what roles act on, but gives no rights, whatever the
     })
 })
 
+t.test('log search finds what a person did through a role, also a removal', async t => {
+  await admin('role', 'enable', 'accounts')
+  for (const words of [
+    ['add', 'ada'],
+    ['disable', 'ada'],
+    ['remove', 'ada']
+  ])
+    expectOk(await as('ann', ['user', ...words]))
+  const lines = ['created', 'changed', 'removed']
+    .map(what => `person:ann.* resource-${what} +user/ada `)
+    .join('.*\n.*')
+  for (const filter of [
+    ['--actor', 'person:ann'],
+    ['--object', 'ada'],
+    ['--object', 'user/ada', '--actor', 'ann']
+  ])
+    t.match(await admin('log', 'search', ...filter), new RegExp(lines), filter.join(' '))
+  t.equal(await admin('log', 'search', '--object', 'ada', '--actor', 'otto'), 'no such entries')
+})
+
 t.test('a command says when the socket permits it, and not the token', async t => {
   const withToken = async (permission: string, node: string, ...words: readonly string[]): Promise<CommandResult> => {
     const token = await admin('access-token', 'create', `${permission}-${node}`, '--permission', permission)

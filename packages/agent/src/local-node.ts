@@ -75,7 +75,7 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
       const { self: id, name } = runtime.view()
       return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(needs) })
     },
-    readableIndex: () => runtime.appliedIndex.value,
+    readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
     findEvents: (type, from, limit) => db.eventsByType(type, from, limit),
     async waitForApplied (index, deadlineMs) {
       if (await runtime.appliedIndex.waitFor(index, deadlineMs)) return

@@ -182,6 +182,11 @@ export const contract = {
     stream: { media: 'text/event-stream', row: log.logRow, when: 'always' },
     errors: read
   },
+  'log-search': {
+    about: 'Find entries on the disk of this agent by actor and object, the latest first.',
+    response: log.logMatches,
+    errors: read
+  },
   'log-show': {
     about: 'Show an entry of the log.', response: one('LogRow', log.logRow), errors: [...read, ...found]
   },

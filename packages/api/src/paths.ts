@@ -103,6 +103,7 @@ export const PATHS = {
   'log-append': post('/v1/log'),
   'log-read': get('/v1/log'),
   'log-follow': get('/v1/log/follow'),
+  'log-search': get('/v1/log-search'),
   'log-show': get('/v1/log/{index}'),
   'joining-show': get('/v1/joining'),
   'joining-follow': get('/v1/joining/follow'),

@@ -59,6 +59,7 @@ const requests = {
   'log-append': { body: log.appendBody },
   'log-read': { query: log.logQuery },
   'log-follow': { query: log.followQuery },
+  'log-search': { query: log.searchQuery },
   'log-show': { params: log.indexParams, query: log.showQuery },
   'agent-stop': { body: members.reasonBody },
   'livez': { query: health.healthQuery },

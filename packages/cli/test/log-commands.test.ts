@@ -79,7 +79,9 @@ t.test('log show shows every field of an entry', async t => {
   t.match(out, /cause +811/)
 })
 
-t.test('log search filters by time, actor and object', async t => {
+const NO_INDEX: Answers = { 'log-search': () => ({ problem: problem({ code: 'HIVE_API_NO_ROUTE', status: 404 }) }) }
+
+t.test('log search filters by time, actor and object, also with an agent that has no index', async t => {
   const items = [
     row(1, { at: '2026-01-01T00:00:00.000Z', actor: 'person:ann', payload: { member: '12D3Koob' } }),
     row(2, { actor: 'person:ann', payload: { member: '12D3Koob' } }),
@@ -87,7 +89,8 @@ t.test('log search filters by time, actor and object', async t => {
     row(4, { actor: 'person:ann', payload: { member: '12D3Kooc' } })
   ]
   const answers: Answers = {
-    ...usual, 'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }), 'resource-list': () => ({ items: [] })
+    ...usual, ...NO_INDEX,
+    'log-read': () => ({ items, page: { first: 1, next: 5, end: 4 } }), 'resource-list': () => ({ items: [] })
   }
   const found = async (...words: readonly string[]): Promise<string> => {
     const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '-o', 'json']
@@ -101,6 +104,23 @@ t.test('log search filters by time, actor and object', async t => {
   t.equal(await found('--until', '2026-01-02T00:00:01Z'), '')
 })
 
+t.test('log search follows the pages of the index, and reads no entries itself', async t => {
+  const pages: Readonly<Record<string, object>> = {
+    9: { items: [row(9), row(7)], page: { next: 6, ids: 'R1' } },
+    6: { items: [], page: { next: 4, ids: 'R1' } },
+    4: { items: [row(2)], page: { next: null, ids: 'R1' } }
+  }
+  const answers: Answers = {
+    'log-read': () => ({ items: [], page: { first: 1, next: 10, end: 9 } }),
+    'log-search': ({ query }) => pages[String(query['through'])] as never
+  }
+  const search = ['log', 'search', '--since', '2026-01-02T00:00:00Z', '--object', 'ada', '-o', 'json']
+  const { out, asked } = await withAgent(t, answers, search)
+  t.match(JSON.parse(out).items, [{ index: 2 }, { index: 7 }, { index: 9 }])
+  t.match(asked.findLast(({ route }) => route === 'log-search'), { query: { object: 'ada', ids: 'R1' } })
+  t.ok(asked.every(({ route, query }) => route !== 'log-read' || query['tail'] === '1'))
+})
+
 t.test('log search finds who removed a node or a resource', async t => {
   const items = [
     row(1, { type: 'resource-created', payload: { id: 'R1', kind: 'route', name: 'shop' } }),
@@ -111,6 +131,7 @@ t.test('log search finds who removed a node or a resource', async t => {
   const tombstone = { id: '12D3Kooold', name: 'px-1', how: 'removed', index: 3, epoch: 3, reason: '' }
   const answers: Answers = {
     'log-read': () => ({ items, page: { first: 1, next: 4, end: 3 } }), 'resource-list': () => ({ items: [] }),
+    ...NO_INDEX,
     'debug-state': () => ({ item: { ...JSON.parse(state).item, tombstones: [tombstone] } })
   }
   for (const [object, expected] of [['px-1', [3]], ['shop', [1, 2]], ['route/shop', [1, 2]]] as const) {

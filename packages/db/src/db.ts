@@ -1,6 +1,6 @@
 /**
- * The database of an agent: snapshots of the applied state, the event index, and small values. All of it can be
- * rebuilt.
+ * The database of an agent: snapshots of the applied state, the event and search indexes, and small values. All of
+ * it can be rebuilt.
  *
  * A flipped bit in the files of level may change or lose records without an error. Every record therefore has a
  * checksum: a damaged one is missing, never wrong.
@@ -9,6 +9,7 @@ import { HivemindError, type Index } from '@hivemind/base'
 import { decodeJson, encodeJson } from './checksummed-value.ts'
 import { errorOf } from './errors.ts'
 import { EventIndex, type EventRow } from './event-index.ts'
+import { type BlockSummary, type ResourceName, SearchRecords } from './search-records.ts'
 import { type Snapshot, Snapshots } from './snapshots.ts'
 import { openStore, type Store, wrapErrors } from './store.ts'
 
@@ -40,6 +41,7 @@ export class Db {
   readonly #notes: string[]
   readonly #snapshots: Snapshots
   readonly #events: EventIndex
+  readonly #search: SearchRecords
   /** Writes run one after another: they depend on each other, and level does not order them. */
   #writing: Promise<unknown> = Promise.resolve()
   #wasFull = false
@@ -50,6 +52,7 @@ export class Db {
     const note = (problem: string): void => { if (notes.length < NOTES_MAX) notes.push(problem) }
     this.#snapshots = new Snapshots(store, note)
     this.#events = new EventIndex(store, note)
+    this.#search = new SearchRecords(store)
   }
 
   /** Called once by `openDb`. */
@@ -96,6 +99,28 @@ export class Db {
   /** @returns the last log index whose events are indexed; the caller must add later ones again after a start */
   indexedThrough (): Index {
     return this.#events.through()
+  }
+
+  /** @returns the summary of the block of the log that ends at an index; null when it must be made */
+  async blockSummary (last: number): Promise<BlockSummary | null> {
+    return await wrapErrors('cannot read the search index', () => this.#search.summary(last))
+  }
+
+  async putBlockSummary (last: number, summary: BlockSummary): Promise<void> {
+    await this.#inOrder('cannot write the search index', () => this.#search.putSummary(last, summary))
+  }
+
+  async resourceNames (ids: readonly string[]): Promise<ReadonlyMap<string, ResourceName>> {
+    return await wrapErrors('cannot read the search index', () => this.#search.names(ids))
+  }
+
+  async putResourceNames (names: readonly ResourceName[]): Promise<void> {
+    if (names.length > 0) await this.#inOrder('cannot write the search index', () => this.#search.putNames(names))
+  }
+
+  /** The log was compacted, and begins at this index now. */
+  async compactSearchIndex (first: Index): Promise<void> {
+    await this.#inOrder('cannot compact the search index', () => this.#search.dropBefore(first))
   }
 
   /**

@@ -4,4 +4,5 @@
 export { type Db, openDb } from './db.ts'
 export { errors } from './errors.ts'
 export type { EventRow } from './event-index.ts'
+export type { BlockSummary, ResourceName } from './search-records.ts'
 export type { Snapshot } from './snapshots.ts'

@@ -12,6 +12,7 @@ import * as joins from './routes/join-requests.ts'
 import * as keys from './routes/keys.ts'
 import * as kinds from './routes/kinds.ts'
 import { appendEvents, readLog, showEntry } from './routes/log.ts'
+import { searchLog } from './routes/log-search.ts'
 import { followLog } from './routes/log-stream.ts'
 import { signIn } from './routes/login.ts'
 import * as members from './routes/members.ts'
@@ -117,6 +118,7 @@ export const handlers: Handlers = {
   'log-append': appendEvents,
   'log-read': readLog,
   'log-follow': followLog,
+  'log-search': searchLog,
   'log-show': showEntry,
   'joining-show': showJoining,
   'joining-follow': followJoining,

@@ -13,6 +13,7 @@ import type { LocalRoleStatus } from '../roles/local-status.ts'
 import type { RoleReach } from '../roles/reach/role-reach.ts'
 import type { RoleDescription, RoleExamination } from '../roles/role-inspection.ts'
 import type { AskVoter } from '../secrets/voter-requests.ts'
+import type { Matches, Search } from '../storage/search-index.ts'
 
 /** A log entry as the API shows it. */
 export interface LogRow {
@@ -156,6 +157,8 @@ export interface LocalNode {
   readableIndex (): Index
   /** Indexes of events of one type, in ascending order. */
   findEvents (type: string, from: Index, limit: number): Promise<readonly Index[]>
+  /** Find entries by actor and object. */
+  searchLog (search: Search): Promise<Matches>
   /** Resolves when entry `index` is applied. @throws {HivemindError} HIVE_READ_TIMEOUT */
   waitForApplied (index: Index, deadlineMs: number): Promise<void>
   /** Subscribe to the applied index. @returns function that unsubscribes */

@@ -17,7 +17,7 @@ import { JoinProtocol } from '../membership/join-protocol.ts'
 import { LogTransfers } from '../replication/log-transfers.ts'
 import { AppliedIndex } from '../storage/applied-index.ts'
 import { diskFullError } from '../storage/disk-full.ts'
-import { EventIndexer } from '../storage/event-indexer.ts'
+import { LogIndexes } from '../storage/log-indexes.ts'
 import { LogLane } from '../storage/log-lane.ts'
 import { encodeSnapshot } from '../storage/snapshot-encoding.ts'
 import { SnapshotStore } from '../storage/snapshot-store.ts'
@@ -44,7 +44,7 @@ export class Runtime {
   readonly #frameCache: FrameCache
   readonly #joinProtocol = new JoinProtocol(input => this.feed(input))
   readonly #snapshots: SnapshotStore
-  readonly #eventIndexer: EventIndexer
+  readonly indexes: LogIndexes
   readonly #changeListeners = new Set<() => void>()
   readonly #pauseDetector: PauseDetector
   readonly #failureAges: FailureAgeFile
@@ -76,8 +76,7 @@ export class Runtime {
     })
     const { wal, db, log } = needs
     this.#snapshots = new SnapshotStore(db, full => log.warn({ code: full.code }, full.message))
-    const failed = (error: unknown): void => log.warn({ error: String(error) }, 'the event index could not be written')
-    this.#eventIndexer = new EventIndexer({ wal, db, onFailure: failed })
+    this.indexes = new LogIndexes(needs)
     this.transfers = new LogTransfers({
       wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
       appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(needs.kernel),
@@ -96,7 +95,7 @@ export class Runtime {
   /** Perform the first effects of the kernel and start the clock. */
   start (effects: readonly Effect[]): void {
     for (const effect of effects) this.#dispatch(effect)
-    this.#eventIndexer.indexThrough(this.appliedIndex.value)
+    this.indexes.skipTo(this.appliedIndex.value)
     this.#stepping = false
     this.#drain()
     this.clock.start()
@@ -114,7 +113,7 @@ export class Runtime {
     this.#joinProtocol.stop()
     await this.net.stop()
     await this.#snapshotWrite
-    await this.#eventIndexer.stop()
+    await this.indexes.stop()
   }
 
   /** Ignore all further inputs, and perform no more effects: the process ends. */
@@ -241,13 +240,13 @@ export class Runtime {
   }
 
   #applied (rows: readonly AppliedRow[]): void {
-    this.#eventIndexer.add(rows)
+    this.indexes.add(rows)
     for (const { entry } of rows.slice(-1)) this.appliedIndex.advance(entry.index)
   }
 
   /** A snapshot from a peer replaced the applied state. Earlier entries become durable first. */
   #appliedSnapshot (applied: Index): void {
-    this.#lane.afterWrites(() => { this.#eventIndexer.indexThrough(applied); this.appliedIndex.advance(applied) })
+    this.#lane.afterWrites(() => { this.indexes.skipTo(applied); this.appliedIndex.advance(applied) })
   }
 
   async #takeSnapshot ({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {

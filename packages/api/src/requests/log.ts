@@ -18,6 +18,15 @@ export const logQuery = z.strictObject({
   consistency: consistency.optional().meta({ description: 'The default is linearizable, or stale for an export.' })
 })
 
+export const searchQuery = z.strictObject({
+  actor: z.string().max(256).optional().meta({ description: 'A part of the actor.' }),
+  object: z.string().max(256).optional().meta({ description: 'A name or an ID; for a resource also KIND/NAME.' }),
+  ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the page before.' }),
+  from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),
+  through: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The highest index.' }),
+  limit: queryNumber(1, 1_000).optional().meta({ description: 'Maximum number of entries, 100 by default.' })
+})
+
 export const followQuery = z.strictObject({
   from: queryNumber(1, Number.MAX_SAFE_INTEGER)
     .optional()

@@ -30,6 +30,23 @@ export const logPage = list('LogRowList', logRow).extend({
 })
 export type LogPage = z.output<typeof logPage>
 
+export const logMatches = list(
+  'LogMatchList',
+  logRow
+    .extend({
+      object: z
+        .string()
+        .optional()
+        .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' })
+    })
+    .meta({ id: 'LogMatch' })
+).extend({
+  page: z.object({
+    next: index.nullable().meta({ description: '`through` of the next page; null after the last. A page may be empty.' }),
+    ids: z.string().meta({ description: 'Removed resources that had the name of the object.' })
+  })
+})
+
 /** The log position of an event, or its error. */
 export const appendResult = z.discriminatedUnion('type', [
   z.object({ type: z.literal('appended'), index, term, epoch, txid }),

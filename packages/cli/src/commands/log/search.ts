@@ -1,7 +1,8 @@
 /** `hivemind log search`. */
-import type { Client, LogRow } from '@hivemind/api'
-import { EXIT, parseDuration } from '@hivemind/base'
+import { type Client, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
+import { EXIT, HivemindError, parseDuration } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
+import type { Context } from '../../framework/context.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
 import { rowText } from '../../output/log-text.ts'
 import { resultOf } from '../../output/reply.ts'
@@ -28,26 +29,28 @@ export const logSearch = defineCommand({
     object: { kind: 'text', value: 'NAME', about: 'What it is about.' },
     number: { kind: 'count', short: 'n', value: 'N', default: '100', minimum: 1, about: 'Show at most the latest N.' }
   },
-  async run ({ options: { since, until, actor = '', object, number } }, context) {
+  async run ({ options: { since, until, actor = '', object = '', number } }, context) {
     const client = await context.client()
     const [from, to] = [timeIn('--since', since), until === undefined ? Date.now() : timeIn('--until', until)]
-    const names = object === undefined ? null : await namesOf(client, object)
-    const matches = (row: LogRow): boolean => {
-      if (names !== null && object !== undefined) learnId(row.payload, object, names)
-      const at = row.at === null ? 0 : Date.parse(row.at)
-      return at >= from && at <= to && (row.actor ?? '').includes(actor) &&
-        (names === null || mentions(row.payload, names))
+    const range = {
+      from: await indexAt(client, from - CLOCKS_MS, 'low'),
+      through: await indexAt(client, to + CLOCKS_MS, 'high')
     }
-    const items: LogRow[] = []
-    for await (const row of rowsBetween(client, from, to)) {
-      if (context.io.stop.aborted) return EXIT.interrupted
-      if (matches(row)) items.push(row)
-      if (items.length > number) items.shift()
-    }
+    const isInTime = ({ at }: LogRow): boolean => at !== null && Date.parse(at) >= from && Date.parse(at) <= to
+    const search = { ...range, actor, object, number, isInTime }
+    const items = actor === '' && object === ''
+      ? await scan(context, search)
+      : await lookUp(context, search).catch(async (error: unknown) => {
+        // Agents before 0.1.2 have no index.
+        if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+        return await scan(context, search)
+      })
+    context.progress.clear()
+    if (context.io.stop.aborted) return EXIT.interrupted
     const { meta } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
     context.output.show(resultOf({ kind: 'LogRowList', items, meta }, style => items.length === 0
       ? 'no such entries'
-      : items.map(row => rowText({ ...row, type: `${row.actor ?? '-'}  ${row.type}` }, style)).join('\n')))
+      : items.map(row => rowText({ ...row, type: headOf(row) }, style)).join('\n')))
     return EXIT.ok
   }
 })
@@ -60,44 +63,78 @@ function timeIn (option: string, text: string): number {
   throw usageError(`${option} must be an age such as 2h, or a time such as 2026-12-24T08:00:00Z`)
 }
 
-/** Entries of a time, found by bisection, since a log may have millions. */
-async function * rowsBetween (client: Client, from: number, to: number): AsyncGenerator<LogRow, void, void> {
-  const read = (index: number, limit: number) =>
-    client.call('log-read', { query: { from: index, limit, consistency: 'stale' } })
+interface Search {
+  readonly from: number
+  readonly through: number
+  readonly actor: string
+  /** Empty for any. */
+  readonly object: string
+  readonly number: number
+  readonly isInTime: (row: LogRow) => boolean
+}
+type Match = LogRow & { readonly object?: string | undefined }
+
+const readPage = (client: Client, from: number, limit: number) =>
+  client.call('log-read', { query: { from, limit, consistency: 'stale' } })
+
+/** An index at most a page below or above the entries of a time, found by bisection, since a log may have millions. */
+async function indexAt (client: Client, time: number, side: 'low' | 'high'): Promise<number> {
   const { page: { first, end } } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
-  let [low, high] = [first, end + 1]
+  let [low, high] = [first, Math.max(first, end)]
   while (high - low > PAGE) {
     const middle = Math.floor((low + high) / 2)
-    const at = (await read(middle, 10)).items.find(row => row.at !== null)?.at
-    if (at != null && Date.parse(at) < from - CLOCKS_MS) low = middle
+    const at = (await readPage(client, middle, 10)).items.find(row => row.at !== null)?.at
+    if (at == null ? side === 'high' : Date.parse(at) < time) low = middle
     else high = middle
   }
-  for (let next = low; next <= end;) {
-    const { items, page } = await read(next, PAGE)
-    yield * items
-    const at = items.findLast(row => row.at !== null)?.at
-    if (items.length === 0 || (at != null && Date.parse(at) > to + CLOCKS_MS)) return
+  return side === 'low' ? low : high
+}
+
+/** Search with the index of the agent, from the end. */
+async function lookUp ({ client, io, progress }: Context, { number, isInTime, ...search }: Search): Promise<Match[]> {
+  const found: Match[] = []
+  let query = { ...search, ids: '', limit: Math.min(Math.max(number, 100), PAGE) }
+  while (!io.stop.aborted) {
+    const { items, page: { next, ids } } = await (await client()).call('log-search', { query })
+    found.push(...items.filter(isInTime))
+    if (next === null || found.length >= number) break
+    progress.step(`searching the log, ${next - search.from + 1} entries to go`)
+    query = { ...query, through: next, ids }
+  }
+  return found.slice(0, number).reverse()
+}
+
+/** Read all entries. */
+async function scan (context: Context, { from, through, actor, object, number, isInTime }: Search): Promise<Match[]> {
+  const client = await context.client()
+  const names = object === '' ? null : await namesOf(client, object)
+  const found: Match[] = []
+  for (let next = from; next <= through && !context.io.stop.aborted;) {
+    const { items, page } = await readPage(client, next, PAGE)
+    for (const row of items) {
+      // A resource that was removed since is known only from the entries that created or changed it.
+      const resource = resourceIn(row.type, row.payload)
+      if (resource !== null && isObject(resource, object)) names?.add(resource.id)
+      const isAbout = names === null || textsIn(row.payload).some(text => names.has(text))
+      if (isAbout && isInTime(row) && (row.actor ?? '').includes(actor)) found.push(row)
+      if (found.length > number) found.shift()
+    }
+    if (items.length === 0) break
     next = page.next
   }
+  return found
 }
 
 /** An object and its IDs: entries name some things by their ID. */
 async function namesOf (client: Client, object: string): Promise<Set<string>> {
   const [members, { item: { tombstones } }, { items: resources }] =
     await Promise.all([client.members(), client.call('debug-state'), client.call('resource-list')])
-  const found = [...members, ...tombstones, ...resources.map(({ id, kind, name }) => ({ id, name: `${kind}/${name}` }))]
-  const named = found.filter(({ name }) => name === object || name.split('/').at(-1) === object)
-  return new Set([object, ...named.map(({ id }) => id)])
+  const nodes = [...members, ...tombstones].filter(({ name }) => name === object)
+  return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
 }
 
-/** A resource that was removed since is known only from the entries that created or changed it. */
-function learnId (payload: unknown, object: string, names: Set<string>): void {
-  const { id, kind, name } = Object(payload) as Readonly<Record<string, unknown>>
-  if (typeof id === 'string' && (name === object || `${String(kind)}/${String(name)}` === object)) names.add(id)
+/** What a role wrote is shown by its own type, with the name of its resource. */
+function headOf ({ actor, type, payload, object }: Match): string {
+  const written = type === 'role-wrote' ? String(Object(Object(payload).fact).type) : type
+  return [actor ?? '-', written, ...object === undefined ? [] : [object]].join('  ')
 }
-
-/** Whether a value contains one of the names as a whole text. */
-const mentions = (value: unknown, names: ReadonlySet<string>): boolean =>
-  typeof value === 'string'
-    ? names.has(value)
-    : typeof value === 'object' && value !== null && Object.values(value).some(one => mentions(one, names))

@@ -1,0 +1,38 @@
+/** The route that finds entries of the log by actor and object. */
+import { isObject } from '@hivemind/api'
+import type { LocalNode } from '../local-node.ts'
+import { type Handler, list } from '../service.ts'
+import { rowOf } from './log-rows.ts'
+
+/** A search that makes the index of a long log answers in pages, so that its client can show progress. */
+const PAGE_MS = 1_000
+/** They must fit into the next request. */
+const IDS_MAX = 30
+
+export const searchLog: Handler<'log-search'> = async call => {
+  const { node, deadlineMs, query } = call
+  const end = node.readableIndex()
+  const { actor = '', object = '', from = 1, through = end, limit = 100 } = query
+  const present = idsOf(node, object)
+  const ids = new Set([...present, ...query.ids?.split(',').filter(id => id !== '') ?? []])
+  const lateMs = performance.now() + Math.min(PAGE_MS, deadlineMs / 4)
+  const isLate = (): boolean => performance.now() > lateMs
+  const { found, next } = await node.searchLog({ actor, object, ids, from, through, end, limit, isLate })
+  const items = []
+  for (const { index, resource } of found) {
+    const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
+    items.push(...(await node.readLog(index, 1)).map(row => ({ ...rowOf(row), ...named })))
+  }
+  const learned = [...ids].filter(id => !present.includes(id)).slice(-IDS_MAX)
+  return { ...list(call, 'LogMatchList', items), page: { next, ids: learned.join() } }
+}
+
+/** Entries name nodes and resources by their ID. */
+function idsOf (node: LocalNode, object: string): readonly string[] {
+  if (object === '') return []
+  const { members, tombstones } = node.view()
+  return [
+    ...[...members, ...tombstones].filter(({ name }) => name === object),
+    ...[...node.control().resources.values()].filter(resource => isObject(resource, object))
+  ].map(({ id }) => id)
+}
