@@ -3,7 +3,7 @@
  * Method: a voter `a`, a member `b`, and the commands of people whose home directories know the cluster as a context.
  */
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import http from 'node:http'
 import https from 'node:https'
 import { tmpdir } from 'node:os'
@@ -241,10 +241,26 @@ t.test('a restore ends all tokens and login links, and says how an admin gets in
   t.match(await as('ann', ['context', 'add', 'new', item.link]), { code: 0, stdout: /as ann, admin/ })
 })
 
+const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
+import { z } from 'zod'
+
+export const role = defineRole({
+  name: 'safe', version: '1.0.0', holders: 'every', degraded: 'continue', config: z.object({}), samples: [],
+  select: () => null, reconcile () {}, asks: { open: defineAsk(z.object({}), () => 'open', { needs: 'admin' }) }
+})
+`
+
 t.test('a node that is cut off lets a token only read, and a recovery from its older log ends the token', async t => {
   const token = await admin('access-token', 'create', 'late', '--permission', 'admin')
   expectOk(await as('late', ['context', 'add', 'b', await openPort('b')]))
   expectOk(await withToken('late', token, 'state', 'export'))
+  const directory = join(fleet.directory, 'role')
+  mkdirSync(directory)
+  writeFileSync(join(directory, 'index.ts'), ROLE)
+  await admin('role', 'enable', directory, '--on', 'b')
+  const ask = (): Promise<CommandResult> =>
+    fleet.run('b', ['role', 'ask', 'safe', 'open', '--on', 'b'], { env: { HIVEMIND_TOKEN: token } })
+  expectOk(await ask())
   await fleet.kill('b')
   await admin('access-token', 'revoke', 'late')
   await fleet.kill('a')
@@ -257,6 +273,8 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
   }
   t.match(await withToken('late', token, 'auth', 'whoami'), { code: 0, stdout: /permission +viewer/ })
   expectOk(await fleet.run('b', ['backup', 'save', backup]))
+  await until('the role on b', async () => /here +ready/.test((await fleet.run('b', ['role', 'show', 'safe'])).stdout))
+  t.match(await ask(), { stderr: /HIVE_WRITE_DENIED|HIVE_ROLE_FORBIDDEN/ }, 'on the socket, for a role')
 
   const { dataDir } = fleet.agent('b')
   await fleet.kill('b')

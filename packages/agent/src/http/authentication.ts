@@ -11,6 +11,7 @@ import { authorityOf, type Control, type Member, type Permission } from '@hivemi
 import type { FastifyInstance } from 'fastify'
 import { accountActor } from '../account.ts'
 import { isWithin, networksOf } from './https/settings.ts'
+import type { LocalNode } from './local-node.ts'
 import type { TokenUses } from './token-use.ts'
 
 export type Transport = 'unix' | 'tcp' | 'https'
@@ -90,6 +91,12 @@ export function tokenHolder (
   if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) return ANONYMOUS
   const { actor, permission } = found
   return { actor, permission, name: actor, token: shown, shown: { token: shown, address } }
+}
+
+/** The owner of a token that is shown on the socket of this node. */
+export function holderHere (node: LocalNode, token: string): Caller {
+  const control = node.control()
+  return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
 }
 
 /** The address of a node, at which a token counts as used there. */

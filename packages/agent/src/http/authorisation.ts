@@ -6,7 +6,7 @@ import { HivemindError } from '@hivemind/base'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
-import { type Caller, hostOf, tokenHolder } from './authentication.ts'
+import { type Caller, holderHere } from './authentication.ts'
 import type { Applied } from './local-node.ts'
 import type { Call } from './service.ts'
 
@@ -41,11 +41,8 @@ export function checkDraft (caller: Caller, control: Applied, draft: Draft): voi
 /** The rights of a caller for roles. Root on a node that does not vote has those of its token, or else of a viewer. */
 export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'node'>): Asker {
   if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer' }
-  const [control, { self }] = [node.control(), node.view()]
-  const isVoter = checkVoterOnly(control, self, '') === null
-  const { permission } = isVoter
-    ? caller
-    : tokenHolder(caller.token, control, node.now(), hostOf(control.members.get(self)))
+  const isVoter = checkVoterOnly(node.control(), node.view().self, '') === null
+  const { permission } = isVoter ? caller : holderHere(node, caller.token)
   return { permission: permission ?? 'viewer', isLocal: true, isVoter }
 }
 

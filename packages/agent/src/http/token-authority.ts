@@ -5,13 +5,14 @@
 import { permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
-import { type Caller, hostOf, tokenHolder } from './authentication.ts'
+import { type Caller, holderHere, tokenHolder } from './authentication.ts'
 import { checkAccess } from './authorisation.ts'
 import type { LocalNode } from './local-node.ts'
 import type { ReadIndexBatcher } from './read-index-batching.ts'
 
 /** For so long a revoked token may still work on a node that was cut off. */
 const CONFIRMED_MS = 2_000
+const ASKS: ReadonlySet<RouteName> = new Set(['role-ask', 'role-look'])
 
 export class TokenAuthority {
   readonly #node: LocalNode
@@ -34,7 +35,7 @@ export class TokenAuthority {
   async callerOf (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
     const needed = permissionOf(route)
     if (needed === 'none') return caller
-    if (caller.shown === undefined) return needed === 'viewer' ? caller : this.#named(caller, route)
+    if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
     if (needed === 'viewer') return this.#hasLeader() ? caller : { ...caller, permission: 'viewer' }
     await this.#confirm(deadlineMs)
     const { permission } = tokenHolder(caller.shown.token, this.#node.control(), this.#node.now(), caller.shown.address)
@@ -44,8 +45,19 @@ export class TokenAuthority {
   }
 
   /** The socket permits the call. The log names the owner of the token if that would permit it too. */
-  #named (caller: Caller, route: RouteName): Caller {
-    const needed = permissionOf(route) === 'admin' ? 'admin' : 'operator'
+  async #onSocket (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
+    // Roles on a node that does not vote go by the token. Without a quorum, the rights of the node are left.
+    const isDecisive = ASKS.has(route) && !this.#node.control().voters.includes(this.#node.view().self)
+    if (
+      isDecisive &&
+      !(await this.#confirm(deadlineMs / 2).then(
+        () => true,
+        () => false
+      ))
+    )
+      return { ...caller, token: '' }
+    const needed = permissionOf(route)
+    if (needed === 'viewer' || needed === 'none') return caller
     const { actor, permission } = holderHere(this.#node, caller.token)
     return permission !== null && includesPermission(permission, needed) ? { ...caller, actor } : caller
   }
@@ -70,10 +82,4 @@ function unconfirmed (cause: unknown): never {
   if (!(cause instanceof HivemindError)) throw cause
   const message = `without a quorum, a token only reads what a viewer may: ${cause.message}`
   throw new HivemindError({ ...cause.details, message, changed: 'no' }, { cause })
-}
-
-/** The owner of a token that is shown on the socket of this node. */
-export function holderHere (node: LocalNode, token: string): Caller {
-  const control = node.control()
-  return tokenHolder(token, control, node.now(), hostOf(control.members.get(node.view().self)))
 }

@@ -11,10 +11,9 @@ import {
   TOKEN_KIND
 } from '@hivemind/control'
 import { missingRight } from '@hivemind/role/protocol'
-import type { Caller } from '../authentication.ts'
+import { type Caller, holderHere } from '../authentication.ts'
 import { askerOf, checkAccess, checkDraft } from '../authorisation.ts'
 import { type Call, type Handler, one, timeText } from '../service.ts'
-import { holderHere } from '../token-authority.ts'
 import { draft } from '../write-commands.ts'
 import { resourceNamed } from './resources.ts'
 
