@@ -1,7 +1,7 @@
 /** Runs the code of a role without granting it: to read its manifest, to check its settings, or as a standby. */
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { type Control, heldBack, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
+import { type Control, everyoneRuns, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
   DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, protocolProblem, roleErrorOf
 } from '@hivemind/role/protocol'
@@ -89,7 +89,7 @@ export class RoleInspection {
   #enabledRoles (): { readonly enabled: Record<string, Record<string, unknown>>, readonly isMixed: boolean } {
     const control = this.#needs.control()
     const enabled = Object.fromEntries([...control.roles.values()].map(({ id, config }) => [id, { ...config }]))
-    return { enabled, isMixed: heldBack(control).length > 0 }
+    return { enabled, isMixed: !everyoneRuns(control, '0.1.1') }
   }
 
   /** Read the manifest of an enabled role again. @throws {HivemindError} as `describe` */
