@@ -19,8 +19,14 @@ type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>
 export const keyOf = ({ role, type, object }: Identity): string => `${role} ${type} ${object}`
 
 const RANKS: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
-/** While a role has one of these, it does not tell whether its own problems have ended. */
-const SILENCING: ReadonlySet<string> = new Set(['no-holder', 'role-failing', 'role-not-ready', 'problems-unknown'])
+/** While a role, a node or the cluster has one of these, problems of it may last without being listed. */
+const SILENCING: ReadonlySet<string> = new Set([
+  'no-holder',
+  'role-failing',
+  'role-not-ready',
+  'problems-unknown',
+  'more-problems'
+])
 
 /** The changes that have not been sent on a channel, however short they have lasted. */
 export function unsent (
@@ -37,8 +43,11 @@ export function unsent (
   const began = problems.filter(problem => isNews(problem) && (!degraded || problem.type === 'no-quorum'))
   const listed = new Set(problems.map(keyOf))
   const silent = new Set(problems.filter(({ type }) => SILENCING.has(type)).map(({ object }) => object))
-  const isUnknown = ({ role, nodes }: Sent): boolean => degraded || silent.has(`role/${role}`) ||
-    problems.some(({ type }) => type === 'more-problems') ||
+  const isUnknown = ({ role, nodes }: Sent): boolean =>
+    degraded ||
+    silent.has('cluster') ||
+    silent.has(`role/${role}`) ||
+    nodes.some(node => silent.has(`node/${node}`)) ||
     (nodes.length > 0 && nodes.every(node => down.includes(node)))
   const ended = [...sent].filter(([key, one]) => !listed.has(key) && !isUnknown(one))
   return [

@@ -80,7 +80,9 @@ t.test('no end is sent while it is unknown', async t => {
   node.apply({ members: [{ id: 'B', name: 'b', addresses: [], reachable: false }] })
   t.same(await during(600, []), ['ended role-failing'], 'its node is down')
   node.apply({ members: [] })
-  t.same(await during(600, []), ['ended no-instance'])
+  t.same(await during(600, [ofAgent('more-problems', 'node/b')]), ['began more-problems'])
+  t.same(await during(600, [ofAgent('more-problems', 'node/c')]),
+    ['began more-problems', 'ended no-instance', 'ended more-problems'], 'other nodes do not matter')
 })
 
 t.test('without a quorum only that is sent, and recorded later', async t => {

@@ -1,4 +1,6 @@
 /** Merges what the nodes report into the problems of the cluster. Pure. */
+import type { NodeId } from '@hivemind/base'
+import { type Control, fenceOf } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
 
@@ -6,7 +8,26 @@ import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
 export interface Report { readonly node: string | null, readonly problems: readonly NodeProblem[] }
 
 const NAMES_MAX = 16
-export const CLUSTER_PROBLEMS_MAX = 1_000
+const CLUSTER_PROBLEMS_MAX = 1_000
+
+/** What an agent finds on its own node, and the kind of object that each type is about. */
+const LOCAL_TYPES: ReadonlyMap<string, string> = new Map([
+  ['disk-full', 'node'], ['https-closed', 'node'], ['more-problems', 'node'], ['process-failed', 'process'],
+  ['role-failing', 'role'], ['role-not-ready', 'role'], ['problems-unknown', 'role']
+])
+
+/** Whether a node can know about a problem. One that was broken into must not speak for other nodes or roles. */
+export function mayReport (
+  control: Pick<Control, 'roles' | 'grants' | 'members' | 'voters'>, node: NodeId, { role, type, object }: NodeProblem
+): boolean {
+  if (control.voters.includes(node)) return true
+  if (role !== '') return fenceOf(control, role, node) !== null
+  const [kind, name = ''] = object.split('/')
+  if (kind !== LOCAL_TYPES.get(type)) return false
+  return kind === 'role'
+    ? fenceOf(control, name, node) !== null
+    : kind !== 'node' || name === control.members.get(node)?.name
+}
 
 /** Of equal problems the worst one gives the cause, and its node is named first. */
 export function mergeProblems (reports: readonly Report[]): readonly ClusterProblem[] {

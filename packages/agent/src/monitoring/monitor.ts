@@ -18,7 +18,7 @@ import type { Runtime } from '../runtime/runtime.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
-import { mergeProblems, type Report } from './merge.ts'
+import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { nodeFindings, processFindings } from './node-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 
@@ -86,8 +86,8 @@ export class Monitor {
     ]
     for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
       const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
-      if (fact !== undefined)
-        reports.push({ node: name, problems: (await import('./problem-fact.ts')).decodeProblems(fact) })
+      const problems = fact === undefined ? [] : (await import('./problem-fact.ts')).decodeProblems(fact)
+      reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
     return mergeProblems(reports)
   }

@@ -4,7 +4,7 @@ import { brotliCompressSync } from 'node:zlib'
 import t from 'tap'
 import { Debounce } from '../../src/monitoring/debounce.ts'
 import type { NodeProblem } from '../../src/monitoring/finding.ts'
-import { mergeProblems } from '../../src/monitoring/merge.ts'
+import { mayReport, mergeProblems } from '../../src/monitoring/merge.ts'
 import { expositionText } from '../../src/monitoring/open-metrics.ts'
 import { decodeProblems, encodeProblems } from '../../src/monitoring/problem-fact.ts'
 
@@ -44,6 +44,25 @@ t.test('equal problems of many nodes are one, with the worst cause and the first
   const [merged, ...others] = mergeProblems(reports)
   t.match(merged, { severity: 'critical', cause: 'worst', since: 5, nodeCount: 40, nodes: { 0: 'n30', length: 16 } })
   t.same(others, [])
+})
+
+t.test('a node that does not vote reports only about itself and the roles that it holds', async t => {
+  const control = {
+    voters: ['A'], members: new Map([['A', { id: 'A', name: 'a' }], ['B', { id: 'B', name: 'b' }]]), grants: new Map(),
+    roles: new Map([['nginx', { holders: 0, members: [], changedIndex: 1 }], ['fleet', { holders: 1, members: [] }]])
+  } as never
+  for (const [role, type, object, expected] of [
+    ['nginx', 'no-instance', 'route/shop', true],
+    ['fleet', 'below-minimum', 'pool/web', false],
+    ['', 'role-failing', 'role/nginx', true],
+    ['', 'role-failing', 'role/fleet', false],
+    ['', 'disk-full', 'node/b', true],
+    ['', 'disk-full', 'node/a', false],
+    ['', 'unreachable', 'node/b', false],
+    ['', 'no-quorum', 'cluster', false],
+    ['', 'more-problems', 'cluster', false]
+  ] as const)
+    t.equal(mayReport(control, 'B' as never, { ...PROBLEM, role, type, object }), expected, `${type} ${object}`)
 })
 
 t.test('problems that do not fit into the fact of a node are counted, and the worst are kept', async t => {
