@@ -74,12 +74,12 @@ t.test('doctor and verify tell an unfinished rotation, which goes on when it can
   await until('its election', async () => (await fleet.agent('new').client.status()).leader !== null)
   const key = keyIn(expectOk(await fleet.run('new', ['secret', 'rotate']))) // It lacks the old key.
   expectOk(await fleet.run('new', ['secret', 'set', 'token'], { input: 'y' }))
-  t.match((await fleet.run('new', ['doctor'])).stdout, /a rotation is unfinished: 40 of 41 need an older key/)
   const middle = join(fleet.directory, 'middle.hivebak')
   expectOk(await fleet.run('new', ['backup', 'save', middle]))
   t.match(await verify(middle, key), { code: 1, stdout: /1 of 41; they need 2 recovery keys/ })
   t.match(await verify(middle, key, keys.rotated), { code: 0 })
+  await until('the warning', async () =>
+    /a rotation is unfinished: 40 of 41 secrets/.test((await fleet.run('new', ['doctor', '-o', 'json'])).stdout))
   expectOk(await fleet.run('new', ['secret', 'unlock'], { input: keys.rotated }))
   await finished('new')
-  t.match((await fleet.run('new', ['doctor'])).stdout, /41, and no unfinished rotation/)
 })

@@ -108,7 +108,6 @@ const STANDARD: Answers = {
   'status': () => ({ item: status() }),
   'config-list': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
-  'secret-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),
   'member-why': ({ params }) => ({ item: why(params['name'] ?? '') }),
   'member-show': ({ params }) => ({ item: member(params['name'] ?? '', { facts: null }) }),

@@ -6,14 +6,14 @@ import { authorityOf, findLogin, permissionOfGroups, type Resource, readProvider
 const HASH = 'ab'.repeat(32)
 const AT = wallMs(0)
 
-/** A state with these resources, by KIND/NAME. */
+/** A state with these resources, by KIND/NAME, created in this order. */
 function withResources (definitions: Readonly<Record<string, Resource['definition']>>) {
   const control = start()
   for (const [key, definition] of Object.entries(definitions)) {
     const [kind = '', name = ''] = key.split('/')
     control.resources.set(key, {
       id: key, kind, name, definition, tags: {}, parent: '', keys: [], version: 1,
-      createdIndex: index(1), createdAt: AT, changedIndex: index(1), changedAt: AT
+      createdIndex: index(control.resources.size + 1), createdAt: AT, changedIndex: index(1), changedAt: AT
     })
     control.keys.set(`name-${key}`, { id: `name-${key}`, resource: key, holder: '', index: index(1), at: AT })
   }
@@ -39,6 +39,11 @@ t.test('a token says from where it is valid, and permits at most what its person
   const control = withResources({ ...ANN, 'access-token/x': { ...TOKEN, from: ['10.0.0.0/8', 7] } })
   t.same(authorityOf(control, 'x', HASH, 99), { actor: 'person:ann', permission: 'operator', from: ['10.0.0.0/8'] })
   t.type(authorityOf(control, 'x', HASH, 100), 'string', 'it has expired')
+})
+
+t.test('a person who is added later gets no token or login of an earlier one of that name', async t => {
+  t.type(authorityOf(withResources({ 'access-token/x': TOKEN, ...ANN }), 'x', HASH, 99), 'string')
+  t.equal(findLogin(withResources({ 'access-token/x': LOGIN, ...ANN }), 'x', HASH, 99), null)
 })
 
 t.test('the highest permission of the groups counts, and other groups have none', async t => {

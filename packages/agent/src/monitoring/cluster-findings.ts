@@ -1,12 +1,12 @@
 /** What is wrong according to the log: nodes that are down, roles that nobody can hold, updates that stopped. Pure. */
 import type { NodeId } from '@hivemind/base'
 import {
-  type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, type Role, runsOn
+  type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey, type Role, runsOn
 } from '@hivemind/control'
 import type { Finding } from './finding.ts'
 
 export const clusterFindings = (control: Control): readonly Finding[] => [
-  ...unreachableNodes(control),
+  ...unreachableNodes(control), ...unfinishedRotation(control),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
@@ -26,6 +26,18 @@ function unreachableNodes (control: Control): readonly Finding[] {
       remedy: `Start its agent; hivemind member why ${name} shows who misses it. If it is lost for good: ${forGood}`
     }
   })
+}
+
+function unfinishedRotation (control: Control): readonly Finding[] {
+  const present = presentSecretKey(control)
+  const { size } = control.secrets
+  const old = [...control.secrets.values()].filter(({ key }) => key !== present).length
+  return old === 0 ? [] : [{
+    role: '', type: 'rotation-unfinished', object: 'secrets', severity: 'warning',
+    cause: `a rotation is unfinished: ${old} of ${size} secrets need an older key, and so does a backup`,
+    remedy: 'Run hivemind secret rotate. If hivemind secret list says that a key is lost, give it to ' +
+      'hivemind secret unlock first, or set those secrets again'
+  }]
 }
 
 const NAMES_SHOWN = 3

@@ -68,10 +68,12 @@ function decideAsk (call: AccessCall, needs: 'operator' | 'admin' | 'root'): Non
   const isLocal = isRoot && fenceOf(control, role, self) !== null
   const declared = { needs, ownNode: ownNode === 'true' }
   const missing = missingRight(declared, { permission, isLocal, isVoter })
-  const who = isRoot && token === '' && permission === 'viewer'
+  const isSignedOut = isRoot && token === '' && permission === 'viewer'
+  const who = isSignedOut
     ? `${name} does not vote, and ${actor} is not signed in`
     : `${actor} has the permission ${permission}`
-  if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}` }
+  const advice = isSignedOut && needs !== 'root' ? '; sign in with: hivemind auth login' : ''
+  if (missing !== null) return { allowed: false, reason: `${who}, and this needs ${missing}${advice}` }
   const isByPermission = missingRight(declared, { permission }) === null
   return { allowed: true, reason: isByPermission ? who : `${actor} may on this node, ${name}` }
 }

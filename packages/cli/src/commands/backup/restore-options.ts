@@ -6,6 +6,7 @@ import type { Context } from '../../framework/context.ts'
 import { fields, reasonOption } from '../../output/reply.ts'
 import { explainRevoked } from '../person/login.ts'
 import { dryRunOption } from '../process/process-options.ts'
+import type { ForcedEntry } from '../recover/apply.ts'
 import { readRecoveryKey } from '../secret/secret-input.ts'
 
 export interface Restored {
@@ -21,13 +22,7 @@ export interface Restored {
   readonly work: { readonly roles: readonly string[], readonly jobs: readonly string[] }
   readonly paused: boolean
   readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
-  readonly written: {
-    readonly index: number
-    readonly term: number
-    readonly epoch: number
-    readonly txid: string
-    readonly revoked: number
-  }
+  readonly written: ForcedEntry
 }
 
 export const restoreOptions = {

@@ -10,7 +10,6 @@ import { placeText } from '../../output/problems-text.ts'
 import { type Check, check, clusterChecks, localChecks, type Row } from './checks.ts'
 import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
-import { secretRows } from './secret-checks.ts'
 
 export const doctor = defineCommand({
   name: 'doctor',
@@ -66,11 +65,9 @@ async function checkCluster (context: Context): Promise<{ checks: Check[], degra
     const client = await context.client()
     const [reply, settings, roles] =
       await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
-    const secrets = await client.call('secret-list').then(({ items }) => items, () => []) // Agents of 0.1.0 have none.
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...nameServerRows(roles.items), ...secretRows(secrets), ...await problemRows(client, reply.item)]
-        .map(row => check('cluster', row))
+      ...[...nameServerRows(roles.items), ...await problemRows(client, reply.item)].map(row => check('cluster', row))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }
   } catch (error) {

@@ -8,18 +8,21 @@ import { usageError } from '../../framework/options.ts'
 import { reasonOption, yesOption } from '../../output/reply.ts'
 import { explainRevoked } from '../person/login.ts'
 
+/** The entry with which a recovery or a restore begins, and how many tokens it has ended. */
+export interface ForcedEntry {
+  readonly index: number
+  readonly term: number
+  readonly epoch: number
+  readonly txid: string
+  readonly revoked: number
+}
+
 interface Applied {
   readonly hash: string
   readonly survivor: string
   readonly directory: string
   readonly already: boolean
-  readonly written: {
-    readonly index: number
-    readonly term: number
-    readonly epoch: number
-    readonly txid: string
-    readonly revoked: number
-  } | null
+  readonly written: ForcedEntry | null
 }
 
 export const recoverApply = defineCommand({

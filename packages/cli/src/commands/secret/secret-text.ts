@@ -3,8 +3,8 @@ import type { Secret } from '@hivemind/api'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
 
-export const readableText = ({ readable }: Pick<Secret, 'readable'>): string =>
-  readable === null ? 'unknown' : readable ? 'yes' : 'no: its key is lost'
+export const readableText = ({ readable, needsOldKey }: Pick<Secret, 'readable' | 'needsOldKey'>): string =>
+  readable === null ? 'unknown' : !readable ? 'no: its key is lost' : needsOldKey ? 'yes, with an older key' : 'yes'
 
 /** How a recovery key relates to those that were shown before. */
 const KEY_NOTES = {
