@@ -25,13 +25,13 @@ export function checkAsk (
     const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`
     throw roleError('HIVE_ROLE_ASK', `role ${role} ${problem}; its requests are: ${namedAsks(asks).join(', ') || 'none'}`)
   }
+  if (passedOn === true && ask.local === true)
+    throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
   const demand = (needs: AskRight | undefined, when = ''): void => {
     const missing = needs === undefined || asker === undefined ? null : missingRight({ ...ask, needs }, asker)
     if (missing !== null) throw roleError('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role}${when} needs ${missing}`)
   }
   demand(ask.needs)
-  if (passedOn === true && ask.local === true)
-    throw roleError('HIVE_ROLE_ELSEWHERE', `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`)
   if (dryRun === true && ask.dryRun !== true)
     throw roleError('HIVE_ROLE_ASK', `"${name}" of role ${role} cannot be tried with --dry-run`)
   const read = ask.input.safeParse(given)

@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto'
 import type { ResourceOutcome } from '@hivemind/api'
 import { canonical, type ErrorDetails, HivemindError, type Index } from '@hivemind/base'
 import type { Draft, Resource } from '@hivemind/control'
+import { checkDraft } from '../authorisation.ts'
 import { problemOf } from '../problem.ts'
 import { type Call, type Handler, list } from '../service.ts'
 import { catchUp, draft, propose } from '../write-commands.ts'
@@ -25,8 +26,12 @@ export const writeResources: Handler<'resource-batch'> = async call => {
   const steps = resources.map(given => stepOf(call, given, resourceNamed(call.node.control(), given.kind, given.name)))
   const errors = await checkAll(call, steps)
   const accepted = steps.flatMap((step, at) => step === null || errors[at] !== null ? [] : [{ at, step }])
-  if (dryRun) for (const { at, step } of accepted) errors[at] = call.node.precheck(step.draft)
-  else if (accepted.length > 0) {
+  if (dryRun) {
+    for (const { at, step } of accepted) {
+      checkDraft(call.caller, call.node.control(), step.draft)
+      errors[at] = call.node.precheck(step.draft)
+    }
+  } else if (accepted.length > 0) {
     const results = await propose(call, accepted.map(({ step }) => step.draft))
     let last = 0 as Index
     for (const [nth, result] of results.entries()) {
