@@ -89,6 +89,7 @@ export class PermissionCluster {
 
   async stop (): Promise<void> {
     for (const { client, permission } of this.callers) if (permission !== null) client.close()
+    for (const name of this.fleet.agents.keys()) await this.fleet.run(name, ['agent', 'stop', '--processes'])
     await this.fleet.stop()
   }
 }
