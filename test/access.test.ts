@@ -59,6 +59,15 @@ t.test('an operator creates what roles act on, but gives no rights, whatever the
     })
 })
 
+t.test('neither a node nor an operator steers a rotation of secrets', async t => {
+  const key = `rotation-${'a'.repeat(32)}`
+  await admin('key', 'claim', key, '--holder', 'secrets')
+  for (const words of [['claim', key.replace(/a$/, 'b')], ['release', key]]) {
+    t.match(await as('nobody', ['key', ...words, '--holder', 'secrets']), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+    t.match(await as('otto', ['key', ...words, '--holder', 'secrets']), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
+  }
+})
+
 t.test('log search finds what a person did through a role, also a removal', async t => {
   await admin('role', 'enable', 'accounts')
   for (const words of [

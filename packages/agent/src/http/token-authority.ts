@@ -44,7 +44,7 @@ export class TokenAuthority {
     return confirmed
   }
 
-  /** The socket permits the call. The log names the owner of the token if that would permit it too. */
+  /** The socket permits the call. The log names the owner of the token if that permits the route too. */
   async #onSocket (caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
     // Roles on a node that does not vote go by the token. Without a quorum, the rights of the node are left.
     const isDecisive = ASKS.has(route) && !this.#node.control().voters.includes(this.#node.view().self)

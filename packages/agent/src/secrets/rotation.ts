@@ -6,7 +6,7 @@
  * releases understand one. Finishing any other would leave no secret that a known recovery key opens.
  */
 import type { NodeId } from '@hivemind/base'
-import { type Draft, type EntryBodies, presentSecretKey } from '@hivemind/control'
+import { type Control, type Draft, presentSecretKey, rotationClaim } from '@hivemind/control'
 import { seal, unseal } from './cipher.ts'
 import type { KeyExchangeNeeds } from './key-exchange.ts'
 import type { ChangeNote } from './voter-requests.ts'
@@ -21,9 +21,8 @@ const RESUME_MS = 5_000
 /** Encrypted values in one request to the leader. */
 const BATCH_CHARACTERS = 256 * 1024
 
-/** The claim that says: finish the rotation to this key. */
-export const rotationClaim = (keyId: string): EntryBodies['key-claimed'] =>
-  ({ key: `rotation-${keyId}`, holder: 'secrets' })
+type Claim = ReturnType<typeof rotationClaim>
+const isClaimed = ({ keys }: Pick<Control, 'keys'>, { key, holder }: Claim): boolean => keys.get(key)?.holder === holder
 
 export class Rotation {
   readonly #needs: RotationNeeds
@@ -35,9 +34,9 @@ export class Rotation {
   /** Look for an unfinished rotation, after each change of the state. */
   reconcile (): void {
     const { control, self } = this.#needs
-    const { voters, keys, secretKeys } = control()
+    const { voters, secretKeys } = control()
     if (this.#stopped || this.#timer !== null || secretKeys.size === 0 || !voters.includes(self)) return
-    if (!keys.has(rotationClaim(presentSecretKey(control())).key)) return
+    if (!isClaimed(control(), rotationClaim(presentSecretKey(control())))) return
     this.#timer = setTimeout(() => void this.#resume(), RESUME_MS).unref()
   }
 
@@ -49,7 +48,7 @@ export class Rotation {
   async #resume (): Promise<void> {
     const { control, leader, self } = this.#needs
     const key = presentSecretKey(control())
-    if (leader() === self && control().keys.has(rotationClaim(key).key))
+    if (leader() === self && isClaimed(control(), rotationClaim(key)))
       await this.finish(key, { actor: 'voter', reason: 'an interrupted rotation is finished' })
     this.#timer = null
     this.reconcile()
@@ -63,8 +62,10 @@ export class Rotation {
       const results = await writeAll(this.#needs, batch)
       if (results.some(result => result.type === 'refused' && result.error.code !== 'HIVE_SECRET_CHANGED')) return
     }
-    const { secretKeys, keys } = control()
-    const releases = claims.filter(({ key }) => keys.has(key)).map(claim => draftOf('key-released', claim, note))
+    const { secretKeys } = control()
+    const releases = claims
+      .filter(claim => isClaimed(control(), claim))
+      .map(claim => draftOf('key-released', claim, note))
     if (secretKeys.size === 1 && secretKeys.has(keyId) && releases.length > 0) await writeAll(this.#needs, releases)
   }
 

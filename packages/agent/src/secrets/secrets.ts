@@ -6,7 +6,8 @@
 import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import {
-  errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, precheck, presentSecretKey, type Secret
+  errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, precheck, presentSecretKey, rotationClaim,
+  type Secret
 } from '@hivemind/control'
 import type { ProposeResult, } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
@@ -14,7 +15,7 @@ import { actorFor } from '../roles/authors.ts'
 import { keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
 import { decodeRecoveryKey } from './recovery-key.ts'
-import { Rotation, type RotationNeeds, rotationClaim } from './rotation.ts'
+import { Rotation, type RotationNeeds } from './rotation.ts'
 import type {
   ChangeNote,
   SecretRead,

@@ -7,6 +7,7 @@
 import { canonical } from '@hivemind/base'
 import type { Draft, EntryBodies, ResourceSpec, RoleSpec } from '../entries/envelope.ts'
 import { SHIPPED_PROTECTIONS } from '../generated/shipped-protections.ts'
+import { isRotationKey } from '../secrets/secrets.ts'
 import type { Control } from '../state.ts'
 import type { Protections } from './protections.ts'
 import { PERSON_KIND, TOKEN_KIND } from './tokens.ts'
@@ -63,9 +64,10 @@ export function kindIn ({ resources }: Pick<Control, 'resources'>, { type, body 
  */
 export function touchesAdminKind (control: Registry, entry: Entry): boolean {
   const kind = kindIn(control, entry)
-  if (kind === '' && entry.type !== 'key-claimed') return false
+  if (kind === '' && entry.type !== 'key-claimed' && entry.type !== 'key-released') return false
   const kinds = declared(control, 'admin')
   const { key = '', keys = [key], parent = '' } = entry.body as Partial<ResourceSpec & EntryBodies['key-claimed']>
+  if (keys.some(isRotationKey)) return true
   const named = keys.map(one => /^name-([^/]+)\//.exec(one)?.[1] ?? '')
   return [kind, control.resources.get(parent)?.kind ?? '', ...named].some(one => kinds.includes(one))
 }

@@ -102,7 +102,7 @@ function mayWrite (control: Control, writer: NodeId, { type, body }: Draft, now:
   const fields = body as Readonly<Record<string, unknown>>
   switch (type) {
     case 'key-claimed':
-    case 'key-released': return !isName(String(fields['key']))
+    case 'key-released': return !isName(String(fields['key'])) && !touchesAdminKind(control, { type, body })
     case 'event-appended':
     case 'role-update-reported':
     case 'task-begun':

@@ -36,6 +36,12 @@ type Tables = Pick<Control, 'secrets' | 'secretKeys'>
 export const presentSecretKey = ({ secretKeys }: Pick<Control, 'secretKeys'>): string =>
   [...secretKeys.keys()].at(-1) ?? ''
 
+/** The claim of a unique key that says: finish the rotation to this key. Only voters and admins write one. */
+export const rotationClaim = (keyId: string): EntryBodies['key-claimed'] =>
+  ({ key: `rotation-${keyId}`, holder: 'secrets' })
+
+export const isRotationKey = (key: string): boolean => /^rotation-[0-9a-f]{32}$/.test(key)
+
 const changed = (name: string, version: number, from: number): ErrorDetails =>
   errorOf('HIVE_SECRET_CHANGED', `secret ${name} is at version ${version}, and the command is based on ${from}`)
 
