@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, until } from './fleet.ts'
 import { freePort } from './ports.ts'
@@ -202,4 +203,20 @@ t.test('a request about the node of a caller who is signed in never acts on a vo
   t.not((await as('operator', ['service', 'deregister', 'kept'])).code, 0)
   t.ok((await namesOn('a')).includes('kept'))
   t.match(await as('admin', ['package', 'add', '/dev/null']), { stderr: /is about the node that answers/ })
+})
+
+t.test('the output of the programs of a role is for operators, and other nodes get it only if they vote', async t => {
+  await onVoter('role', 'enable', 'host', '--on', 'a,b')
+  const viewer = await onVoter('access-token', 'create', 'reader', '--permission', 'viewer')
+  const { item: { url, certificate } } = JSON.parse(await onVoter('agent', 'https', '--json'))
+  const laptop = connect({ addr: url, certificate, token: viewer })
+  t.teardown(() => laptop.close())
+  const nodesWithPrograms = async (client: Client): Promise<string[]> => await until('both nodes', async () => {
+    const { items } = await client.call('role-nodes', { params: { name: 'host' } })
+    return items.filter(({ here }) => here !== null).length === 2 &&
+      items.filter(({ programs }) => programs !== undefined).map(({ node }) => node)
+  })
+  t.same(await nodesWithPrograms(fleet.agent('a').client), ['a', 'b'])
+  t.same(await nodesWithPrograms(fleet.agent('b').client), ['b'])
+  t.same(await nodesWithPrograms(laptop), [])
 })

@@ -1,8 +1,8 @@
 /**
  * The role `host`: service discovery. Each node registers its services, runs their health checks, and publishes the
- * results, which other roles such as `dns` use. It has no settings.
+ * results, which other roles such as `dns` use. It has no settings, and reads nothing from the log.
  */
-import { addressesOf, defineRole, SERVICES } from '@hivemind/role'
+import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
 import { LoopbackCheck } from './loopback-check.ts'
@@ -20,12 +20,12 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // Services are published by feed, which needs no quorum.
   performs: ['host.services/1'],
-  watches: { members: true },
   publishes: [SERVICES],
   config: z.strictObject({}),
-  select: ({ self, members }) => members.filter(({ id }) => id === self.id).flatMap(addressesOf),
-  reconcile: async (_addresses, context) => await holder.start(context),
-  problems: async ({ view, self }) => serviceProblems(await loopback.examine(holder.services, view), self.name),
+  select: ({ self }) => self.id,
+  reconcile: async (_id, context) => await holder.start(context),
+  problems: async ({ addresses, self }) =>
+    serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),
   metrics: () => serviceMetrics(holder.services),
   asks: asksOf(holder)
 })

@@ -10,6 +10,7 @@ import { receiveAsk } from './context/broadcasts.ts'
 import { type ClusterProblems, PROBLEMS_REQUEST } from './context/cluster-problems.ts'
 import { EVENTS_REQUEST, eventsIn } from './context/event-history.ts'
 import { answerMembership, MEMBERSHIP_REQUEST } from './context/membership.ts'
+import { ADDRESSES_REQUEST } from './context/own-addresses.ts'
 import { REFRESH_REQUEST } from './context/refresh.ts'
 import type { ResourceQuery } from './context/resources.ts'
 import { SECRET_WRITE_REQUEST } from './context/secret-writes.ts'
@@ -229,6 +230,7 @@ export class Harness {
         if (name === REFRESH_REQUEST) return this.#refresh()
         if (name === SILENCE_REQUEST) return this.silentMs.get(silenceRequest.parse(input).member) ?? null
         if (name === PROBLEMS_REQUEST) return structuredClone(this.clusterProblems)
+        if (name === ADDRESSES_REQUEST) return this.members.find(({ id }) => id === this.#self.id)?.addresses ?? []
         if (name === SECRET_REQUEST) return this.#secrets.read(input)
         if (name === SECRET_WRITE_REQUEST) return this.#secrets.write(input)
         if (name === EVENTS_REQUEST) return eventsIn(this.written, input)

@@ -10,7 +10,7 @@ import { type Control, fenceOf, type Role, roleAt, } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
 import type { Answer, Request } from '@hivemind/kernel'
 import {
-  bootMs, CHECK_REQUEST, type ClusterProblems, PROBLEMS_REQUEST, type ResourceRow, roleErrorOf
+  bootMs, CHECK_REQUEST, type ClusterProblems, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -27,6 +27,7 @@ import { HeldRoles, releasedFence } from './held-roles.ts'
 import type { Sourced } from './launch-preparation.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import { type MembershipNeeds, membershipRequests } from './membership.ts'
+import { nodeRequests } from './node-requests.ts'
 import type { ProgramOutput } from './programs.ts'
 import { checkWrites } from './proposals.ts'
 import { ResourceChecks } from './resource-checks.ts'
@@ -115,7 +116,7 @@ export class Roles {
       releasedFence: (member, role) => releasedFence(needs.hostFacts(member), role),
       changed: () => this.reconcile()
     })
-    const reads = { resource: resourceRequests(needs), ...eventRequests(needs) }
+    const reads = { resource: resourceRequests(needs), ...eventRequests(needs), ...nodeRequests(needs) }
     this.#standby = new StandbyProcesses({
       control, topics: needs.topics, requests: new RoleRequests(reads),
       start: async (role, events) => await this.inspection.start(role, events)
@@ -128,7 +129,7 @@ export class Roles {
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
-      [CHECK_REQUEST]: checkWrites(needs), [PROBLEMS_REQUEST]: needs.problems
+      [CHECK_REQUEST]: checkWrites(needs)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()

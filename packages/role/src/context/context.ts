@@ -9,6 +9,7 @@ import { type Broadcast, makeBroadcast } from './broadcasts.ts'
 import { type ClusterProblems, PROBLEMS_REQUEST } from './cluster-problems.ts'
 import { type EventHistory, makeEventHistory } from './event-history.ts'
 import { type Membership, makeMembership } from './membership.ts'
+import { makeAddresses } from './own-addresses.ts'
 import { controlProgram, type ProcessControl } from './program-control.ts'
 import { makePublishing } from './publishing.ts'
 import { makeRefresh, type Refresh } from './refresh.ts'
@@ -96,6 +97,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   readonly resources: Resources
   /** Read the latest events that the role has written, from the log. */
   readonly history: EventHistory
+  /** The IP addresses at which other nodes reach this one. */
+  readonly addresses: () => Promise<readonly string[]>
   /** The problems of the whole cluster, as `hivemind problems` lists them. */
   readonly problems: () => Promise<ClusterProblems>
   /** Let nodes join, and remove those that are gone. */
@@ -174,6 +177,7 @@ export function makeContext (
     get stale () { return views.stale },
     resources: makeResources(propose, async query => await request('resource', query) as ResourceRow | null),
     history: makeEventHistory(role.manifest, request),
+    addresses: makeAddresses(request),
     problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>

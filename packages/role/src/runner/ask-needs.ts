@@ -1,8 +1,10 @@
 /** What the context of an ask gets from the agent: less than usual in a dry run, and in place of a holder. */
 import { HivemindError } from '@hivemind/base'
 import { BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from '../context/batch-writes.ts'
+import { PROBLEMS_REQUEST } from '../context/cluster-problems.ts'
 import { roleError } from '../context/context.ts'
 import { EVENTS_REQUEST } from '../context/event-history.ts'
+import { ADDRESSES_REQUEST } from '../context/own-addresses.ts'
 import { REFRESH_REQUEST } from '../context/refresh.ts'
 import type { ResourceQuery } from '../context/resources.ts'
 import { SECRET_WRITE_REQUEST } from '../context/secret-writes.ts'
@@ -23,7 +25,7 @@ export interface AskCaller extends AskTerms {
 }
 
 const READS: ReadonlySet<string> =
-  new Set([EVENTS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
+  new Set([ADDRESSES_REQUEST, EVENTS_REQUEST, PROBLEMS_REQUEST, REFRESH_REQUEST, SECRET_REQUEST, SILENCE_REQUEST])
 const SKIPPED: ReadonlySet<string> = new Set(['broadcast', SECRET_WRITE_REQUEST])
 
 export const needsOfAsk = (needs: RunnerNeeds, caller: AskCaller): RunnerNeeds =>

@@ -34,10 +34,20 @@ export const listRoleNodes: Handler<'role-nodes'> = async call => {
   const { params: { name }, query: { on }, node } = call
   if (!node.control().roles.has(name)) await catchUp(call)
   const reach = await node.roleReach()
-  const input = { role: name, withPrograms: true }
-  const answers = on === undefined
-    ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), never)
-    : reach.askNode<NodeStatus | null>((await memberNamed(call, on)).id, 'role-status', input, timeLimit(call), never)
+  const input = {
+    role: name,
+    withPrograms: call.caller.permission === 'admin' || call.caller.permission === 'operator'
+  }
+  const answers =
+    on === undefined
+      ? reach.askAll<NodeStatus | null>(name, 'role-status', input, timeLimit(call), never)
+      : reach.askNode<NodeStatus | null>(
+          (await memberNamed(call, on)).id,
+          'role-status',
+          input,
+          timeLimit(call),
+          never
+        )
   const rows: RoleNode[] = []
   for await (const { node: id, part, error } of answers) {
     const { programs = [], ...status } = part ?? {}

@@ -59,11 +59,15 @@ export const roleCallHandlers = (
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.
+   * Programs write such things as the URLs of clients, so another node gets that only if it votes.
    */
-  async * 'role-status' (input) {
+  async * 'role-status' (input, from) {
     const [{ role, withPrograms }, roles] = [input as AboutRole, await needs.roles()]
     const status = roles.localStatus(role)
-    yield status !== null && withPrograms === true ? { ...status, programs: roles.programOutput(role) } : status
+    const mayRead = from === needs.self || needs.control().voters.includes(from)
+    yield status !== null && withPrograms === true && mayRead
+      ? { ...status, programs: roles.programOutput(role) }
+      : status
   },
 
   async * 'role-commands' (input) { yield await listedCommands(needs, (input as AboutRole).role) },

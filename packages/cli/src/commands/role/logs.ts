@@ -8,7 +8,8 @@ import { showOrWatch } from '../../output/watch.ts'
 export const roleLogs = defineCommand({
   name: 'role logs',
   about: 'Show the latest output of a role and its programs on all nodes that hold it.',
-  details: 'It shows the last 20 lines of its process, also after that has exited, and of each of its programs. All ' +
+  details: 'It shows the last 20 lines of its process, also after that has exited, and of each of its programs. ' +
+    'Those of programs need an operator, and come from other nodes only if a voter is asked. All ' +
     'output is in agent.log and in processes/ROLE.PROGRAM/output.log in the data directory of that node.',
   examples: ['hivemind role logs pages', 'hivemind role logs pages --on b', 'hivemind role logs pages -w'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
