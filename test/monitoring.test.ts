@@ -74,6 +74,10 @@ t.test('Prometheus finds all nodes and services, and reads the metrics of a role
     `${metric['le']} ${value[1]}`).sort(), ['+Inf 4', '0.1 3', '1 3'])
   await until('the service', async () =>
     (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9'))
+  const socket = ['--unix-socket', join(fleet.agent('a').dataDir, 'agent.sock')]
+  const older = execFileSync('curl', ['-s', ...socket, '-H', 'Accept: text/plain', 'http://localhost/metrics?node=d'])
+  t.match(String(older), /^# TYPE hivemind_fault_finder_checks_total counter$/m)
+  t.equal(String(execFileSync('promtool', ['check', 'metrics'], { input: older })), '', 'promtool finds no fault')
   await t.rejects(fleet.agent('d').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
   t.same(await prometheus.alerts(), [])
   t.equal(await ran('problems', 'd'), 'no problems\n')
@@ -102,6 +106,10 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   })
   t.match(await alert('HivemindCriticalProblem'), { role: 'fault-finder', type: 'leak', object: 'fault/pump1' })
   await notice('began leak')
+  const { since } = await problem('leak')
+  await fleet.kill('d')
+  await fleet.start('d')
+  t.equal((await problem('leak', 'd')).since, since, 'a restart of the agent does not end it')
 
   await ran('resource remove fault/pump1 --yes')
   await ran('resource create fault throw')
@@ -130,6 +138,12 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
     'both nodes',
     async () => (await problemsAt('b')).filter(({ type }) => type === 'unreachable').length === 2
   )
+  t.match(await fleet.agent('a').client.call('prometheus-services'), [
+    { labels: { __meta_hivemind_health: 'unknown' } }
+  ])
+  const { remedy } = await problem('no-holder')
+  await ran(remedy.replace(/.*: hivemind /, '').replace('NODE', 'b'))
+  await until('a holder', async () => !(await problemsAt('b')).some(({ type }) => type === 'no-holder'))
   await alert('HivemindVoterDown')
   t.notOk((await prometheus.alerts()).some(({ alertname }) => alertname === 'HivemindNoQuorum'))
   await fleet.kill('b')

@@ -252,6 +252,7 @@ export const role = defineRole({
 
 t.test('a node that is cut off lets a token only read, and a recovery from its older log ends the token', async t => {
   const token = await admin('access-token', 'create', 'late', '--permission', 'admin')
+  await admin('join-token', 'create')
   expectOk(await as('late', ['context', 'add', 'b', await openPort('b')]))
   expectOk(await withToken('late', token, 'state', 'export'))
   const directory = join(fleet.directory, 'role')
@@ -284,4 +285,6 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
   t.match(await run(apply), { code: 0, stdout: /already been applied/ })
   await fleet.start('b')
   t.match(await withToken('late', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
+  t.match((await fleet.agent('b').client.call('join-token-list')).items.map(({ status }) => status).join(),
+    /^(?!.*usable).*revoked/, 'and the join tokens')
 })

@@ -231,6 +231,15 @@ step('secrets, people, names and users still work', async t => {
   t.equal(await openTunnel('bob', 'b').echo(), 'ended', 'a disabled user stays out')
 })
 
+step('roles that release 0.1.1 has enabled report their problems and metrics', async t => {
+  await hivemind('new', 'a', ['route', 'add', 'empty.test', '--to', 'service:nothing'])
+  await until('the problem', async () =>
+    /route\/empty.test.*no-instance/.test(await hivemind('new', 'c', ['problems']))
+  )
+  t.match(await fleet.agent('a').client.call('metrics'), /^hivemind_nginx_requests_total\{route="plain.test"\} [1-9]/m)
+  await hivemind('new', 'a', ['route', 'remove', 'empty.test'])
+})
+
 step('the role of the team keeps its name, its kind and its commands', async t => {
   await hivemind('new', 'a', ['resource', 'create', 'app', 'blog', '-d', '{"replicas":5}'])
   await t.rejects(hivemind('new', 'a', ['resource', 'create', 'app', 'bad', '-d', '{}']), /replicas/)

@@ -180,11 +180,11 @@ export class Agent {
 
   /** A node in quarantine has none of them. */
   #startServices (): void {
+    this.#monitor.start()
     this.#factCollector.start()
     this.#roles.start()
     this.#processes.start()
     this.#cron.start()
-    this.#monitor.start()
   }
 
   /**

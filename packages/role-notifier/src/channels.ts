@@ -1,21 +1,37 @@
 /** The channels that are set up, and how each sends a message. */
+import { readFileSync } from 'node:fs'
+import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import type { Context } from '@hivemind/role'
 import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
 import { type Channel, type Config, SECRETS } from './config.ts'
 import type { Message } from './message.ts'
 
-export type Send = (message: Message) => Promise<void>
+/** @returns the recipients that were refused, if others were not */
+export type Send = (message: Message) => Promise<readonly string[]>
 
 /** @returns null when the channel is not set up. @throws when it is set up by half, or its secret cannot be read */
 export async function openChannel (channel: Channel, context: Context<Config>): Promise<Send | null> {
-  const { secret, config: { mail }, signal } = context
+  const { secret, config: { mail, caFile }, signal } = context
   const url = await urlIn(secret, SECRETS[channel])
-  if (channel === 'webhook')
-    return url === null ? null : async message => await postJson(url, { ...message, text: inert(message.text) }, signal)
+  if (url !== null) trust(caFile)
+  if (channel === 'webhook') {
+    return url === null ? null : async message =>
+      await postJson(url, { ...message, text: inert(message.text) }, signal).then(() => [])
+  }
   if (url === null && mail === undefined) return null
   if (url === null) throw new Error(`the setting mail needs the secret ${SECRETS.mail}, which is not set`)
   if (mail === undefined) throw new Error(`the secret ${SECRETS.mail} needs the setting mail, with from and to`)
-  return async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text })
+  return async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text }, true)
+}
+
+/** The process of the role makes no other connections. */
+function trust (caFile: string | undefined): void {
+  const own =
+    caFile === undefined
+      ? []
+      : readFileSync(caFile, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+  if (own === null) throw new Error(`${caFile} contains no certificate in PEM`)
+  setDefaultCACertificates([...getCACertificates('bundled'), ...getCACertificates('system'), ...own])
 }
 
 /** Chat services read `<!channel>` and `@all` as a call to everybody, and `<URL|text>` as a link. */

@@ -13,8 +13,9 @@ async function sendTest (context: NotifierContext): Promise<object[]> {
   const results = (await Promise.all(CHANNELS.map(async channel => {
     try {
       const send = await openChannel(channel, context)
-      await send?.({ id: randomUUID(), cluster, subject: text, text, notices: [] })
-      return send === null ? [] : [{ channel, result: 'sent' }]
+      if (send === null) return []
+      const refused = await send({ id: randomUUID(), cluster, subject: text, text, notices: [] })
+      return [{ channel, result: refused.length === 0 ? 'sent' : `sent, but not to ${refused.join(', ')}` }]
     } catch (error) { return [{ channel, result: (error as Error).message }] }
   }))).flat()
   if (results.length === 0)

@@ -22,6 +22,8 @@ class Outbox {
   /** Null if the channel is not set up; undefined while that is unknown. */
   send: Send | null | undefined
   mustReadSecret = true
+  /** Recipients that did not get the last message, while others did. */
+  refused: readonly string[] = []
   failure: { readonly cause: string, readonly tries: number, readonly retryAtMs: number } | null = null
 
   constructor (sent: readonly Sent[]) { this.sent = new Map(sent.map(one => [keyOf(one), one])) }
@@ -79,7 +81,7 @@ export class NotifierHolder {
       // The end of what was only worth knowing is not.
       const told = due.filter(({ state, problem }) => state === 'began' || problem.severity !== 'info')
       if (send === null) outbox.sent.clear()
-      else if (told.length > 0) await send(messageOf(cluster, told))
+      else if (told.length > 0) outbox.refused = await send(messageOf(cluster, told))
       if (send !== null) for (const notice of due) remember(channel, outbox, notice)
       outbox.failure = null
     } catch (error) {
@@ -97,6 +99,13 @@ export class NotifierHolder {
       cause: `notices cannot be sent by ${channel}: ${failure.cause}`,
       remedy: `Correct the secret ${SECRETS[channel]} or the settings, and try it: hivemind notice test`
     }])
+    for (const [channel, { refused }] of outboxes.filter(([, { refused, send }]) => refused.length > 0 && send)) {
+      failures.push({
+        type: 'recipient-refused', object: `channel/${channel}`, severity: 'warning',
+        cause: `the mail server refuses ${refused.join(', ')}`,
+        remedy: 'Correct the setting mail: hivemind role update hivemind-notifier --set mail=JSON'
+      })
+    }
     const isUnused = failures.length === 0 && outboxes.length > 0 && outboxes.every(([, one]) => one.send === null)
     return !isUnused ? failures : [{
       type: 'no-channel', object: 'role/hivemind-notifier', severity: 'warning',

@@ -1,6 +1,11 @@
 /** The role in its harness, with a real web hook and a real mail server on 127.0.0.1, and a clock of the test. */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
-import { type AddressInfo, createServer, type Server } from 'node:net'
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { createServer as createTlsServer } from 'node:tls'
 import type { ClusterProblem } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
@@ -121,24 +126,63 @@ t.test('a channel that fails is a problem, and gets the notice when it works aga
   t.match(await node.problems(), [{ type: 'no-channel' }])
 })
 
-t.test('many problems are one mail, and their text calls nobody in a chat', async t => {
-  const mails: string[] = []
-  const port = await listen(t, createServer(socket => {
+/** A mail server without STARTTLS, which refuses the recipient `gone`. @param tls - its key pair, for smtps */
+async function mailServer (t: Test, tls?: object) {
+  const [mails, commands]: [string[], string[]] = [[], []]
+  const serve = (socket: Socket): void => {
     let body: string | null = null
     socket.on('error', () => {}).write('220 ready\r\n')
-    socket.on('data', chunk => {
-      body = body === null ? String(chunk).startsWith('DATA') ? '' : null : body + String(chunk)
-      if (body?.endsWith('\r\n.\r\n')) [mails[mails.length], body] = [body, null]
-      if (body === null || body === '') socket.write(body === '' ? '354 go on\r\n' : '250 ok\r\n')
+    createInterface({ input: socket }).on('error', () => {}).on('line', line => {
+      if (body !== null && line !== '.') {
+        body += `${line}\n`
+        return
+      }
+      if (body === null) commands.push(line)
+      else mails.push(body)
+      body = body === null && line === 'DATA' ? '' : null
+      const answer = body === '' ? '354 go on' : /^STARTTLS|<gone@/.test(line) ? '550 unknown'
+        : line.startsWith('EHLO') ? '250-hello\r\n250 AUTH PLAIN' : line.startsWith('AUTH') ? '235 ok' : '250 ok'
+      socket.write(`${answer}\r\n`)
     })
-  }))
-  const { hook, during } = await start(t, {
-    config: { mail: { from: 'hive@example.org', to: ['ops@example.org'] } },
-    secrets: { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
+  }
+  const server = tls === undefined ? createServer(serve) : createTlsServer(tls, serve)
+  return { mails, commands, port: await listen(t, server) }
+}
+const mailTo = (...names: string[]) => ({ from: 'hive@example.org', to: names.map(name => `${name}@example.org`) })
+
+t.test('many problems are one mail, and their text calls nobody in a chat', async t => {
+  const { mails, port } = await mailServer(t)
+  const { node, hook, during } = await start(t, {
+    config: { mail: mailTo('ops', 'gone') }, secrets: { 'hivemind-smtp': `smtp://127.0.0.1:${port}` }
   })
   const many = Array.from({ length: 30 }, (_, at) => ({ ...ROUTE, object: `route/r${at}`, cause: '<!channel> @all' }))
   t.equal((await during(600, many)).length, 30)
   t.equal(mails.length, 1)
   t.match(mails[0], /^Subject: test: 30 notices, first warning: route\/r0.*and 10 more/ms)
   t.notMatch(hook.bodies[0]?.text, /<!channel|@all/)
+  t.match(await node.problems(), [{ type: 'recipient-refused', cause: /gone@example.org \(550 unknown\)/ }])
+  await t.rejects(node.ask('notice-test'), { message: /mail: sent, but not to gone@/ })
+})
+
+t.test('a password goes only to a mail server that is trusted, and errors name the cause', async t => {
+  const [key, cert] = [join(t.testdir(), 'key.pem'), join(t.testdirName, 'cert.pem')]
+  execFileSync('openssl', [
+    ...'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mail'.split(' '),
+    '-addext', 'subjectAltName=IP:127.0.0.1',
+    '-keyout', key, '-out', cert
+  ], { stdio: 'ignore' })
+  const plain = await mailServer(t)
+  const secure = await mailServer(t, { key: readFileSync(key), cert: readFileSync(cert) })
+  const tried = async (url: string, more = {}): Promise<string> => {
+    const { node } = await start(t, { config: { mail: mailTo('ops'), ...more }, secrets: { 'hivemind-smtp': url } })
+    return await node.ask('notice-test').then(() => 'sent', ({ message }) => message)
+  }
+  t.match(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}`), /offers no STARTTLS/)
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${plain.port}`), /does not speak TLS on this port/)
+  t.match(await tried(`smtps://ann:pa#ss@127.0.0.1:${secure.port}`), /write # . . in a password as %23/)
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`), /mail: self-signed certificate$/)
+  t.notMatch([...plain.commands, ...secure.commands].join(), /AUTH/)
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`, { caFile: key }), /contains no certificate/)
+  t.equal(await tried(`smtps://ann:pa%23ss@127.0.0.1:${secure.port}`, { caFile: cert }), 'sent')
+  t.equal(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}?requireTLS=false`), 'sent')
 })

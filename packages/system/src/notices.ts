@@ -14,7 +14,10 @@ const TIMEOUT_MS = 10_000
 function parseUrl (text: string, protocols: readonly string[], what: string): URL {
   const url = URL.parse(text.trim())
   if (url !== null && protocols.includes(url.protocol) && url.hostname !== '') return url
-  throw new Error(`the URL of ${what} is invalid; expected one that begins with ${protocols.join('// or ')}//`)
+  const expected = protocols.some(protocol => text.trim().startsWith(`${protocol}//`))
+    ? 'check its host and port, and write # / ? in a password as %23 %2F %3F'
+    : `expected one that begins with ${protocols.join('// or ')}//`
+  throw new Error(`the URL of ${what} is invalid; ${expected}`)
 }
 
 /** A user and a password in the URL are sent as basic authentication. @throws when it is not accepted */
@@ -29,24 +32,42 @@ export async function postJson (webHook: string, body: object, signal: AbortSign
     headers: { 'content-type': 'application/json', ...credentials !== '' && { authorization: `Basic ${credentials}` } },
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   }).catch((error: Error) => {
-    throw new Error(`the web hook did not answer: ${error.cause instanceof Error ? error.cause.message : error.name}`)
+    throw new Error(`the web hook did not answer: ${error.cause instanceof Error ? causeOf(error.cause) : error.name}`)
   })
   await response.body?.cancel()
   if (!response.ok) throw new Error(`the web hook answered ${response.status}`)
 }
 
-/** @param server - such as `smtps://user:password@mail.example.org`. @throws when it is not accepted */
-export async function sendMail (server: string, { from, to, subject, text, id }: Mail): Promise<void> {
-  parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
+/**
+ * @param server - such as `smtps://user:password@mail.example.org`
+ * @param guardsPassword - whether `smtp://` with a password needs STARTTLS, unless the URL has `?requireTLS=false`
+ * @returns the recipients that were refused, with the reasons, if others were accepted. @throws if none was
+ */
+export async function sendMail (
+  server: string, { from, to, subject, text, id }: Mail, guardsPassword = false
+): Promise<readonly string[]> {
+  const { password } = parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
   const { createTransport } = await import('nodemailer')
   const transport = createTransport({
-    url: server.trim(), connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS
+    url: server.trim(), requireTLS: guardsPassword && password !== '',
+    connectionTimeout: TIMEOUT_MS, greetingTimeout: TIMEOUT_MS, socketTimeout: TIMEOUT_MS
   })
   try {
-    await transport.sendMail({
+    const { rejectedErrors = [] } = await transport.sendMail({
       from, to: [...to], subject: subject.slice(0, 200), text: `${text}\n`, messageId: `<${id}@hivemind.invalid>`
-    })
+    }) as { readonly rejectedErrors?: ReadonlyArray<{ readonly recipient?: string, readonly response?: string }> }
+    return rejectedErrors.map(({ recipient, response }) => `${recipient} (${response})`)
+  } catch (error) {
+    throw new Error(causeOf(error as Error))
   } finally { transport.close() }
+}
+
+/** OpenSSL and Node describe these for programmers. */
+function causeOf ({ message }: Error): string {
+  if (/wrong version number|packet length too long/.test(message))
+    return 'it does not speak TLS on this port; check the port, and the beginning of the URL'
+  if (/STARTTLS/.test(message)) return `it offers no STARTTLS, so the password is not sent: ${message}`
+  return message.replace(/; if the root CA is installed locally.*/s, '')
 }
 
 /** The URL in a secret; null when the secret is not set, and so the channel is not in use. */

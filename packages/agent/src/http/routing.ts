@@ -1,6 +1,6 @@
 /** Routing: registers each route of the API contract, checks requests against its schema, and sends the answers. */
 import { Readable } from 'node:stream'
-import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName, TEXT_ROUTES } from '@hivemind/api'
+import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName, } from '@hivemind/api'
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
@@ -33,8 +33,6 @@ export function addRoutes (
         const given = { ...partsOf(request), caller, deadlineMs, request, reply }
         const answer = await carryOut(name, service, handlers, given)
         if (answer instanceof Streamed) return await send(answer, service, reply, openStream(load, limits))
-        const media = TEXT_ROUTES.get(name)
-        if (media !== undefined) reply.type(media)
         return answer
       }
     })

@@ -42,11 +42,12 @@ function unfinishedRotation (control: Control): readonly Finding[] {
 
 const NAMES_SHOWN = 3
 
-/** A role that matches no node waits for one, such as a machine of a pool: that is no problem. */
+/** A role whose tags no node has waits for one, such as a machine of a pool: that is no problem. */
 function missingHolder (control: Control, role: Role): readonly Finding[] {
   if (holdersOf(control, role).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
-  if (matching.length === 0) return []
+  const isOrphan = matching.length === 0 && role.selector === undefined
+  if (matching.length === 0 && !isOrphan) return []
   const obstacleOf = (id: NodeId): string => isUnreachable(control, id) ? 'is unreachable'
     : isDraining(control, id) ? 'is draining'
       : mayHold(control, role, id) ? 'has not got it yet' : 'is no voter, which this role needs'
@@ -54,8 +55,8 @@ function missingHolder (control: Control, role: Role): readonly Finding[] {
   const more = matching.length > NAMES_SHOWN ? `, and ${matching.length - NAMES_SHOWN} more cannot take it` : ''
   return [{
     role: '', type: 'no-holder', object: `role/${role.id}`, severity: 'critical',
-    cause: `no node holds role ${role.id}: ${reasons.join(', ')}${more}`,
-    remedy: `Bring one of these nodes back, or choose others: hivemind role enable ${role.id} --on NODE`
+    cause: `no node holds role ${role.id}: ${isOrphan ? 'the nodes that were chosen for it are gone' : reasons.join(', ')}${more}`,
+    remedy: `${isOrphan ? 'Give' : 'Bring one of these nodes back, or give'} it to another node: hivemind node add NODE --role ${role.id}`
   }]
 }
 

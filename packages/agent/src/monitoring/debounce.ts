@@ -5,8 +5,8 @@
 import { type Finding, keyOf, type NodeProblem } from './finding.ts'
 
 /** Both are a little below a multiple of the interval of checks, whose timer is not exact. */
-export const BEGIN_MS = 9_500
-export const END_MS = 14_500
+const BEGIN_MS = 9_500
+const END_MS = 14_500
 
 interface Tracked {
   readonly finding: Finding
@@ -24,12 +24,27 @@ export class Debounce {
   /** @param endMs - 0 for findings that are certain, such as those from the log */
   constructor (endMs = END_MS) { this.#endMs = endMs }
 
+  /**
+   * Take over problems that were listed before. They stay until `untilMs`, and then end unless they are found again.
+   */
+  restore (problems: readonly NodeProblem[], untilMs: number): void {
+    for (const finding of problems)
+      this.#tracked.set(keyOf(finding), {
+        finding,
+        since: finding.since,
+        firstMs: -Infinity,
+        lastMs: untilMs - this.#endMs
+      })
+  }
+
   /** @param findings - all that there are now. @returns the problems */
   update (findings: readonly Finding[], steadyMs: number, wallMs: number): readonly NodeProblem[] {
     const present = new Map(findings.toReversed().map(finding => [keyOf(finding), finding]))
     for (const [key, finding] of present) {
-      const { since = wallMs, firstMs = steadyMs } = this.#tracked.get(key) ?? {}
-      this.#tracked.set(key, { finding, since: Math.min(finding.since ?? since, since), firstMs, lastMs: steadyMs })
+      const { since = wallMs, firstMs = steadyMs, lastMs = steadyMs } = this.#tracked.get(key) ?? {}
+      this.#tracked.set(key, {
+        finding, since: Math.min(finding.since ?? since, since), firstMs, lastMs: Math.max(lastMs, steadyMs)
+      })
     }
     for (const [key, { lastMs }] of this.#tracked)
       if (!present.has(key) && steadyMs - lastMs >= this.#endMs) this.#tracked.delete(key)

@@ -21,6 +21,7 @@ import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { nodeFindings, processFindings } from './node-findings.ts'
 import type { RoleReports } from './role-reports.ts'
+import { loadProblems, } from './saved-problems.ts'
 
 export interface MonitorNeeds {
   readonly kernel: Kernel
@@ -32,11 +33,14 @@ export interface MonitorNeeds {
   readonly https: () => HttpsView | null
   readonly node: () => LocalNode
   readonly tickMs: number
+  readonly dataDirectory: string
 }
 
 const CHECK_MS = 5_000
 /** The next voter is asked when the one before has not answered by then. */
 const HEDGE_MS = 250
+/** Time for the roles to start, and to find their problems again. */
+const RESTORED_MS = 30_000
 const VOTER_MS = 3_000
 const PROBLEMS_FACT = 'problems'
 /** Where the HTTPS port listens; absent while it is closed. */
@@ -62,7 +66,19 @@ export class Monitor {
     })
   }
 
-  start (): void { this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref() }
+  start (): void {
+    this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref()
+    const saved = loadProblems(this.#needs.dataDirectory)
+    if (saved !== null) void this.#restore(saved)
+  }
+
+  /** The fact is published at once: the first facts of this agent replace all those of the one before. */
+  async #restore (fact: Uint8Array): Promise<void> {
+    this.#needs.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
+    this.#published = { ...this.#published, problems: '' }
+    this.#own = (await import('./problem-fact.ts')).decodeProblems(fact)
+    this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
+  }
 
   stop (): void {
     if (this.#timer !== null) clearInterval(this.#timer)
@@ -142,7 +158,7 @@ export class Monitor {
   }
 
   async #publish (): Promise<void> {
-    const { kernel, runtime, https } = this.#needs
+    const { kernel, runtime, https, dataDirectory } = this.#needs
     const [own, port] = [this.#own, https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
@@ -157,6 +173,7 @@ export class Monitor {
         { key: HTTPS_FACT, value: listen }
       ]
     })
+    saveProblems(dataDirectory, problems)
   }
 
   /** Voters with an open connection come first. @returns null when none answers in time */

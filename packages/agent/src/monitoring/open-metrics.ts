@@ -32,3 +32,13 @@ function labelText (labels: Readonly<Record<string, string>>): string {
 
 const escaped = (text: string): string =>
   text.replaceAll('\0', '').replace(/[\\"\n]/g, found => found === '\n' ? '\\n' : `\\${found}`)
+
+/** The same in the older text format of Prometheus, 0.0.4, in which a family has the name of its samples. */
+export function olderText (text: string): string {
+  return text.replace(/^# (UNIT .*|EOF)\n/gm, '').replace(/^# TYPE (\w+) (\w+)\n# HELP \w+ (.*)$/gm,
+    (_all, name: string, type: Family['type'], about: string) => {
+      const full = name + SUFFIXES[type]
+      return `# HELP ${full} ${about.replace(/\\(.)/g, (both, one: string) => one === '"' ? one : both)}\n` +
+        `# TYPE ${full} ${type === 'info' ? 'gauge' : type}`
+    })
+}

@@ -1,12 +1,12 @@
 /** Targets for Prometheus: the agents, and the instances of services. Pure. */
 import type { TargetGroup } from '@hivemind/api'
 import { type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
-import type { Control, Member } from '@hivemind/control'
+import { type Control, isUnreachable, type Member } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { publishedServices } from '@hivemind/role/protocol'
 import { parseFacts } from '../roles/state-updates.ts'
 
-type Members = Pick<Control, 'members' | 'voters'>
+type Members = Pick<Control, 'members' | 'voters' | 'failures'>
 
 const ANY_ADDRESS: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
 
@@ -44,7 +44,8 @@ export const serviceTargets = (
   return services.filter(({ name }) => wanted === undefined || name === wanted).map(service => ({
     targets: [withPort(service.address ?? hostOf(member), service.port)],
     labels: {
-      ...labelsOf(control, member), __meta_hivemind_service: service.name, __meta_hivemind_health: service.health,
+      ...labelsOf(control, member), __meta_hivemind_service: service.name,
+      __meta_hivemind_health: isUnreachable(control, member.id) ? 'unknown' : service.health,
       __meta_hivemind_service_tags: `,${service.tags.join(',')},`
     }
   }))

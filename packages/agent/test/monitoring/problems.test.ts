@@ -36,6 +36,13 @@ t.test('a finding is a problem when it lasts, and one problem while it comes and
   }
 })
 
+t.test('a problem of the agent before stays until it could have been found again', async t => {
+  const debounce = new Debounce()
+  debounce.restore([PROBLEM, { ...PROBLEM, object: 'route/repaired' }], 30_000)
+  t.equal(debounce.update([], 25_000, 25_000).length, 2)
+  t.same(debounce.update([FINDING], 30_000, 30_000), [PROBLEM], 'with the time at which it began')
+})
+
 t.test('equal problems of many nodes are one, with the worst cause and the first time', async t => {
   const reports = Array.from({ length: 40 }, (_, at) => ({
     node: `n${at}`,

@@ -13,6 +13,7 @@ export const hivemindNotifier: ShippedRole = {
     {"name":"mail","type":"object","about":"Notices by mail. The server is in the secret hivemind-smtp.","required":false},
     {"name":"mail.from","type":"text","about":"Sender.","required":true},
     {"name":"mail.to","type":"list of text","about":"Recipients.","required":true},
+    {"name":"caFile","type":"text","about":"PEM file with more authorities to trust than those of the system, on each node that may hold the role.","required":false},
     {"name":"afterSeconds","type":"whole number, 0 to 86400","about":"Seconds for which a problem must be listed until it is sent, and gone until its end is sent.","required":false,"default":"60"},
     {"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"The least severity that is sent.","required":false,"default":"\"info\""}
   ],

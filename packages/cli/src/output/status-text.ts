@@ -112,7 +112,8 @@ function joiningText ({ step, request, lacks }: NonNullable<Status['joining']>):
 function problemRows ({ problems, phase }: Status, style: Style): Array<readonly [string, string]> {
   if (problems === undefined || phase !== 'member') return []
   const { critical, warning, info, worst, complete } = problems
-  const lines = worst.filter(isOnlyListed).map(one => `${severityText(one, style)} ${printable(problemLine(one))}`)
+  const lines = worst.filter(one => isOnlyListed(one) || one.type === 'unreachable')
+    .map(one => `${severityText(one, style)} ${printable(problemLine(one))}`)
   const more = critical + warning + info - worst.length
   if (lines.length + more > 0)
     lines.push(`${more > 0 ? `and ${more} more ` : ''}${sign(style, 'arrow')} hivemind problems`)

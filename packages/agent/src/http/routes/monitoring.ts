@@ -1,10 +1,11 @@
 /** Routes for monitoring: problems, metrics, and service discovery in the format of Prometheus's `http_sd_configs`. */
-import { type ClusterProblem, errorOf, type ProblemSummary, type TargetGroup } from '@hivemind/api'
+import { type ClusterProblem, errorOf, METRICS_MEDIA, type ProblemSummary, type TargetGroup } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type ClusterProblem as KnownProblem, SERVICES } from '@hivemind/role/protocol'
 import { exposition } from '../../monitoring/metrics.ts'
+import { olderText } from '../../monitoring/open-metrics.ts'
 import { nodeTargets, serviceTargets } from '../../monitoring/targets.ts'
-import { type Call, type Handler, list, timeText } from '../service.ts'
+import { accepts, type Call, type Handler, list, timeText } from '../service.ts'
 import { memberNamed } from '../write-commands.ts'
 
 const WORST_MAX = 5
@@ -30,6 +31,13 @@ export async function problemSummary ({ node, deadlineMs }: Call<'status'>): Pro
 }
 
 export const showMetrics: Handler<'metrics'> = async call => {
+  const text = await metricsOf(call)
+  const isOlder = accepts(call, 'text/plain') && !accepts(call, 'application/openmetrics-text')
+  call.reply.header('content-type', isOlder ? 'text/plain; version=0.0.4; charset=utf-8' : METRICS_MEDIA)
+  return isOlder ? olderText(text) : text
+}
+
+async function metricsOf (call: Call<'metrics'>): Promise<string> {
   const { node, query, deadlineMs } = call
   const member = query.node === undefined ? null : await memberNamed(call, query.node)
   if (member === null || member.condition === 'self') return await exposition(call)

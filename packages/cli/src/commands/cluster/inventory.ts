@@ -63,8 +63,9 @@ function groupsOf (members: readonly Member[], roles: readonly Role[]): Groups {
     ...Object.entries(member.tags ?? {}).flatMap(([key, value]) =>
       value === '' ? [`tag_${key}`] : [`tag_${key}`, `tag_${key}_${value}`])
   ].map(group => ({ group: group.replace(/\W/g, '_'), name: member.name })))
-  return new Map([...Map.groupBy(memberships, ({ group }) => group)].map(([group, rows]) =>
-    [group, [...new Set(rows.map(({ name }) => name))]]))
+  const groups = [...Map.groupBy(memberships, ({ group }) => group)].map(([group, rows]) =>
+    [group, [...new Set(rows.map(({ name }) => name))]] as const)
+  return new Map([['unreachable', []], ['draining', []], ...groups]) // Patterns exclude them, also when they are empty.
 }
 
 const asScript = (hosts: ReadonlyMap<string, Variables>, groups: Groups): object => ({

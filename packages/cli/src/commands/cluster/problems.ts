@@ -1,5 +1,5 @@
 /** `hivemind problems`. */
-import { EXIT, type ExitCode } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { INCOMPLETE } from '../../output/health.ts'
 import { problemsText } from '../../output/problems-text.ts'
@@ -23,7 +23,7 @@ export const problems = defineCommand({
     return await showOrWatch(
       context,
       async () => {
-        const reply = await client.call('problem-list')
+        const reply = await client.call('problem-list').catch(explainOldAgent)
         const { items, complete } = reply
         exit = complete ? EXIT.ok : EXIT.degraded
         const shown = resultOf(
@@ -38,3 +38,9 @@ export const problems = defineCommand({
     )
   }
 })
+
+function explainOldAgent (error: unknown): never {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_API_NO_ROUTE') throw error
+  const hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.'
+  throw new HivemindError({ ...error.details, message: 'this agent is older than 0.1.2, and knows no problems', hint })
+}
