@@ -21,7 +21,7 @@ import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { nodeFindings, processFindings } from './node-findings.ts'
 import type { RoleReports } from './role-reports.ts'
-import { loadProblems, } from './saved-problems.ts'
+import { loadProblems, saveProblems } from './saved-problems.ts'
 
 export interface MonitorNeeds {
   readonly kernel: Kernel
