@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { commands, groups } from '../src/commands/index.ts'
 import { aboutWord, commandNames, commandsUnder, firstWords, loadAll } from '../src/framework/catalogue.ts'
@@ -23,6 +25,20 @@ t.test('every command has its own name in the table and in its examples', async 
     const command = await load()
     t.equal(command.name, name)
     t.ok(command.examples.every(example => example.includes(`hivemind ${name}`)), name)
+  }
+})
+
+t.test('each command in a remedy of a shipped role exists, and can be copied', async t => {
+  const all = await loadAll()
+  for (const file of globSync(join(import.meta.dirname, '../../role-*/src/**/problems.ts'))) {
+    const source = readFileSync(file, 'utf8').replace(/\$\{[^}]*\}/g, 'x').replace(/^\s*(\/?\*|\/\/).*/gm, '')
+    for (const [text] of source.matchAll(/(?<=hivemind )[^`')\n]+/g)) {
+      const { name = '', options = {}, operands = [] } = all.find(one => `${text} `.startsWith(`${one.name} `)) ?? {}
+      const words = text.slice(name.length).split(' ').slice(1)
+      t.ok(name !== '' && !/[.,;]( |$)/.test(text), text)
+      t.same(words.filter(word => word.startsWith('--') && !(word.slice(2) in options)), [], `options of ${text}`)
+      t.ok(operands.length === 0 || words.length > 0, `operands of ${text}`)
+    }
   }
 })
 

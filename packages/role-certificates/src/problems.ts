@@ -16,7 +16,7 @@ export const certificateProblems = (view: Known & Pick<View, 'invalid'>, agreed:
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-certificate', object: `certificate/${name}`, severity: 'warning',
     cause: `certificate ${name} cannot be used: ${problem}`,
-    remedy: `Remove it: hivemind resource remove certificate/${name}.`
+    remedy: `Remove it: hivemind resource remove certificate/${name}`
   }))
 ]
 
@@ -57,7 +57,7 @@ function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: bo
 }
 
 function remedyOf ({ name, source }: Certificate, agreed: boolean): string {
-  if (source === 'imported') return 'Import a new one: hivemind certificate import FILE.'
-  if (!agreed) return `Import one with hivemind certificate import FILE, or ${AGREE}.`
-  return `Its names must lead to port 80 of the nodes with the role nginx. Then: hivemind certificate renew ${name}.`
+  if (source === 'imported') return 'Import a new one: hivemind certificate import FILE'
+  if (!agreed) return `Import one (hivemind certificate import FILE), or ${AGREE}`
+  return `Its names must lead to port 80 of the nodes with the role nginx. Then: hivemind certificate renew ${name}`
 }

@@ -15,7 +15,7 @@ export function serverProblems ({ zone, leftOut: [first, ...others], update }: S
     problems.push({
       type: 'records-left-out', object: `zone/${zone}`, severity: 'warning',
       cause: others.length === 0 ? first : `${first}; and ${others.length} more`,
-      remedy: 'Correct or remove them; hivemind dns check lists all.'
+      remedy: 'Correct or remove them. To list all: hivemind dns check'
     })
   }
   if (update?.state === 'behind' && update.problem !== null) {

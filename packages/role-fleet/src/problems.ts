@@ -40,7 +40,8 @@ export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): read
   ...invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-pool', object: `pool/${name}`, severity: 'warning',
     cause: `pool ${name} is left alone: ${problem}`,
-    remedy: `Correct it with hivemind pool change ${name}, or the role with hivemind role update fleet.`
+    remedy: `Correct the pool (hivemind pool change ${name} OPTIONS), or the role: ` +
+      'hivemind role update fleet --set KEY=VALUE'
   })),
   ...budgets.flatMap(use => budgetProblems(use, now))
 ]
@@ -60,7 +61,7 @@ function refusals ({ name, provider, machines, failure }: PoolSituation): readon
     type: 'provider-refuses', object: `pool/${name}`, severity: waiting.length > 0 ? 'critical' : 'warning',
     cause: `requests to ${provider} fail: ${message}`,
     remedy: `Check the account at ${provider}, its token (hivemind secret set ${provider}-token), and the size, ` +
-      `region and image in hivemind pool show ${name}.`
+      `region and image: hivemind pool show ${name}`
   }]
 }
 
@@ -85,7 +86,7 @@ function shortage ({ name, minimum, machines, reasons }: PoolSituation, obstacle
   return ready + expected >= minimum ? [] : [{
     type: 'below-minimum', object: `pool/${name}`, severity: ready === 0 ? 'critical' : 'warning',
     cause: `pool ${name} has ${ready} ready machines, below its minimum of ${minimum}: ${obstacle ?? reasons.join('; ')}`,
-    remedy: `See hivemind scale status, and hivemind fleet list --pool ${name}.`
+    remedy: `See why (hivemind scale status), and its machines: hivemind fleet list --pool ${name}`
   }]
 }
 
@@ -94,17 +95,18 @@ function unreachableMachines ({ name, machines }: PoolSituation): readonly Probl
   return lost.length === 0 ? [] : [{
     type: 'machine-unreachable', object: `pool/${name}`, severity: 'warning',
     cause: `these machines do not answer, and still cost money: ${lost.join(', ')}`,
-    remedy: `Start them at the provider, or delete them: hivemind fleet delete ${lost[0]}.`
+    remedy: `Start them at the provider, or delete them: hivemind fleet delete ${lost[0]}`
   }]
 }
 
 /** Each step has its own type, so that each is sent as a notice. */
 function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
   const what = `the budget of ${amountText(budget)} for ${pool === null ? 'all pools' : `pool ${pool}`}`
-  const change = pool === null ? 'role update fleet --set budget=CENTS' : `pool change ${pool} --budget AMOUNT`
+  const change =
+    pool === null ? 'hivemind role update fleet --set budget=CENTS' : `hivemind pool change ${pool} --budget AMOUNT`
   const about = {
     object: `budget/${pool ?? '*'}`,
-    remedy: `See hivemind scale budget. To raise it: hivemind ${change}.`
+    remedy: `See what is spent (hivemind scale budget). To raise the budget: ${change}`
   }
   if (isExhausted) {
     const cause = `a machine is needed, and ${what} does not allow it`

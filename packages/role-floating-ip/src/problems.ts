@@ -7,7 +7,7 @@ export const addressProblems = ({ addresses, invalid }: View, isMissing: (one: A
   ...addresses.flatMap(one => problemOf(one, isMissing(one)) ?? []),
   ...invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-address', object: `address/${name}`, severity: 'warning',
-    cause: `address ${name} cannot be used: ${problem}`, remedy: `Remove it: hivemind address remove ${name}.`
+    cause: `address ${name} cannot be used: ${problem}`, remedy: `Remove it: hivemind address remove ${name}`
   }))
 ]
 
@@ -15,8 +15,8 @@ export function problemOf (one: AddressView, isMissing: boolean): Problem | null
   const { address: { name, ip, holder, provider }, candidates, holderName, isHolderPresent } = one
   const about = {
     object: `address/${name}`, severity: 'critical',
-    remedy: candidates.length === 0 ? 'Start one of its nodes, or add one: hivemind role enable floating-ip --on NODES.'
-      : `See why each node is not ready: hivemind address show ${name}.`
+    remedy: candidates.length === 0 ? 'Start one of its nodes, or add one: hivemind node add NODE --role floating-ip'
+      : `See why each node is not ready: hivemind address show ${name}`
   } as const
   const held = candidates.find(({ id }) => id === holder)
   const isAnyReady = candidates.some(({ ready }) => ready)
@@ -27,7 +27,7 @@ export function problemOf (one: AddressView, isMissing: boolean): Problem | null
   if (held?.refusal !== undefined) {
     return {
       ...about, type: 'provider-refuses', cause: `${provider} does not send ${ip} to ${holderName}: ${held.refusal}`,
-      remedy: `Check the address at ${provider}, and the token: hivemind secret set ${provider}-token.`
+      remedy: `Check the address at ${provider}, and the token: hivemind secret set ${provider}-token`
     }
   }
   return isAnyReady ? null : { ...about, type: 'not-ready', cause: `${ip} stays on ${holderName}: ${whyNotReady(one)}` }

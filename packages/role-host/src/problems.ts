@@ -17,7 +17,7 @@ export const serviceProblems = (services: readonly ServiceSituation[], node: str
       const why = check?.type === 'script' ? reason.split(': ')[0] : reason
       return [{
         ...about, type: 'check-fails', since, cause: `service ${name} on ${node} fails its check: ${why}`,
-        remedy: `Start it, or run there: hivemind service deregister ${name}.`
+        remedy: `Start it, or run there: hivemind service deregister ${name}`
       }]
     }
     return refusedAt === null ? [] : [{

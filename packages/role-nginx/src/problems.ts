@@ -32,14 +32,14 @@ export const proxyProblems = ({ routes, invalid, https, buckets, exaggerating }:
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(({ name, reason }): Problem => ({
     type: 'route-refused', object: `route/${name}`, severity: 'critical', cause: `the route is left out: ${reason}`,
-    remedy: `Correct it with hivemind route change ${name}, or remove it.`
+    remedy: `Remove it, or correct it: hivemind route change ${name} OPTIONS`
   })),
-  ...ofRole('https-fails', https, 'Check the setting "httpsPort", and hivemind certificate list.'),
-  ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys.'),
+  ...ofRole('https-fails', https, 'Check the setting "httpsPort", and the certificates: hivemind certificate list'),
+  ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys'),
   ...exaggerating.map((node): Problem => ({
     type: 'false-report', object: `node/${node}`, severity: 'warning',
     cause: `node ${node} reports more requests of a client than any rate limit admits`,
-    remedy: `It may have been broken into. Examine it, or remove it: hivemind node remove ${node}.`
+    remedy: `It may have been broken into. Examine it, or remove it: hivemind node remove ${node}`
   }))
 ]
 
@@ -67,8 +67,8 @@ function noInstance ({ route: { name, targets: [target], to }, instances, untest
   return {
     type: 'no-instance', severity: 'critical', cause: `the route has no instance, and answers 503: ${untested || why}`,
     remedy: isService && untested === ''
-      ? 'Start the application, and register it. hivemind service list shows the checks of a node.'
-      : `See hivemind route show ${name}.`
+      ? 'Start the application, and register it. For the checks of a node: hivemind service list'
+      : `See hivemind route show ${name}`
   }
 }
 
@@ -97,9 +97,9 @@ function serverErrors ({ errors: counted }: RouteSituation): Finding {
   return {
     type: 'server-errors', severity: isMost ? 'critical' : 'warning',
     cause: `${isMost ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,
-    remedy: 'See hivemind role logs nginx, and the log of the application.'
+    remedy: 'See the log of the application, and that of nginx: hivemind role logs nginx'
   }
 }
 
 const failedTests = ({ route: { name }, untested }: RouteSituation): Finding => untested === '' ? null
-  : { type: 'test-fails', severity: 'warning', cause: untested, remedy: `See hivemind route show ${name}.` }
+  : { type: 'test-fails', severity: 'warning', cause: untested, remedy: `See hivemind route show ${name}` }

@@ -8,6 +8,6 @@ export function packageProblems ({ wanted, others }: PackageView, served: string
   return [{
     type: 'package-missing', object: `package/${wanted.sha256.slice(0, 12)}`, severity: 'warning',
     cause: 'no reachable node serves the package that was added, so new machines cannot install it',
-    remedy: 'Start the node that has it, or add it again: hivemind package add FILE.'
+    remedy: 'Start the node that has it, or add it again: hivemind package add FILE'
   }]
 }

@@ -20,7 +20,8 @@ export const hypervisorProblems = (
         object: `vm/${name}`,
         severity: shouldRun ? 'critical' : 'warning',
         cause: `guest ${name} on ${node}: ${failure}`,
-        remedy: `See hivemind vm show ${name}. Correct it with hivemind vm define, and start it again; or stop it.`
+        remedy: `Correct it (hivemind vm define ${name} OPTIONS) and start it again, or stop it. ` +
+          `For details: hivemind vm show ${name}`
       })
     ),
   ...[...storages].map(

@@ -14,7 +14,7 @@ export const placementProblems = (view: PlacementView, now: number): readonly Pr
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
-    remedy: `Correct it: hivemind resource change vm/${name}.`
+    remedy: `Correct it: hivemind resource change vm/${name} -d JSON`
   }))
 ]
 
@@ -23,7 +23,7 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   const { state, node, problem, isSettled } = guestState(vm, view)
   const about = {
     object: `vm/${name}`, severity: wanted === 'running' && state !== 'running' ? 'critical' : 'warning',
-    remedy: `See hivemind vm show ${name}, and hivemind vm place ${name} --explain.`
+    remedy: `See its state (hivemind vm show ${name}), and where it fits: hivemind vm place ${name} --explain`
   } as const
   if (state === 'placing')
     return problem === '' ? null : { ...about, type: 'no-node', cause: `guest ${name} has no node: ${problem}` }

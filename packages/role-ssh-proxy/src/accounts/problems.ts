@@ -13,12 +13,12 @@ export const usageProblems = ({ missing, exaggerating, megabits }: Situation): r
   ...exaggerating.map((node): Problem => ({
     type: 'false-report', object: `node/${node}`, severity: 'warning',
     cause: `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
-    remedy: `It may have been broken into: examine it, or remove it with hivemind node remove ${node}. If it is that ` +
-      'fast, raise the setting "megabitsMax" of the role accounts.'
+    remedy: 'If it is that fast, raise the setting "megabitsMax" of the role accounts. Otherwise it may have been ' +
+      `broken into. Examine it, or remove it: hivemind node remove ${node}`
   })),
   ...missing.map((node): Problem => ({
     type: 'usage-unknown', object: `node/${node}`, severity: 'warning',
     cause: `node ${node} does not report what users move, so they can exceed their quotas there`,
-    remedy: `Start it, or see hivemind role logs ssh-proxy --on ${node}.`
+    remedy: `Start it, or see hivemind role logs ssh-proxy --on ${node}`
   }))
 ]

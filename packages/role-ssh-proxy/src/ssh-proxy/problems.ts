@@ -17,7 +17,7 @@ export function proxyProblems ({ node, isWaiting, failure, areAllFull }: Situati
     problems.push({
       type: 'users-not-applied', object: `node/${node}`, severity: 'critical',
       cause: `the proxy on ${node} does not have the present users: ${failure || 'it waits for a quorum to confirm them'}`,
-      remedy: `See hivemind role logs ssh-proxy --on ${node}.`
+      remedy: `See hivemind role logs ssh-proxy --on ${node}`
     })
   }
   if (areAllFull) {
