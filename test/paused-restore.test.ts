@@ -16,6 +16,8 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
   const source = writeIdleRole(fleet.directory)
   ok(await fleet.run('a', ['role', 'enable', source, '--config', '{"level":"debug"}', '--timeout', '60s']))
   ok(await fleet.run('a', ['cron', 'add', 'beat', '* * * * * *', 'idle', 'rest']))
+  ok(await fleet.run('a', ['role', 'enable', 'host', '--on', 'a', '--detach']))
+  ok(await fleet.run('a', ['role', 'enable', 'certificates', '-l', 'zone!=ams', '--detach']))
   const file = join(fleet.directory, 'x.hivebak')
   ok(await fleet.run('a', ['backup', 'save', file]))
 
@@ -24,9 +26,10 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
     '--listen', `127.0.0.1:${await freePort()}`, ...words
   ]))
   const plain = await restore('plain', [])
-  t.match(plain.stdout, /starts +roles idle; jobs beat/)
+  t.match(plain.stdout, /starts +roles (idle, certificates|certificates, idle); jobs beat\nnowhere +roles host: /)
+  t.match(plain.stderr, /runs nowhere.*hivemind node add NODE --role ROLE/)
   t.match(plain.stderr, /restore with --paused/)
-  t.match((await restore('n', ['--paused'])).stdout, /paused +roles idle; jobs beat/)
+  t.match((await restore('n', ['--paused'])).stdout, /paused +roles (idle, certificates|certificates, idle); jobs beat/)
 
   const dataDir = join(fleet.directory, 'n')
   const command = (words: readonly string[]) => run([...words, '--data-dir', dataDir])
@@ -36,6 +39,7 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
     (JSON.parse(ok(await command([...words, '-o', 'json'])).stdout) as { item: Record<string, unknown> }).item
   await until('a leader', async () => (await command(['status'])).code === 0)
   t.match(await shown(['role', 'show', 'idle']), { here: null, holdingCount: 0, config: { level: 'debug' } })
+  t.match(await shown(['role', 'show', 'certificates']), { here: null, holdingCount: 0 }, 'its tags fit the new node')
   const job = await shown(['cron', 'show', 'beat'])
   t.equal(job['paused'], true)
 

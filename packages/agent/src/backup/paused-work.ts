@@ -5,22 +5,25 @@
  * alive. Two clusters that serve the same names or run the same jobs do damage.
  */
 import { randomBytes } from 'node:crypto'
-import { HivemindError, index as toIndex, type WallMs } from '@hivemind/base'
+import { HivemindError, type NodeId, index as toIndex, type WallMs } from '@hivemind/base'
 import {
-  type Control, type EntryBodies, type Envelope, exportState, importState, type Role, step
+  type Control, type EntryBodies, type Envelope, exportState, importState, mayRunOn, type Role, step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
 
 export interface RestoredWork {
-  /** Roles that may run on every node, and so also on the restored one. */
+  /** Roles that may run on the restored node, which is new and has no tags. */
   readonly roles: readonly string[]
+  /** The others: they were enabled for old nodes, by name or by tags. */
+  readonly rolesWithoutNode: readonly string[]
   /** Jobs that are not paused. */
   readonly jobs: readonly string[]
 }
 
-export const restoredWork = ({ roles, jobs }: Control): RestoredWork => ({
-  roles: [...roles.values()].filter(({ members }) => members.length === 0).map(({ id }) => id),
+export const restoredWork = ({ roles, jobs }: Control, node: NodeId): RestoredWork => ({
+  roles: [...roles.values()].filter(role => mayRunOn(role, { id: node })).map(({ id }) => id),
+  rolesWithoutNode: [...roles.values()].filter(role => !mayRunOn(role, { id: node })).map(({ id }) => id),
   jobs: [...jobs.values()].filter(({ paused }) => !paused).map(({ id }) => id)
 })
 
@@ -32,12 +35,12 @@ export const restoredWork = ({ roles, jobs }: Control): RestoredWork => ({
  * @returns the state after the new entries
  */
 export async function pauseWork (
-  wal: Wal, control: Control, given: { readonly reason: string, readonly actor: string, readonly at: WallMs }
+  wal: Wal, control: Control, { roles, jobs }: RestoredWork,
+  given: { readonly reason: string, readonly actor: string, readonly at: WallMs }
 ): Promise<Control> {
   const after = importState(exportState(control))
   if ('code' in after) throw new HivemindError(after)
   const [member] = control.members.keys()
-  const { roles, jobs } = restoredWork(control)
   const envelopes = [
     ...member === undefined ? [] : roles.flatMap(id => {
       const role = control.roles.get(id)
@@ -57,12 +60,21 @@ export async function pauseWork (
 }
 
 function limitedTo (role: Role, members: Role['members']): EntryBodies['role-enabled'] {
-  const { id, revision, changedIndex: _index, changedAt: _at, grantedIndex: _granted, update: _update, ...rest } = role
+  const {
+    id,
+    revision,
+    changedIndex: _index,
+    changedAt: _at,
+    grantedIndex: _granted,
+    update: _update,
+    selector: _tags,
+    ...rest
+  } = role
   return { ...rest, role: id, from: revision, members }
 }
 
 function envelopeOf<Type extends 'role-enabled' | 'cron-paused'> (
-  type: Type, body: EntryBodies[Type], { reason, actor, at }: Parameters<typeof pauseWork>[2]
+  type: Type, body: EntryBodies[Type], { reason, actor, at }: Parameters<typeof pauseWork>[3]
 ): Envelope {
   const txid = randomBytes(8).toString('hex')
   return { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0, type, body }

@@ -148,7 +148,8 @@ async function buildIn (
     const lost = [...control.members.keys()].sort()
     const mark = fingerprint([chain, id]).low
     const at = wallMs(Date.now())
-    const now = paused ? await pauseWork(wal, control, { reason, actor, at }) : control
+    const work = restoredWork(control, id)
+    const now = paused ? await pauseWork(wal, control, work, { reason, actor, at }) : control
     const addresses = await chooseAddresses({ listen: listen ?? null, advertise: advertise ?? null }, [])
     const written = await forceConfiguration(wal, now, {
       how: 'restore',
@@ -165,7 +166,7 @@ async function buildIn (
     writeFileSync(directory.file('agent.json'), `${JSON.stringify(settings, null, 2)}\n`, { mode: 0o600, flush: true })
     return {
       id, dataDir: target, cluster, index: control.appliedIndex, chain, stateHash: fingerprintText(control.hash),
-      entries, lost: lost.length, work: restoredWork(control), paused, secrets, written
+      entries, lost: lost.length, work, paused, secrets, written
     }
   } finally {
     await wal.close()

@@ -18,8 +18,8 @@ export interface Restored {
   readonly stateHash: string
   readonly entries: number
   readonly lost: number
-  /** Roles and jobs that start with the agent or, if `paused`, would have. */
-  readonly work: { readonly roles: readonly string[], readonly jobs: readonly string[] }
+  /** Roles and jobs that start with the agent or, if `paused`, would have; and roles whose nodes are all gone. */
+  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>>
   readonly paused: boolean
   readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
   readonly written: ForcedEntry
@@ -82,7 +82,8 @@ export function showRestored (context: Context, kind: string, restored: Restored
         ['excluded', `${lost} old nodes; they can join again with an empty data directory`],
         ['directory', dataDir],
         ...secretRows(secrets),
-        [paused ? 'paused' : 'starts', workText(work)]
+        [paused ? 'paused' : 'starts', workText(work)],
+        ...placelessRows(work)
       ])
   })
   if (context.output.form !== 'table') return
@@ -91,6 +92,8 @@ export function showRestored (context: Context, kind: string, restored: Restored
   explainRevoked(context, written.revoked, dataDir)
   if (secrets.unreadable.length > 0)
     context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')
+  if (work.rolesWithoutNode.length > 0)
+    context.progress.hint('then give each role that runs nowhere a node; it keeps its settings: hivemind node add NODE --role ROLE')
   if (work.roles.length + work.jobs.length === 0) return
   context.progress.hint(paused
     ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
@@ -102,6 +105,9 @@ function secretRows ({ readable, unreadable }: Restored['secrets']): ReadonlyArr
   if (readable + unreadable.length === 0) return []
   return [['secrets', unreadable.length === 0 ? `${readable} readable` : `unreadable: ${unreadable.join(', ')}`]]
 }
+
+const placelessRows = ({ rolesWithoutNode: roles }: Restored['work']): ReadonlyArray<readonly [string, string]> =>
+  roles.length === 0 ? [] : [['nowhere', `roles ${roles.join(', ')}: they were enabled for nodes that are gone`]]
 
 function workText ({ roles, jobs }: Restored['work']): string {
   const list = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what} ${names.join(', ')}`]
