@@ -23,6 +23,13 @@ export function resourceIn (type: string, body: unknown): WrittenResource | null
 export const isObject = ({ kind, name }: Pick<WrittenResource, 'kind' | 'name'>, object: string): boolean =>
   name === object || `${kind}/${name}` === object
 
+/** KIND:NAME, or KIND:NAME@NODE. */
+const WHOLE_NAME = /^(?:person|token|account|role|node):[^\s@]+(?:@[^\s@]+)?$/
+
+/** Whether a search finds an actor: by any part of it, but `person:ann` is not `person:anna`. */
+export const isActor = (actor: string, wanted: string): boolean => actor.includes(wanted) &&
+  (!WHOLE_NAME.test(wanted) || actor.split(' ').some(one => one === wanted || one.startsWith(`${wanted}@`)))
+
 /** All texts in a JSON value. */
 export function textsIn (value: unknown, found: string[] = []): string[] {
   if (typeof value === 'string') found.push(value)

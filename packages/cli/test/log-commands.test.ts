@@ -85,7 +85,7 @@ t.test('log search filters by time, actor and object, also with an agent that ha
   const items = [
     row(1, { at: '2026-01-01T00:00:00.000Z', actor: 'person:ann', payload: { member: '12D3Koob' } }),
     row(2, { actor: 'person:ann', payload: { member: '12D3Koob' } }),
-    row(3, { actor: 'person:otto', payload: { member: '12D3Koob' } }),
+    row(3, { actor: 'person:anna@b', reason: 'moved', payload: { member: '12D3Koob' } }),
     row(4, { actor: 'person:ann', payload: { member: '12D3Kooc' } })
   ]
   const answers: Answers = {
@@ -98,7 +98,11 @@ t.test('log search filters by time, actor and object, also with an agent that ha
     return JSON.parse(out).items.map(({ index }: { index: number }) => index).join()
   }
   t.equal(await found(), '2,3,4')
-  t.equal(await found('--actor', 'ann'), '2,4')
+  for (const [actor, indexes] of Object.entries({
+    ann: '2,3,4', 'person:': '2,3,4', '@b': '3', 'person:ann': '2,4', 'person:anna': '3', 'person:anna@b': '3'
+  })) t.equal(await found('--actor', actor), indexes, actor)
+  const { out } = await withAgent(t, answers, ['log', 'search', '--since', '2026-01-02T00:00:00Z'])
+  t.match(out, /person:anna@b .*\(reason: moved\)/)
   t.equal(await found('--actor', 'person:ann', '--object', 'b'), '2', 'a node is found by its name')
   t.equal(await found('-n', '1'), '4')
   t.equal(await found('--until', '2026-01-02T00:00:01Z'), '')

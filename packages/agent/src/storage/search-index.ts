@@ -6,7 +6,7 @@
  * removal names only an ID; its name comes from removal-names.ts, or else from the earlier entries of the resource.
  */
 import { crc32 } from 'node:zlib'
-import { isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api'
+import { isActor, isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api'
 import { type Index, index as toIndex } from '@hivemind/base'
 import type { Control } from '@hivemind/control'
 import type { BlockSummary, Db, ResourceName } from '@hivemind/db'
@@ -29,7 +29,7 @@ export interface SearchIndexNeeds {
 }
 
 export interface Search {
-  /** A part of the actor. */
+  /** As for `isActor`. */
   readonly actor: string
   /** Empty for any. */
   readonly object: string
@@ -152,10 +152,10 @@ function summaryOf (entries: readonly Entry[]): BlockSummary {
 
 function mayMatch ({ actors, texts }: BlockSummary, { actor, object, ids }: Search): boolean {
   const hasObject = object === '' || texts === null || [object, ...ids].some(text => texts.includes(crc32(text)))
-  return hasObject && actors.some(one => one.includes(actor))
+  return hasObject && actors.some(one => isActor(one, actor))
 }
 
 function matches ({ actor, texts, resource }: Entry, { actor: part, object, ids }: Search): boolean {
   if (resource !== null && object !== '' && isObject(resource, object)) ids.add(resource.id)
-  return actor.includes(part) && (object === '' || texts.some(text => text === object || ids.has(text)))
+  return isActor(actor, part) && (object === '' || texts.some(text => text === object || ids.has(text)))
 }

@@ -57,6 +57,11 @@ t.test('an old log gets an index, in pages of any size', async t => {
       await find(searchIndex, { ...paging, actor: 'person:ann' }),
       `${END} /, 4000 user/ada, 1024 user/ada, 5 user/ada`
     )
+    t.equal(
+      await find(searchIndex, { ...paging, actor: 'role:accounts', object: 'user/ada', from: 3000 }),
+      '4000 user/ada'
+    )
+    t.equal(await find(searchIndex, { ...paging, actor: 'role:account' }), '')
     t.equal(await find(searchIndex, { ...paging, actor: 'ann', object: 'left' }), '')
   }
 })

@@ -19,7 +19,7 @@ export const logQuery = z.strictObject({
 })
 
 export const searchQuery = z.strictObject({
-  actor: z.string().max(256).optional().meta({ description: 'A part of the actor.' }),
+  actor: z.string().max(256).optional().meta({ description: 'KIND:NAME, or another part of the actor.' }),
   object: z.string().max(256).optional().meta({ description: 'A name or an ID; for a resource also KIND/NAME.' }),
   ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the page before.' }),
   from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),

@@ -1,5 +1,5 @@
 /** `hivemind log search`. */
-import { type Client, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
+import { type Client, isActor, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
 import { EXIT, HivemindError, parseDuration } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
@@ -15,7 +15,8 @@ export const logSearch = defineCommand({
   name: 'log search',
   about: 'Find entries of the log by time, by who wrote them, and by what they are about.',
   details: 'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is one such as person:ann, ' +
-    'or a part of it. An object is the name or ID of a node, a resource, a role or anything else. Entries come from ' +
+    'which finds only that name, or any other part, such as ann or @px-1. ' +
+    'An object is the name or ID of a node, a resource, a role or anything else. Entries come from ' +
     'the disk of this agent. Refused calls and uses of secrets are in the audit log of each node instead.',
   examples: [
     'hivemind log search --since 2h', 'hivemind log search --actor person:ann --since 7d',
@@ -116,7 +117,7 @@ async function scan (context: Context, { from, through, actor, object, number, i
       const resource = resourceIn(row.type, row.payload)
       if (resource !== null && isObject(resource, object)) names?.add(resource.id)
       const isAbout = names === null || textsIn(row.payload).some(text => names.has(text))
-      if (isAbout && isInTime(row) && (row.actor ?? '').includes(actor)) found.push(row)
+      if (isAbout && isInTime(row) && isActor(row.actor ?? '', actor)) found.push(row)
       if (found.length > number) found.shift()
     }
     if (items.length === 0) break
@@ -133,8 +134,9 @@ async function namesOf (client: Client, object: string): Promise<Set<string>> {
   return new Set([object, ...[...nodes, ...resources.filter(one => isObject(one, object))].map(({ id }) => id)])
 }
 
-/** What a role wrote is shown by its own type, with the name of its resource. */
-function headOf ({ actor, type, payload, object }: Match): string {
+/** What a role wrote is shown by its own type, with the name of its resource. The reason is never cut off. */
+function headOf ({ actor, type, payload, object, reason }: Match): string {
   const written = type === 'role-wrote' ? String(Object(Object(payload).fact).type) : type
-  return [actor ?? '-', written, ...object === undefined ? [] : [object]].join('  ')
+  const why = reason ? [`(reason: ${reason})`] : []
+  return [actor ?? '-', written, ...object === undefined ? [] : [object], ...why].join('  ')
 }
