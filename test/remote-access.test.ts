@@ -87,7 +87,7 @@ t.before(async () => {
 })
 
 t.test('a context and a token make commands work without an agent', async t => {
-  t.match(await as('otto', ['status']), { code: 3, stderr: /HIVE_AGENT_UNREACHABLE/ })
+  t.match(await as('otto', ['status']), { code: 3, stderr: /HIVE_AGENT_UNREACHABLE[\s\S]*is on another machine/ })
   expectOk(await as('otto', ['context', 'add', 'prod', link]))
   t.match(await as('otto', ['status']), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED[\s\S]*hivemind auth login/ })
   const token = await admin('access-token', 'create', 'otto-laptop', '--permission', 'operator')
@@ -206,6 +206,8 @@ t.test('refused calls are in the audit log, and changes are found by who made th
   const audited = readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8').trim().split('\n')
   t.ok(audited.map(line => JSON.parse(line)).some(({ actor, object, code, from }) =>
     actor === 'token:otto-laptop' && object === 'config-set' && code === 'HIVE_API_FORBIDDEN' && from === '127.0.0.1'))
+  t.match(audited.join('\n'), /"actor":"token:expired".*HIVE_API_UNAUTHENTICATED/)
+  t.notMatch(audited.join('\n'), /"actor":"token:revoked"/, 'its secret cannot be checked any more')
   const { items } = JSON.parse(await admin('log', 'search', '--actor', 'person:ann', '--object', 'b', '-o', 'json'))
   t.match(items, [{ type: 'member-tagged' }])
 })
@@ -218,7 +220,7 @@ t.test('a token that is revoked ends at once, also on an open connection', async
   t.teardown(() => client.close())
   for (let calls = 0; calls < 40; calls++) await client.status() // It has upgraded to NDJSON RPC by then.
   await admin('access-token', 'revoke', 'short')
-  await t.rejects(client.status(), { code: 'HIVE_API_UNAUTHENTICATED' })
+  await t.rejects(client.status(), { code: 'HIVE_API_UNAUTHENTICATED', message: /unknown, revoked or expired/ })
 })
 
 t.test('a restore ends all tokens and login links, and says how an admin gets in', async t => {

@@ -188,6 +188,28 @@ t.test('the audit log has who asked for a change, and who was refused, without t
   t.notMatch(text(), /hunter2|PRIVATE KEY/)
 })
 
+t.test('audit records name the object, and refusals say what would help', async t => {
+  for (const words of [
+    ['add', 'ok.test', '--to', 'web'],
+    ['remove', 'ok.test']
+  ])
+    await by('operator', 'a', ['route', ...words])
+  const removal = { role: 'nginx', ask: 'route-remove', input: { route: 'ok.test' } }
+  await t.rejects(cluster.as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
+  const audited = async (node: NodeName, object: string): Promise<unknown> => await until(object, async () =>
+    readFileSync(join(fleet.agent(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`))
+  for (const object of ['nginx route-add ok.test', 'nginx route-remove ok.test', 'accounts user-add ada',
+    'role-ask nginx route-remove']) await audited('a', object)
+  await audited('b', 'certificates certificate-import shop.test')
+  await t.rejects(
+    cluster.as('admin at b').askRole({ role: 'package-server', ask: 'package-add', on: 'a', input: {} }),
+    {
+      message: /must be a voter; a answered/,
+      details: { hint: /^No token permits this/ }
+    }
+  )
+})
+
 t.test('an operator gets by a resource or a key no more than by a command', async t => {
   const [operator, admin] = [cluster.as('operator at a'), cluster.as('admin at a')]
   const pool = { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 }

@@ -57,7 +57,7 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
   ['no holder', answers({ holdingCount: 0 }), /holders +0 reachable/, 1],
   ['an unreachable holder', answers({ holding: [...WELL.holding, AWAY] }), /unreachable: c/, 0],
   ['a crash loop', answers({ here: LOOPS }),
-    /crashes +4; the last: it ended with code 1; last output: oh/, 1],
+    /crashes +4; the last: it ended with code 1; last output: oh[\s\S]*hivemind role logs pages/, 1],
   ['a crash loop on the holder', {
     ...answers({ here: null }), 'role-nodes': () => ({ items: [{ node: 'b', here: LOOPS }] })
   }, /crashes +on b: 4; the last/, 1],

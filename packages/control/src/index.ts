@@ -6,6 +6,7 @@ export {
   authorityOf,
   endOfToken,
   findLogin,
+  hasProof,
   includesPermission,
   PERMISSIONS,
   PERSON_KIND,

@@ -77,7 +77,7 @@ const writes: Asks = {
       const hosts = [...new Set(names.map(parseHost))]
       return describeWritten(await create(hosts, {}, context), context)
     },
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ names }) => names.join() }
   ),
   'certificate-renew': defineAsk(
     z.strictObject({ certificate }),
@@ -87,7 +87,7 @@ const writes: Asks = {
       if (!context.config.agreed) throw new Error(AGREE)
       return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
     },
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ certificate }) => certificate }
   ),
   'certificate-import': defineAsk(
     z.strictObject({
@@ -95,7 +95,7 @@ const writes: Asks = {
       key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
     }),
     async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context),
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ file, key = '' }) => nameIn(`${file}\n${key}`) }
   ),
   'certificate-remove': defineAsk(
     z.strictObject({ certificate }),
@@ -107,8 +107,15 @@ const writes: Asks = {
       await remove(found, context)
       return { name: found.name, state: 'removed' }
     },
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ certificate }) => certificate }
   )
+}
+
+/** The host that an import is named after; empty for a file that it will refuse. */
+function nameIn (text: string): string {
+  try {
+    return readCertificateFile(text, Date.now()).names.find(one => nameProblem(one) === null) ?? ''
+  } catch { return '' }
 }
 
 /** An imported certificate replaces the one for the same name. */

@@ -62,7 +62,7 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
     if (problem !== null) throw new Error(problem)
     const row = await context.resources.create(ADDRESSES.name, name || ip.replaceAll(':', '-'), { definition })
     return { name: row.name, address: `${ip}/${prefix}`, state: 'added' }
-  }, { needs: 'operator', dryRun: true }),
+  }, { needs: 'operator', dryRun: true, audit: ({ name, address }) => name ?? address }),
   'address-move': defineAsk(z.strictObject({
     name, to: z.string().min(1).max(128).describe('Node that gets it.')
   }), async ({ name, to }, context) => {
@@ -78,14 +78,14 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
     if (address.holder !== moveTo)
       await context.resources.change({ id: row.id }, ({ definition }) => ({ definition: { ...definition, moveTo } }))
     return { name: address.name, node: target.name, state: address.holder === moveTo ? 'held' : 'moving' }
-  }, { needs: 'operator', dryRun: true }),
+  }, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
   'address-remove': defineAsk(z.strictObject({ name }), async ({ name: text }, context) => {
     await context.refresh()
     const { name } = context.view.invalid.find(({ name }) => name === text) ?? find(text, context).row
     const present = await context.resources.find(ADDRESSES.name, name)
     if (present !== null) await context.resources.remove(present)
     return { name, state: 'removed' }
-  }, { needs: 'operator', dryRun: true }),
+  }, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
   'address-list': defineAsk(z.strictObject({}), async (_, context) => {
     const { addresses, invalid } = context.view
     return [

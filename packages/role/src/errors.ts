@@ -72,7 +72,8 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_ELSEWHERE: {
     about: 'The role does not work on this node now.',
-    hint: 'Find its holders: hivemind role list. Commands and requests choose one with --on NODE.',
+    hint: 'Find its holders: hivemind role list. Commands and requests choose one with --on NODE. ' +
+      'If it fails or crashes on a holder, see why: hivemind problems',
     exit: 5, status: 404, changed: 'no', retry: 'yes'
   },
   HIVE_ROLE_FACTS: {

@@ -55,7 +55,8 @@ export class AuditLog {
   }
 
   record (record: AuditRecord): void {
-    if (!this.#rate.take(record.actor === NOBODY ? NOBODY : '', performance.now())) {
+    const isStranger = record.actor === NOBODY || record.code === 'HIVE_API_UNAUTHENTICATED'
+    if (!this.#rate.take(isStranger ? NOBODY : '', performance.now())) {
       this.#omitted++
       return
     }

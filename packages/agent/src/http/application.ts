@@ -97,9 +97,9 @@ function application (log: Log, audit: HttpChoices['audit']): FastifyInstance {
   const sendError = (error: unknown, request: FastifyRequest, reply: FastifyReply): void => {
     const details = detailsOf(error)
     if (details.code === 'HIVE_API_INTERNAL') log.error({ req: request.id, err: error }, 'api call failed')
-    const { caller, id, raw: { socket }, routeOptions } = request
+    const { caller, id, params, raw: { socket }, routeOptions } = request
     const { route } = routeOptions.config ?? {}
-    auditError(audit, details, { caller, request: id, route, address: socket.remoteAddress })
+    auditError(audit, details, { caller, request: id, route, params, address: socket.remoteAddress })
     void reply.code(details.status).type('application/problem+json').send(problemOf(details, request.id))
   }
   const app = fastify({

@@ -7,7 +7,7 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { readAccessToken } from '@hivemind/api'
 import { parsePeerAddress } from '@hivemind/base'
-import { authorityOf, type Control, type Member, type Permission } from '@hivemind/control'
+import { authorityOf, type Control, hasProof, type Member, type Permission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor } from '../account.ts'
 import { isWithin, networksOf } from './https/settings.ts'
@@ -27,6 +27,8 @@ export interface Caller {
   readonly token: string
   /** Set for a caller whom an access token permits: what is needed to check it again. */
   readonly shown?: { readonly token: string, readonly address: string | undefined }
+  /** Set for a caller who showed a token that is not valid: `token:NAME` if its secret is right, or else `nobody`. */
+  readonly rejected?: string
   /** Set for a caller on this machine who has the rights of the agent's account. */
   readonly isLocal?: true
   /** Set for a caller whose network may read metrics and health without a token. */
@@ -39,7 +41,6 @@ declare module 'fastify' {
 
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
 const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
-const MONITOR: Caller = { ...ANONYMOUS, name: 'monitor', monitors: true }
 const BEARER: Caller = { name: 'tcp', actor: 'token:tcp', permission: 'admin', token: '', isLocal: true }
 
 export interface AuthenticationNeeds {
@@ -73,8 +74,9 @@ export function callerResolver (
     if (transport === 'tcp' && expected !== null && timingSafeEqual(digest(shown), expected)) return BEARER
     const { remoteAddress } = request.socket
     const holder = tokenHolder(shown, control(), now(), remoteAddress)
-    if (holder !== ANONYMOUS) uses.note(shown, holder.actor)
-    return holder === ANONYMOUS && transport === 'https' && isMonitor(remoteAddress) ? MONITOR : holder
+    if (holder.permission !== null) uses.note(shown, holder.actor)
+    const monitors = holder.permission === null && transport === 'https' && isMonitor(remoteAddress)
+    return monitors ? { ...holder, name: 'monitor', monitors } : holder
   }
 }
 
@@ -86,9 +88,13 @@ export function callerResolver (
 export function tokenHolder (
   shown: string, control: Pick<Control, 'resources' | 'keys'>, now: number, address: string | undefined
 ): Caller {
+  if (shown === '') return ANONYMOUS
   const token = readAccessToken(shown)
   const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
-  if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) return ANONYMOUS
+  if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) {
+    const isGenuine = token !== null && hasProof(control, token.name, token.hash)
+    return { ...ANONYMOUS, rejected: isGenuine ? `token:${token.name}` : ANONYMOUS.actor }
+  }
   const { actor, permission } = found
   return { actor, permission, name: actor, token: shown, shown: { token: shown, address } }
 }

@@ -29,7 +29,10 @@ export function authorise (app: FastifyInstance): void {
 export function checkAccess (caller: Caller, route: RouteName | undefined): void {
   if (caller.monitors === true && MONITORED.has(route)) return
   const needed = route === undefined ? 'viewer' : permissionOf(route)
-  if (needed !== 'none') requirePermission(caller, needed, route ?? 'this path')
+  if (needed === 'none') return
+  // Only the holder of a role knows what an ask needs, and a viewer's never gets there.
+  const what = route === 'role-ask' ? 'each command of a role that changes something' : route ?? 'this path'
+  requirePermission(caller, needed, what, route === 'role-ask' ? `${needed} or more` : needed)
 }
 
 /** Operators write resources and tasks, but not those for admins. @throws {HivemindError} HIVE_API_FORBIDDEN */
@@ -47,12 +50,15 @@ export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'nod
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
-export function requirePermission ({ permission, actor }: Caller, needed: Permission, what: string): void {
+export function requirePermission (
+  { permission, actor, rejected, shown }: Caller, needed: Permission, what: string, neededText: string = needed
+): void {
   if (permission !== null && includesPermission(permission, needed)) return
-  throw new HivemindError(permission === null
-    ? errorOf(
-        'HIVE_API_UNAUTHENTICATED',
-        'the call bears no valid token; expected the header authorization: Bearer TOKEN'
-      )
-    : errorOf('HIVE_API_FORBIDDEN', `${actor} has the permission ${permission}, and ${what} needs ${needed}`))
+  if (permission !== null) {
+    const message = `${actor} has the permission ${permission}, and ${what} needs ${neededText}`
+    throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message))
+  }
+  throw new HivemindError(errorOf('HIVE_API_UNAUTHENTICATED', (rejected ?? shown) === undefined
+    ? 'the call bears no valid token; expected the header authorization: Bearer TOKEN'
+    : 'the token is unknown, revoked or expired, or is not valid from this address'))
 }

@@ -149,7 +149,8 @@ class RpcConnection {
       const details = detailsOf(error)
       if (details.code === 'HIVE_API_INTERNAL') this.#needs.service.log.error({ req, err: error }, 'api call failed')
       const { remoteAddress: address } = this.#socket as Partial<Socket>
-      auditError(this.#needs.audit, details, { caller, request: req, route: name ?? undefined, address })
+      const call = { caller, request: req, route: name ?? undefined, params: line.params, address }
+      auditError(this.#needs.audit, details, call)
       status = details.status
       outcome = `"problem":${JSON.stringify(problemOf(details, req))}`
     }

@@ -9,6 +9,8 @@ const REFUSED: ReadonlySet<string> = new Set(['HIVE_API_UNAUTHENTICATED', 'HIVE_
 export interface RefusedCall {
   readonly caller: Caller
   readonly route: string | undefined
+  /** Those of the path, as the caller sent them. */
+  readonly params: unknown
   readonly request: string
   /** Undefined on the unix socket. */
   readonly address: string | undefined
@@ -16,7 +18,16 @@ export interface RefusedCall {
 
 export function auditError (
   audit: Pick<AuditLog, 'record'> | undefined, { code }: Pick<ErrorDetails, 'code'>,
-  { caller: { actor }, route = 'none', request, address = 'the socket' }: RefusedCall
+  { caller, route = 'none', params, request, address: from = 'the socket' }: RefusedCall
 ): void {
-  if (REFUSED.has(code)) audit?.record({ event: 'call-refused', actor, from: address, object: route, code, request })
+  if (!REFUSED.has(code)) return
+  const actor = caller.rejected ?? caller.actor
+  audit?.record({ event: 'call-refused', actor, from, object: objectOf(route, params), code, request })
+}
+
+/** The route, and for a request to a role also its role and ask. */
+function objectOf (route: string, params: unknown): string {
+  if (route !== 'role-ask' && route !== 'role-look') return route
+  const { name, ask } = Object(params) as Partial<Record<string, unknown>>
+  return [route, ...[name, ask].filter(one => typeof one === 'string').map(one => one.slice(0, 64))].join(' ')
 }

@@ -1,11 +1,17 @@
-/** Explains why an agent is unreachable, by its data directory. */
+/** Explains why an agent is unreachable, by its data directory or its context. */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { type AgentLocation, isLocal } from './discovery.ts'
 
-/** Replace HIVE_AGENT_UNREACHABLE when the agent runs, but is on standby or waits for its address. */
+/** Replace HIVE_AGENT_UNREACHABLE when the agent runs, but is on standby or waits for its address, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_AGENT_UNREACHABLE' || !isLocal(location)) return error
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_AGENT_UNREACHABLE') return error
+  if (location.context !== undefined) {
+    const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
+      'and that its HTTPS port can be reached. Other contexts: hivemind context list'
+    return new HivemindError({ ...error.details, hint }, { cause: error })
+  }
+  if (!isLocal(location)) return error
   const { lastError, runningPid, waitingPid } = await import('./data-directory.ts')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {

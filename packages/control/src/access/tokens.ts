@@ -107,6 +107,10 @@ export function readAccessToken ({ definition }: Pick<Resource, 'definition'>): 
   return { hash, permission, owner, expiresAt: expiresAt as number, from: networks }
 }
 
+/** Whether a token exists and has this hash of its proof, although it may not be valid. */
+export const hasProof = (control: Registry, name: string, hash: string): boolean =>
+  found(control, TOKEN_KIND, name)?.definition['hash'] === hash
+
 /**
  * Check a token. A person has the permission of the token, and at most that of the person.
  *

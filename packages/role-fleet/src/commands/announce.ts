@@ -24,9 +24,10 @@ const announceInput = z.strictObject({
 
 export const announceAsks = ({ needs: { now } }: FleetHolder): FleetAsks => ({
   'scale-announce': defineAsk(announceInput, async (input, context) => await announce(input, now(), context),
-    { needs: 'operator', dryRun: true }),
+    { needs: 'operator', dryRun: true, audit: ({ pool, name }) => `${pool} ${name}` }),
   'scale-withdraw': defineAsk(z.strictObject({ pool: poolName, name: what }), async ({ pool, name }, context) =>
-    await withdraw(pool, name, context), { needs: 'operator', dryRun: true }),
+    await withdraw(pool, name, context),
+  { needs: 'operator', dryRun: true, audit: ({ pool, name }) => `${pool} ${name}` }),
   'scale-announcements': defineAsk(z.strictObject({}), (_input, { view }) =>
     view.pools.flatMap(pool => pool.announcements.map(one => rowOf(pool, one, view, now()))), { fromLog: true })
 })

@@ -37,12 +37,12 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
       const fleet = holder.require()
       return await fleet.inTurn(async () => await createMachine(fleet, pool, context))
     },
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }
   ),
   delete: defineAsk(
     z.strictObject({ machine: z.string().describe('Name of the machine.') }),
     async ({ machine }, context) => await retireMachine(machine, holder.needs.now(), context),
-    { needs: 'operator', dryRun: true }
+    { needs: 'operator', dryRun: true, audit: ({ machine }) => machine }
   )
 })
 

@@ -34,12 +34,12 @@ const ORDERED = ['provider', 'region', 'size', 'image'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // Whoever chooses the image of a machine runs code on a member of the cluster.
-  'pool-add': defineAsk(addInput, addPool, { needs: 'admin', dryRun: true }),
+  'pool-add': defineAsk(addInput, addPool, { needs: 'admin', dryRun: true, audit: ({ name }) => name }),
   'pool-change': defineAsk(changeInput, changePool, {
-    needs: 'operator', dryRun: true,
+    needs: 'operator', dryRun: true, audit: ({ name }) => name,
     stricter: { needs: 'admin', about: 'with a provider or an image', when: one => 'provider' in one || 'image' in one }
   }),
-  'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true }),
+  'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
   'pool-list': defineAsk(z.strictObject({}), (_input, context: CommandContext) => [
     ...context.view.pools.map(pool => describe(pool, context)),
     ...context.view.invalid.map(({ name, problem }) => ({ name, state: `invalid: ${problem}` }))

@@ -46,9 +46,10 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
   'scale-simulate': defineAsk(simulationInput, simulateChanged, { fromLog: true }),
   'scale-pause': defineAsk(z.strictObject({
     pool: poolName, reason: z.string().min(1).max(200).default('by an operator').describe('Shown in the status.')
-  }), async ({ pool, reason }, context) => await setPaused(pool, reason, context), { needs: 'operator', dryRun: true }),
+  }), async ({ pool, reason }, context) => await setPaused(pool, reason, context),
+  { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
   'scale-resume': defineAsk(z.strictObject({ pool: poolName }), async ({ pool }, context) =>
-    await setPaused(pool, '', context), { needs: 'operator', dryRun: true }),
+    await setPaused(pool, '', context), { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }),
   'scale-budget': defineAsk(z.strictObject({}), (_input, context) => listBudgets(context, holder.needs.now()),
     { fromLog: true })
 })

@@ -43,7 +43,7 @@ export const liftAsks: RouteAsks = {
     await resources.change({ id }, ({ definition }) =>
       ({ definition: { ...definition, limitsLiftedUntil, limitsLiftedFor: reason } }))
     return { name, rate, until: limitsLiftedUntil, reason }
-  }, { needs: 'operator', dryRun: true })
+  }, { needs: 'operator', dryRun: true, audit: ({ route }) => route })
 }
 
 export const liftCommands: Readonly<Record<string, CommandInput>> = {

@@ -27,7 +27,7 @@ export const purgeAsks = (proxy: WebProxy): RouteAsks => ({
       ...purged, balancers: [...answered].sort(),
       missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
     }
-  }, { needs: 'operator', dryRun: true })
+  }, { needs: 'operator', dryRun: true, audit: ({ match }) => match })
 })
 
 const hasPath = (route: Route, host: string, path: string): boolean =>

@@ -101,7 +101,7 @@ function writes (proxy: WebProxy): RouteAsks {
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
-    }, { needs: 'operator', dryRun: true }),
+    }, { needs: 'operator', dryRun: true, audit: ({ match }) => match }),
     'route-change': defineAsk(z.strictObject({
       route, to: to.optional(), ...options.shape
     }), async ({ route: text, to, ...rest }, context) => {
@@ -114,12 +114,12 @@ function writes (proxy: WebProxy): RouteAsks {
         return { definition: { ...definition, ...fields } }
       })
       return { ...describe(changed, proxy, context), removed }
-    }, { needs: 'operator', dryRun: true }),
+    }, { needs: 'operator', dryRun: true, audit: ({ route }) => route }),
     'route-remove': defineAsk(z.strictObject({ route }), async ({ route: text }, context) => {
       const row = await findRow(text, context)
       await context.resources.remove(row)
       return { name: row.name, state: 'removed' }
-    }, { needs: 'operator', dryRun: true })
+    }, { needs: 'operator', dryRun: true, audit: ({ route }) => route })
   }
 }
 

@@ -54,15 +54,20 @@ export function permissionOf (
 
 const WHO = { viewer: 'a viewer', operator: 'an operator', admin: 'an admin' } as const
 
+const ROOT = 'root on the node that answers'
+
+/** Whether the message of a refusal says that no token would do. */
+export const demandsRoot = (message: string): boolean => message.includes(` needs ${ROOT}`)
+
 /** @returns whom the ask needs, if the caller is not enough; null if it is */
 export function missingRight (
   { needs, ownNode = false }: Pick<AskPermission, 'needs' | 'ownNode'>,
   { permission, isLocal = false, isVoter = false }: Asker
 ): string | null {
   if (isLocal && (ownNode || isVoter)) return null
-  if (needs === 'root') return `root on the node that answers${ownNode ? '' : ', which must be a voter'}`
+  if (needs === 'root') return `${ROOT}${ownNode ? '' : ', which must be a voter'}`
   if (PERMISSIONS.indexOf(permission) >= PERMISSIONS.indexOf(needs)) return null
-  return `${WHO[needs]}${ownNode ? ', or root on the node that answers' : ''}`
+  return `${WHO[needs]}${ownNode ? `, or ${ROOT}` : ''}`
 }
 
 /** What is wrong with a declaration; null for nothing. A misspelled right must not leave an ask open. */

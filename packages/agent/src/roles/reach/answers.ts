@@ -1,7 +1,8 @@
 /** Answers of the roles that work on this node, to its own callers and to those of other agents. */
 import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
 import {
-  type Asker, type AskTerms, END_STREAM, type LogPosition, NEXT_VALUES, PERMISSIONS, roleErrorOf, type StreamPage
+  type Asker, type AskTerms, demandsRoot, END_STREAM, type LogPosition, NEXT_VALUES, PERMISSIONS, roleErrorOf,
+  type StreamPage
 } from '@hivemind/role/protocol'
 import type { AuditLog } from '../../audit/audit-log.ts'
 import type { CallHandler } from '../../calls/peer-calls.ts'
@@ -109,9 +110,18 @@ export const answerAsks = (
     if (denial === null) throw error
     const object = `${request.role.slice(0, 64)} ${request.ask}`
     guard.audit.record({ event: 'role-refused', ...callerIn(author), object, code: denial.code })
-    throw new HivemindError(denial, { cause: error })
+    throw new HivemindError(explained(denial, request.role, guard.nameOf(self)), { cause: error })
   }
 }
+
+/** The caller may not have chosen the node that refuses, and signing in does not make anybody root there. */
+const explained = (denial: ErrorDetails, role: string, node: string): ErrorDetails => ({
+  ...denial, message: `${denial.message}; ${node} answered`,
+  ...demandsRoot(denial.message) && {
+    hint: 'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
+      `so. To give a node the role: hivemind node add NODE --role ${role}`
+  }
+})
 
 /**
  * What the caller is told when it may not send an ask; null for other errors. With HIVE_WRITE_DENIED, its node has a

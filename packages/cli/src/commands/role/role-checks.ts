@@ -16,7 +16,7 @@ const RECONCILE_WARNING_MS = 60_000
 export const roleChecks = (role: Role, examined: Examined, status: Status, holder: RoleNode | null): Check[] =>
   [
     ...codeChecks(role, examined), ...kindChecks(role), ...holderChecks(role), degradedCheck(role, status),
-    ...holder === null ? processChecks(role) : holderProcessChecks(holder)
+    ...holder === null ? processChecks(role) : holderProcessChecks(role, holder)
   ].map(row => check('local', row))
 
 const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
@@ -86,19 +86,19 @@ function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, 
 }
 
 /** Whether the role behaves as declared without a quorum. */
-function degradedCheck ({ degraded, here }: Role, status: Status): Row {
+function degradedCheck ({ name, degraded, here }: Role, status: Status): Row {
   const declared = degraded === 'stop' ? 'stops without a quorum' : 'continues without a quorum'
   if (!status.degraded || here === null) return ['degraded', 'ok', declared]
   const works = here.state === 'ready' || here.state === 'working'
   const kept = degraded === 'stop' ? !works : here.state !== 'suspended'
-  const remedy = 'Check its process with: hivemind role show NAME. The agent kills it if it does not react.'
+  const remedy = `The agent kills it if it does not react. Check its process with: hivemind role show ${name}`
   return ['degraded', kept ? 'ok' : 'failing', `${declared}; there is no quorum, and it is ${here.state}`, remedy]
 }
 
-function holderProcessChecks ({ node, here, problem }: RoleNode): Row[] {
+function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Row[] {
   if (here === null)
     return [['here', 'failing', `on ${node}: ${problem ?? 'it does not run'}`, `Run hivemind doctor on ${node}.`]]
-  return processChecks({ here }).map(([name, verdict, found, ...rest]) => [
+  return processChecks({ ...role, here }).map(([name, verdict, found, ...rest]) => [
     name,
     verdict,
     `on ${node}: ${found}`,
@@ -107,7 +107,7 @@ function holderProcessChecks ({ node, here, problem }: RoleNode): Row[] {
 }
 
 /** The process on one node. */
-function processChecks ({ here }: Pick<Role, 'here'>): Row[] {
+function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): Row[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
   const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
   const bad = state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
@@ -126,7 +126,7 @@ function processChecks ({ here }: Pick<Role, 'here'>): Row[] {
       crashes === 0
         ? 'none recently'
         : `${crashes}; the last: ${lastEnd}${words.length === 0 ? '' : `; last output: ${words.at(-1)}`}`,
-      'Its last output is in hivemind role show NAME, all output in agent.log.'
+      `All its output is in agent.log. For the last lines: hivemind role logs ${name}`
     ],
     [
       'memory', rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok', formatSize(rssBytes),

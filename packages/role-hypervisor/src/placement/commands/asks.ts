@@ -10,3 +10,6 @@ export type Commands = Readonly<Record<string, CommandInput>>
 
 /** Options of an ask that writes. The role works only on voters, and on nodes that an admin trusts with guests. */
 export const WRITE = { needs: 'operator', ownNode: true, dryRun: true } as const
+/** The same for an ask about one object, and about several guests, which the audit log names. */
+export const WRITE_ONE = { ...WRITE, audit: ({ name }: { readonly name: string }) => name }
+export const WRITE_GUESTS = { ...WRITE, audit: ({ names }: { readonly names: readonly string[] }) => names.join() }

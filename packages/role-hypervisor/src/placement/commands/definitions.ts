@@ -8,7 +8,7 @@ import { resourceProblem } from '../checks/resources.ts'
 import { expectVm, findVms, guestName, guestNames, rowsOf, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE } from './asks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
   definitionOptionStyles,
   definitionOptions,
@@ -67,7 +67,7 @@ export const definitionAsks: Asks = {
     const removed = describeRemoved(expectVm(before), expectVm(row))
     return { name, state: 'changed', note: noteOf(before, options.image, context.view), removed }
   }, {
-    ...WRITE,
+    ...WRITE_ONE,
     stricter: {
       needs: 'admin', about: 'with a command, an environment or user data',
       when: input => 'command' in input || 'environment' in input || 'user-data' in input
@@ -87,7 +87,7 @@ export const definitionAsks: Asks = {
         note: !installed || host === undefined ? '' : `its disks are kept on ${host.name} for ${days} days`
       }
     })
-  }, WRITE)
+  }, WRITE_GUESTS)
 }
 
 export const definitionCommands: Commands = {

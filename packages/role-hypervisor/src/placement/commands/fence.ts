@@ -20,7 +20,7 @@ export const fenceAsks: Asks = {
     if (!context.dryRun) await confirmFence(ordered, reason, context)
     const note = 'guests with --when-lost restart and a shared storage start elsewhere'
     return { node: host.name, state: 'fenced', note }
-  }, WRITE)
+  }, { ...WRITE, audit: ({ node }) => node })
 }
 
 export const fenceCommands: Commands = {

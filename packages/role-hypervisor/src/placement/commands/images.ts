@@ -7,7 +7,7 @@ import * as z from 'zod'
 import { IMAGE_KIND, type Image, imageFields } from '../../shared/image.ts'
 import { guestsOf, replacementProblem, useProblem } from '../checks/images.ts'
 import type { PlacementView } from '../view.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE } from './asks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
 
 const name = z.string().min(1).max(63).describe('Name of the image.')
 
@@ -64,7 +64,7 @@ export const imageAsks: Asks = {
       if (row !== undefined) await resources.change(row, { definition })
     }
     return describe(find(name, context.view), context)
-  }, { needs: 'admin', ownNode: true }),
+  }, { needs: 'admin', ownNode: true, audit: ({ name }) => name }),
   'image-list': defineAsk(z.strictObject({}), (_, context) =>
     context.view.images.map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
   { fromLog: true }),
@@ -77,7 +77,7 @@ export const imageAsks: Asks = {
     const row = context.view.rows.get(id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }
-  }, WRITE)
+  }, WRITE_ONE)
 }
 
 export const imageCommands: Commands = {

@@ -6,7 +6,7 @@ import { NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts
 import { addressOf, numberOf, parseSubnet } from '../../shared/subnet.ts'
 import { checkNetwork, guestsIn, subnetText } from '../checks/networks.ts'
 import type { PlacementView } from '../view.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE } from './asks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
 
 const name = z.string().min(1).max(63).describe('Name of the network.')
 
@@ -71,7 +71,7 @@ export const networkAsks: Asks = {
     const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
     if (typeof network === 'string') throw new Error(network)
     return describe(network, context.view)
-  }, WRITE),
+  }, WRITE_ONE),
   'network-list': defineAsk(z.strictObject({}), (_, context) => {
     const { view } = context
     return view.networks.map(network => describe(network, view)).sort((one, other) => one.name < other.name ? -1 : 1)
@@ -96,7 +96,7 @@ export const networkAsks: Asks = {
     const row = context.view.rows.get(network.id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }
-  }, WRITE)
+  }, WRITE_ONE)
 }
 
 const byName = (one: { readonly name: string }, other: { readonly name: string }): number =>

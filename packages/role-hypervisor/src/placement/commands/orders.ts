@@ -12,7 +12,7 @@ import { awaitGuests, describeProgress, type Progress } from '../orders/progress
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
-import { type Asks, type Commands, type PlacementAsk, type PlacementAskContext, WRITE } from './asks.ts'
+import { type Asks, type Commands, type PlacementAsk, type PlacementAskContext, WRITE_GUESTS } from './asks.ts'
 
 const waitOptions = {
   detach: z.boolean().default(false).describe('Give the order, and do not wait for its result.'),
@@ -54,7 +54,7 @@ function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string
 
 const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
   defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context: PlacementAskContext) =>
-    carryOut(input, context, prepare), WRITE)
+    carryOut(input, context, prepare), WRITE_GUESTS)
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
@@ -75,14 +75,15 @@ export const orderAsks: Asks = {
   'vm-migrate': defineAsk(z.strictObject({
     names: guestNames, to: z.string().min(1).max(128).optional().describe('Next node; by default the best one.'),
     ...waitOptions
-  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))), WRITE),
+  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))),
+  WRITE_GUESTS),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
   }), ({ name, ...input }, context) => carryOut(input, context, (_, vms) => {
     checkConfirmed(vms, name, 'provision')
     return provision
-  }), WRITE),
+  }), WRITE_GUESTS),
   'vm-deprovision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
@@ -90,7 +91,7 @@ export const orderAsks: Asks = {
     for (const vm of vms) if (vm.installed && vm.parent !== '') expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision
-  }), WRITE)
+  }), WRITE_GUESTS)
 }
 
 const progress = { arguments: ['names'], columns: ['message'] }

@@ -36,7 +36,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
     ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
     problems: refused.sort((one, other) => one.line - other.line).slice(0, REFUSED_MAX)
   }
-}, { needs: 'operator', ownNode: true, dryRun: true })
+}, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
 
 /** A user that somebody else changes at the same time is refused, and taken by the next import. */
 function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {

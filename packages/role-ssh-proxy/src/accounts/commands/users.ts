@@ -57,7 +57,9 @@ function removedBy ({ groups, keys }: Partial<UserDefinition>, user: User): read
 }
 
 /** The role works only on voters, and on nodes that an admin trusts with users. */
-const WRITE = { needs: 'operator', ownNode: true, dryRun: true } as const
+const WRITE = {
+  needs: 'operator', ownNode: true, dryRun: true, audit: ({ name }: { readonly name: string }) => name
+} as const
 
 export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-import': importAsk,
