@@ -87,7 +87,7 @@ t.before(async () => {
 })
 
 t.test('a context and a token make commands work without an agent', async t => {
-  t.match(await as('otto', ['status']), { code: 3, stderr: /HIVE_AGENT_UNREACHABLE[\s\S]*is on another machine/ })
+  t.match(await as('otto', ['status']), { code: 3, stderr: /HIVE_AGENT_UNREACHABLE/ })
   expectOk(await as('otto', ['context', 'add', 'prod', link]))
   t.match(await as('otto', ['status']), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED[\s\S]*hivemind auth login/ })
   const token = await admin('access-token', 'create', 'otto-laptop', '--permission', 'operator')
@@ -265,6 +265,7 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
     fleet.run('b', ['role', 'ask', 'safe', 'open', '--on', 'b'], { env: { HIVEMIND_TOKEN: token } })
   expectOk(await ask())
   await fleet.kill('b')
+  t.match(await withToken('late', token, 'status'), { code: 3, stderr: /the context b is on another machine/ })
   await admin('access-token', 'revoke', 'late')
   await fleet.kill('a')
   await fleet.start('b')

@@ -144,6 +144,7 @@ t.test('a node of the first release is answered as before', { skip: old === null
   const { code, stderr } = await cluster.run('a', ['role', 'ask', 'plain', 'name'])
   t.equal(code, 5)
   t.match(stderr, /HIVE_ROLE_ELSEWHERE: old runs release 0\.1\.0[\s\S]*hint +Find its holders: hivemind role list/)
+  t.match(stderr, /see why: hivemind problems\n/)
   const later = write('later', EVERY, 'reconcile () {}')
   const selecting = await cluster.run('a', ['role', 'enable', later, '-l', 'zone=ams'])
   t.match(selecting.stderr, /HIVE_NOT_FOUND: no node has the tags/)
