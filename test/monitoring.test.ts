@@ -142,7 +142,8 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
     { labels: { __meta_hivemind_health: 'unknown' } }
   ])
   const { remedy } = await problem('no-holder')
-  await ran(remedy.replace(/.*: hivemind /, '').replace('NODE', 'b'))
+  const words = remedy.replace(/.*: hivemind /, '').replace('NODE', 'b').split(' ')
+  t.match(await fleet.run('a', words), { stdout: /added fault-finder to b/ }, 'it then waits for the doomed process')
   await until('a holder', async () => !(await problemsAt('b')).some(({ type }) => type === 'no-holder'))
   await alert('HivemindVoterDown')
   t.notOk((await prometheus.alerts()).some(({ alertname }) => alertname === 'HivemindNoQuorum'))
