@@ -50,8 +50,9 @@ export const listRoleNodes: Handler<'role-nodes'> = async call => {
         )
   const rows: RoleNode[] = []
   for await (const { node: id, part, error } of answers) {
-    const { programs = [], ...status } = part ?? {}
-    const row = { node: nameOf(call, id), here: part == null ? null : hereOf(status as LocalRoleStatus), programs }
+    const { programs, ...status } = part ?? {}
+    const here = part == null ? null : hereOf(status as LocalRoleStatus)
+    const row = { node: nameOf(call, id), here, ...programs !== undefined && { programs } }
     rows.push(error === undefined ? row : { ...row, problem: error.message })
   }
   return list(call, 'RoleNodeList', rows.sort(byNode))
