@@ -236,7 +236,7 @@ step('roles that release 0.1.1 has enabled report their problems and metrics', a
   await until('the problem', async () =>
     /route\/empty.test.*no-instance/.test(await hivemind('new', 'c', ['problems']))
   )
-  t.match(await fleet.agent('a').client.call('metrics'), /^hivemind_nginx_requests_total\{route="plain.test"\} [1-9]/m)
+  t.match(await fleet.agent('a').client.call('metrics'), /^hivemind_nginx_requests_total\{route="shop.test"\} [1-9]/m)
   await hivemind('new', 'a', ['route', 'remove', 'empty.test'])
 })
 
