@@ -38,7 +38,9 @@ async function dieWhileJoining (name: string, secret: string): Promise<readonly 
   ]
   const result = await run(command, undefined, { env: { NODE_OPTIONS: `--import ${hook}` } })
   if (result.code === 0) throw new Error(`${name} joined, although it should have died`)
-  await until(`${name} to be unreachable`, async () => (await members()).includes(`${name} unreachable`))
+  // The list of members says so as soon as this agent has lost it, and a replacement needs the decision in the log.
+  await until(`${name} to be declared unreachable`, async () =>
+    (await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure?.returned === null)
   return command
 }
 
