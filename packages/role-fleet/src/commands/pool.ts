@@ -33,7 +33,7 @@ const LOCAL = { region: 'here', size: 'process', image: 'installed' }
 const ORDERED = ['provider', 'region', 'size', 'image'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
-  // Whoever chooses the image of a machine runs code on a member of the cluster.
+  // The image of a machine is code that runs on a node of the cluster.
   'pool-add': defineAsk(addInput, addPool, { needs: 'admin', dryRun: true, audit: ({ name }) => name }),
   'pool-change': defineAsk(changeInput, changePool, {
     needs: 'operator', dryRun: true, audit: ({ name }) => name,
