@@ -101,7 +101,7 @@ export class Agent {
     this.#secrets = new SecretService({ ...needs, directory, calls })
     this.#monitor = new Monitor({
       ...needs, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
-      node: () => this.#node
+      node: () => this.#node, wal
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({ ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db } })

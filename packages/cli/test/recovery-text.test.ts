@@ -8,12 +8,12 @@ const plan = {
 const hash = '1f0c8a2b44d09e17ffff'
 
 t.test('the next step after a plan applies it to the same sources', async t => {
-  const found = { hash, plan, directories: { A: '/a', B: '/b' } }
+  const found = { hash, plan, directories: { A: '/a', B: '/b' }, survey: null }
   t.equal(nextStep(found, ['/a', '/b']), 'next: hivemind recover apply /a /b --plan 1f0c8a2b44d09e17 --reason "..."')
 })
 
 t.test('the next step on another node does not name directories of this one', async t => {
-  const found = { hash, plan, directories: { A: '/a' } }
+  const found = { hash, plan, directories: { A: '/a' }, survey: null }
   const step = nextStep(found, ['/a', 'b.report.json'])
   t.match(step, /^next, on b: copy a\.report\.json .* recover apply DATA_DIR a\.report\.json --plan 1f0c8a2b44d09e17/)
   t.notMatch(step, '/a ')

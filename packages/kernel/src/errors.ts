@@ -92,7 +92,7 @@ export const errors = defineErrors({
   },
   HIVE_EPOCH_STALE: {
     about: 'The node returned with the state of an earlier epoch.',
-    hint: 'Move its data directory away, then join again: hivemind join <peer> --token <token>. With members.stale=rejoin, nodes that are not voters do this automatically.',
+    hint: 'Run hivemind agent start --peer ADDRESS with the address of a voter: the node moves its log to archive/ and joins again. With members.stale=rejoin, nodes that are not voters do this automatically.',
     exit: 79,
     status: 409,
     changed: 'no',

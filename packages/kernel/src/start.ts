@@ -250,6 +250,7 @@ const emptyPeers = (startIndex: Index) => ({
   evictionNotice: null,
   voterReports: new Map(),
   lineageClaimedBy: null,
+  otherLineages: new Map<NodeId, number>(),
   vouchedPeers: new Set<NodeId>(),
   doubtedPeers: new Set<NodeId>(),
   foreignNodes: new Set<NodeId>(),

@@ -274,6 +274,8 @@ export interface Kernel {
   readonly refusedFrames: Record<string, number>
   /** Highest lineage (recovery generation) that an admitted peer has mentioned. */
   highestLineage: number
+  /** Members whose last frame had another lineage than this node had then. */
+  readonly otherLineages: Map<NodeId, number>
   /** The first member that is no Raft peer and mentioned a later lineage; a second one must confirm it. */
   lineageClaimedBy: NodeId | null
   /** What each peer had on disk, as far as its messages prove it. */

@@ -25,7 +25,7 @@ import { advance, idleTicks } from './next-deadline.ts'
 import { isInRaftLog } from './replication/applied-configuration.ts'
 import { stepRaft } from './replication/consensus.ts'
 import {
-  answerLeaderQuery, handleHelloReply, handleLeaderReply, helloTick, leaderQueryTick
+  answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick
 } from './replication/leader-discovery.ts'
 import {
   followTick, handlePullEnd, handlePulledEntries, handleUpstreamStatus, installState, isFetching, notePullProgress
@@ -75,7 +75,7 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
       return handleClosed(kernel, input.peer, effects)
     case 'gone':
       return handleUnreachable(kernel, input.peer, effects)
-    case 'vouched': return void kernel.vouchedPeers.add(input.peer)
+    case 'vouched': return handleVouched(kernel, input.peer, effects)
     case 'request':
       return submitRequest(kernel, { type: 'client', id: input.id }, input.deadlineTicks, input.request, effects)
     case 'join-asked':

@@ -16,13 +16,13 @@ import { joinFrame } from './token-signature.ts'
 
 const TIMEOUT_MS = 5_000
 
-/** The preflight only sends requests. */
-const NO_HANDLERS: NetEvents = {
+/** For a program that only sends requests. */
+export const NO_HANDLERS: NetEvents = {
   onFrame () {},
   onOpened () {},
   onClosed () {},
   onGone () {},
-  async onJoinRequest () { throw new Error('a preflight accepts no join requests') },
+  async onJoinRequest () { throw new Error('this program accepts no join requests') },
   async onPull () {},
   async onCall () {},
   onLog () {}

@@ -10,6 +10,7 @@ import { isUnreachable } from '@hivemind/control'
 import { factsOf, isReplica, type StoredContents } from '@hivemind/feed'
 import { clusterStatus, degradedReason, isDegraded, type Kernel } from '@hivemind/kernel'
 import type { ClusterProblem, ClusterProblems, RoleMetrics } from '@hivemind/role/protocol'
+import type { Wal } from '@hivemind/wal'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { HttpsView } from '../http/https/port.ts'
 import type { LocalNode } from '../http/local-node.ts'
@@ -20,11 +21,13 @@ import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { nodeFindings, processFindings } from './node-findings.ts'
+import { DroppedEntries, oldLogFindings } from './recovery-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
 
 export interface MonitorNeeds {
   readonly kernel: Kernel
+  readonly wal: Wal
   readonly runtime: Pick<Runtime, 'feed' | 'wallClock'>
   readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly log: Pick<Logger, 'warn'>
@@ -52,12 +55,14 @@ export class Monitor {
   readonly #needs: MonitorNeeds
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
+  readonly #dropped: DroppedEntries
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
   #timer: NodeJS.Timeout | null = null
 
   constructor (needs: MonitorNeeds) {
     this.#needs = needs
+    this.#dropped = new DroppedEntries(needs)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     needs.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
     needs.calls.handle('metrics', async function * () {
@@ -139,7 +144,7 @@ export class Monitor {
       role: '', type: 'no-quorum', object: 'cluster', severity: 'critical', cause: degradedReason(kernel),
       remedy: 'Start the voters that are down: hivemind cp peers. If they are lost for good: hivemind recover plan'
     }]
-    const findings = [...noQuorum, ...this.knowsAll ? clusterFindings(kernel.control) : []]
+    const findings = [...noQuorum, ...oldLogFindings(kernel), ...this.knowsAll ? clusterFindings(kernel.control) : []]
     return this.#ofCluster.update(findings, performance.now(), runtime.wallClock.now())
   }
 
@@ -150,7 +155,7 @@ export class Monitor {
       const { diskFull } = node().agentStatus()
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel),
-        ...await roleReports()?.findings() ?? []
+        ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       await this.#publish()

@@ -12,6 +12,7 @@ import { errorOf } from '../errors.ts'
 import { clearQuarantine } from '../membership/quarantine.ts'
 import { VERSION } from '../version.ts'
 import { type ForcedEntry, forceConfiguration } from './forced-configuration.ts'
+import { type Survey, surveyMembers } from './member-survey.ts'
 import { readReport } from './report-file.ts'
 import { accessRevocations, joinRevocations } from './revocations.ts'
 import { openSurvivor, type Survivor } from './survivor.ts'
@@ -21,6 +22,14 @@ export interface NamedPlan {
   readonly hash: string
   readonly plan: RecoveryPlan
   readonly directories: Readonly<Record<string, string>>
+}
+
+/** What the operator reads. The hash does not cover these parts, since running nodes change. */
+export interface ShownPlan extends NamedPlan {
+  /** Null when all sources are reports: without a data directory there is no identity to ask with. */
+  readonly survey: Survey | null
+  /** Where the others find the node that continues, and whether they know it as a voter. */
+  readonly peer: { readonly address: string, readonly wasVoter: boolean }
 }
 
 export interface Applied {
@@ -37,8 +46,17 @@ const PREFIX_MIN = 12
 /** @param sources - data directories of stopped agents, and report files from other nodes */
 export async function planFromSources (
   sources: readonly string[], progress: (step: string) => void
-): Promise<NamedPlan> {
-  return await withSurvivors(sources, progress, async (survivors, reports) => planOf(reports, survivors))
+): Promise<ShownPlan> {
+  return await withSurvivors(sources, progress, async (survivors, reports) => {
+    const found = planOf(reports, survivors)
+    const { id } = found.plan.survivor
+    const report = reports.find(one => one.id === id)
+    const asker = survivors.find(({ identity }) => identity.id === id) ?? survivors[0]
+    if (asker !== undefined) progress('asking the other members how much of the log they have')
+    const survey = asker === undefined ? null : await surveyMembers(asker, found.plan)
+    const peer = { address: report?.addresses[0] ?? 'ADDRESS', wasVoter: report?.voters.includes(id) === true }
+    return { ...found, survey, peer }
+  })
 }
 
 /** Report what the disk of one stopped agent holds. */

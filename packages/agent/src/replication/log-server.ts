@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import { type Index, LIMITS, type Term, index as toIndex, term as toTerm } from '@hivemind/base'
+import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'
 import type { BulkWriter } from '@hivemind/net'
@@ -33,6 +34,7 @@ export interface LogServerNeeds {
   readonly db: Db
   readonly clusterStatus: () => ClusterStatus
   readonly applied: () => Index
+  readonly history: () => Pick<Control, 'lineage' | 'epochs'>
   /** Resolves when an entry after `after` is applied, when the signal aborts, or after `ms`. */
   readonly waitForEntries: (after: Index, ms: number, signal: AbortSignal) => Promise<void>
 }
@@ -63,6 +65,8 @@ async function validateRequest (
       code: 'HIVE_JOIN_WRONG_CLUSTER',
       message: `this is cluster ${cluster?.id}, not ${stamp.cluster}`
     }
+  const fork = forkError(needs.history(), stamp, after)
+  if (fork !== null) return fork
   if (after > needs.applied())
     return {
       type: 'refused',
@@ -78,6 +82,22 @@ async function validateRequest (
     code: 'HIVE_PULL_DIVERGED',
     message: `the logs differ at or before entry ${after}: hash chain ${yours} on your node, ${ours} on this one`
   }
+}
+
+/**
+ * Hash chains show a fork only where this log has the peer's last entry. A recovery shows it also where the peer's log
+ * is longer, or ends before the first entry here: a snapshot would replace its entries without a trace.
+ */
+function forkError (
+  { lineage, epochs }: ReturnType<LogServerNeeds['history']>, stamp: PullMessage['stamp'], after: Index
+): PullFrame | null {
+  if (stamp.lineage === lineage) return null
+  if (stamp.lineage > lineage)
+    return { type: 'refused', code: 'HIVE_PULL_ORDER', message: 'this node has the log from before a recovery' }
+  const next = epochs.find(({ epoch }) => epoch > stamp.epoch) ?? epochs.at(-1)
+  if (next === undefined || after < next.index) return null
+  const message = `epoch ${next.epoch} began at entry ${next.index}, and your node has other entries through ${after}`
+  return { type: 'refused', code: 'HIVE_PULL_DIVERGED', message }
 }
 
 /** Send the start frame, and a snapshot when it helps. @returns index after which entries follow */

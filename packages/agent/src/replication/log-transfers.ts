@@ -8,7 +8,7 @@ import type { Logger } from '../logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
 import { EntryFrames } from './entry-frames.ts'
 import { LogClient, type LogClientNeeds } from './log-client.ts'
-import { serveLog } from './log-server.ts'
+import { type LogServerNeeds, serveLog } from './log-server.ts'
 
 export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
   readonly net: () => Net
@@ -16,6 +16,7 @@ export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
   readonly log: Logger
   readonly appliedIndex: AppliedIndex
   readonly clusterStatus: () => ClusterStatus
+  readonly history: LogServerNeeds['history']
 }
 
 export class LogTransfers {
@@ -56,12 +57,12 @@ export class LogTransfers {
 
   async serve (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void> {
     const message = decodePull(frame)
-    const { wal, db, log, clusterStatus, appliedIndex } = this.#needs
+    const { wal, db, log, clusterStatus, history, appliedIndex } = this.#needs
     log.debug({ from, after: message.after, through: message.through }, 'a peer follows the log through this node')
     this.#streams.add(stream)
     try {
       await serveLog({
-        wal, db, clusterStatus, frames: this.#frames, applied: () => appliedIndex.value,
+        wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
         waitForEntries: async (after, ms, signal) => { await appliedIndex.waitFor(toIndex(after + 1), ms, signal) }
       }, message, stream)
     } finally {

@@ -80,7 +80,7 @@ export class Runtime {
     this.transfers = new LogTransfers({
       wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
       appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(needs.kernel),
-      stamp: () => stamp(needs.kernel), feed: input => this.feed(input)
+      stamp: () => stamp(needs.kernel), feed: input => this.feed(input), history: () => needs.kernel.control
     })
     this.net = needs.makeNet(this.#netEvents())
   }

@@ -1,10 +1,10 @@
 /** The log server sends only applied entries, in order, as fast as the client reads. Uses a real log and database. */
-import { clusterId, epoch, index, TIMES } from '@hivemind/base'
+import { clusterId, epoch, index, TIMES, wallMs } from '@hivemind/base'
 import type { ClusterStatus, PullFrame, PullMessage } from '@hivemind/kernel'
 import { decodePullFrame } from '@hivemind/wire'
 import t from 'tap'
 import { EntryFrames } from '../../src/replication/entry-frames.ts'
-import { serveLog, untilHeartbeatMs } from '../../src/replication/log-server.ts'
+import { type LogServerNeeds, serveLog, untilHeartbeatMs } from '../../src/replication/log-server.ts'
 import { append, eventEntries } from '../fixtures/disk.ts'
 import { CLUSTER, NO_CHAIN, newSource, type Source, saveState, stateAt, streamed } from '../fixtures/log-transfer.ts'
 
@@ -15,12 +15,14 @@ const asks = (over: Partial<PullMessage> = {}): PullMessage => ({
 
 /** Decoded frames of one transfer, which the reader ends. */
 async function * frames (
-  { wal, db, waiters }: Source, message: PullMessage, gone = new AbortController()
+  { wal, db, waiters }: Source, message: PullMessage, gone = new AbortController(),
+  history: ReturnType<LogServerNeeds['history']> = { lineage: 0, epochs: [] }
 ): AsyncGenerator<PullFrame, void, void> {
   const cluster = { id: CLUSTER, name: 'lab' }
   const bearing = () => ({ cluster, leader: null, epoch: epoch(1), degraded: true }) as ClusterStatus
   const stream = streamed(gone.signal, stream => serveLog({
     wal, db, clusterStatus: bearing, frames: new EntryFrames(wal), applied: () => waiters.value,
+    history: () => history,
     waitForEntries: async (after, ms, signal) => { await waiters.waitFor(index(after + 1), ms, signal) }
   }, message, stream))
   for await (const bytes of stream) yield decodePullFrame(bytes)
@@ -107,4 +109,19 @@ t.test('an invalid request gets an error and nothing else', async t => {
   t.match(await all(source, asks({ stamp })), [{ type: 'refused', code: 'HIVE_JOIN_WRONG_CLUSTER' }])
   t.match(await all(source, asks({ after: index(6) })), [{ type: 'refused', code: 'HIVE_PULL_ORDER' }])
   t.match(await all(source, asks({ after: index(3) })), [{ type: 'refused', code: 'HIVE_PULL_DIVERGED' }])
+})
+
+t.test('a peer whose log goes on beyond a recovery is told that it differs, however long it is', async t => {
+  const source = await newSource(t, 10)
+  const began = (number: number, at: number) =>
+    ({ epoch: epoch(number), index: index(at), at: wallMs(1), reason: '', actor: '' })
+  const answer = async (after: number, lineage: number): Promise<string | undefined> => {
+    const message = asks({ after: index(after), stamp: { cluster: CLUSTER, lineage, epoch: epoch(1) } })
+    for await (const frame of frames(source, message, undefined, { lineage: 7, epochs: [began(1, 1), began(2, 8)] }))
+      return frame.type === 'refused' ? frame.code : frame.type
+    return undefined
+  }
+  t.equal(await answer(500, 0), 'HIVE_PULL_DIVERGED')
+  t.equal(await answer(0, 0), 'start', 'a log that ends before the recovery continues')
+  t.equal(await answer(0, 9), 'HIVE_PULL_ORDER', 'a peer of a later recovery gets nothing of the old log')
 })

@@ -152,6 +152,19 @@ export function addPeers (dataDir: string, added: readonly string[]): void {
   writePrivately(file(dataDir, 'agent.json'), `${JSON.stringify(changed, null, 2)}\n`)
 }
 
+/**
+ * Let a stopped agent whose log is of an earlier epoch join again. It moves that log to `archive/` when it starts
+ * (agent/src/membership/rejoin.ts).
+ *
+ * @returns the directory of the archive; null when the agent ended for another reason
+ */
+export function rejoinIfStale (dataDir: string, peers: readonly string[]): string | null {
+  if (lastError(dataDir)?.code !== 'HIVE_EPOCH_STALE' || !wasMember(dataDir)) return null
+  const archive = `archive/${new Date().toISOString().replace(/[^0-9TZ]/g, '')}`
+  writePrivately(file(dataDir, 'rejoin.json'), `${JSON.stringify({ peers, archive, moved: false })}\n`)
+  return join(dataDir, archive)
+}
+
 /** The error that ended the agent's last run, or null. */
 export function lastError (dataDir: string): ErrorDetails | null {
   try {

@@ -1,8 +1,8 @@
 /**
  * Eviction: how this agent learns that it is not a member any more, whose message counts, and how it stops (fencing).
  *
- * Pure. The applied log always counts. A message counts from a voter, or from two other members that agree: a single
- * non-voter may be wrong or lie, and must not be able to stop others.
+ * Pure. The applied log always counts. A message counts from a voter, from a member that an operator vouches for, or
+ * from two other members that agree: a single non-voter may be wrong or lie, and must not be able to stop others.
  */
 
 import type { ErrorDetails, NodeId } from '@hivemind/base'
@@ -21,7 +21,7 @@ import { admittedPeers } from './peers.ts'
  */
 export function isEvictionTrusted (kernel: Kernel, from: NodeId, code: string, effects: Effects): boolean {
   const { control, evictionNotice } = kernel
-  if (appliedVoters(control).includes(from)) return true
+  if (appliedVoters(control).includes(from) || kernel.vouchedPeers.has(from)) return true
   if (evictionNotice?.code === code) return evictionNotice.from !== from
   kernel.evictionNotice = { from, code }
   const name = control.members.get(from)?.name
@@ -85,10 +85,15 @@ function rejoinAddresses (kernel: Kernel): readonly string[] {
   return stalePolicy(kernel.control) === 'stop' || isInRaftLog(kernel) ? [] : memberAddresses(kernel)
 }
 
-/** Addresses of the other members, voters first. */
+/** Whether a member has the log of a recovery that this node lacks, as far as it says. */
+export const isRecovered = ({ otherLineages, control }: Kernel, id: NodeId): boolean =>
+  (otherLineages.get(id) ?? 0) > control.lineage
+
+/** Addresses of the other members: first those that continue after a recovery, then the voters. */
 export function memberAddresses (kernel: Kernel): readonly string[] {
   const { control } = kernel
-  const votes = ({ id }: Peer): number => control.voters.includes(id) ? 0 : 1
+  const votes = ({ id }: Peer): number =>
+    isRecovered(kernel, id) || kernel.vouchedPeers.has(id) ? 0 : control.voters.includes(id) ? 1 : 2
   const peers = [...admittedPeers(kernel)].sort((one, other) => votes(one) - votes(other))
   return peers.flatMap(({ addresses }) => addresses).slice(0, REJOIN_ADDRESSES_MAX)
 }
@@ -98,7 +103,7 @@ export function fenceIfSuperseded (
   kernel: Kernel, from: NodeId, { code, message }: ErrorDetails, effects: Effects
 ): void {
   if (code !== 'HIVE_PULL_DIVERGED' || kernel.highestLineage <= kernel.control.lineage) return
-  if (!isEvictionTrusted(kernel, from, code, effects)) return
+  if (!isEvictionTrusted(kernel, from, 'HIVE_EPOCH_STALE', effects)) return
   const why = `the cluster was recovered without this node and has another log now: ${message}`
   fence(kernel, errorOf('HIVE_EPOCH_STALE', why), effects)
 }

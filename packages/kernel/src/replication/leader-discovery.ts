@@ -9,7 +9,7 @@ import { leaderOf, status as raftStatus } from '@hivemind/raft'
 import { type Effects, note, type Peer } from '../effect.ts'
 import { reportForeignNode } from '../join/join-admission.ts'
 import { stopIfCloned } from '../membership/advertised-addresses.ts'
-import { fence, isEvictionTrusted, mayHaveOldEpoch } from '../membership/eviction.ts'
+import { fence, isEvictionTrusted, isRecovered, mayHaveOldEpoch } from '../membership/eviction.ts'
 import { isAdmitted, stamp } from '../membership/peer-authorization.ts'
 import { admittedPeers } from '../membership/peers.ts'
 import { isReportBelieved, queryVoters, recordVoterReport, type VoterReport } from '../membership/raft-peers.ts'
@@ -83,6 +83,17 @@ function helloDisconnectedVoters (kernel: Kernel, effects: Effects): void {
     if (address === undefined || kernel.open.has(id) || !kernel.control.voters.includes(id)) continue
     sendHello(kernel, address, effects)
   }
+}
+
+/**
+ * An operator vouches for a member. After a recovery it may not know this node, and then sends it nothing: only the
+ * answer to a greeting tells.
+ */
+export function handleVouched (kernel: Kernel, peer: NodeId, effects: Effects): void {
+  kernel.vouchedPeers.add(peer)
+  const address = admittedPeers(kernel).find(({ id }) => id === peer)?.addresses[0]
+  if (kernel.phase === 'member' && address !== undefined && !isRecovered(kernel, peer))
+    sendHello(kernel, address, effects)
 }
 
 function sendHello (kernel: Kernel, address: string, effects: Effects): void {

@@ -27,7 +27,10 @@ export interface LineageProbe { readonly from: NodeId, readonly lineage: number,
 /** Every frame has the sender's generation, also those that are rejected. */
 export function checkLineage (kernel: Kernel, from: NodeId, stamp: Stamp, effects: Effects): void {
   const { control } = kernel
-  if (stamp.lineage <= control.lineage || stamp.cluster !== control.cluster?.id || !isAdmitted(kernel, from)) return
+  if (stamp.lineage === control.lineage) return void kernel.otherLineages.delete(from)
+  if (stamp.cluster !== control.cluster?.id || !isAdmitted(kernel, from)) return
+  kernel.otherLineages.set(from, stamp.lineage)
+  if (stamp.lineage < control.lineage) return
   kernel.highestLineage = Math.max(kernel.highestLineage, stamp.lineage)
   if (kernel.mode !== 'raft' || kernel.pull !== null || kernel.tick < kernel.lineageTrustedAt) return
   if (!isLineageBelieved(kernel, from, effects)) return

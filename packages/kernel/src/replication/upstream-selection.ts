@@ -4,8 +4,10 @@
  * Pure. Voters first, chosen by rendezvous hash, which also gives the replacement of a failed one (docs/membership.md).
  */
 import { fingerprint, type NodeId, type Ticks, ticks } from '@hivemind/base'
+import { isRecovered } from '../membership/eviction.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
+import { isDegraded } from './known-leader.ts'
 
 /** Do not use an upstream member again for this long after it failed. */
 export const BACKOFF_TICKS = 50
@@ -22,7 +24,11 @@ export function chooseUpstream (kernel: Kernel): NodeId | null {
   const avoid = kernel.phase === 'joining' ? kernel.joining?.plan.avoid ?? [] : []
   const usable = [...kernel.open].filter(id => kernel.tick >= (kernel.backoffUntil.get(id) ?? 0) && !avoid.includes(id))
   if (kernel.suspended !== null) return usable.find(id => id === kernel.suspended?.from) ?? null
-  const preferred = usable.filter(id => knownVoters(kernel).includes(id))
+  // Members that a recovery left behind would follow each other for ever.
+  const recovered = isDegraded(kernel) ? usable.filter(id => isRecovered(kernel, id)) : []
+  const believed = recovered.filter(id => kernel.vouchedPeers.has(id) || knownVoters(kernel).includes(id))
+  const voters = believed.length > 0 ? believed : usable.filter(id => knownVoters(kernel).includes(id))
+  const preferred = voters.length > 0 ? voters : recovered
   return upstreamOf(kernel.self, preferred.length > 0 ? preferred : usable)
 }
 

@@ -7,6 +7,7 @@ import {
   assertNotRemoved,
   changeAddresses,
   readSettings,
+  rejoinIfStale,
   runningPid
 } from '../../agent/data-directory.ts'
 import { waitUntilAnswering } from '../../agent/first-start.ts'
@@ -31,7 +32,8 @@ export const agentStart = defineCommand({
       kind: 'text', value: 'ADDR', repeats: ',',
       about: 'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
         'moved or were replaced. You vouch for these members: without a leader, this node believes what they say ' +
-        'about the cluster. Also for a running agent.'
+        'about the cluster. Also for a running agent. One that ended with HIVE_EPOCH_STALE archives its log, and ' +
+        'joins again through them.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent answers.' }
   },
@@ -43,6 +45,10 @@ export const agentStart = defineCommand({
     if (listen !== undefined || advertise !== undefined)
       await moveAgent(dataDir, addressSettings({ listen, advertise }), running)
     if (peer !== undefined) addPeers(dataDir, checkedAddresses(peer, '--peer'))
+    const archive =
+      peer === undefined || running !== null ? null : rejoinIfStale(dataDir, checkedAddresses(peer, '--peer'))
+    if (archive !== null)
+      context.progress.hint(`${name} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
     const pid = running ?? (await startAndWait(context, dataDir, wait))
     context.output.show({
       kind: 'AgentStarted',

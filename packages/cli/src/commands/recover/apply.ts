@@ -73,8 +73,8 @@ export const recoverApply = defineCommand({
           `${written.epoch}  txid ${written.txid}`
     })
     if (context.output.form !== 'table') return EXIT.ok
-    context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, with --peer ` +
-      `and the address of ${survivor}`)
+    context.progress.hint(`next: hivemind agent start --data-dir ${directory}; then the other survivors, and each ` +
+      `node that the plan or hivemind status names, with --peer and the address of ${survivor}`)
     explainRevoked(context, written?.revoked ?? 0, directory)
     return EXIT.ok
   }

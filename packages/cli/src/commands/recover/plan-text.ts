@@ -43,13 +43,21 @@ export interface NamedPlan {
   readonly hash: string
   readonly plan: Plan
   readonly directories: Readonly<Record<string, string>>
+  /** What the members without a report have answered; null when they could not be asked. */
+  readonly survey: {
+    readonly longer: ReadonlyArray<Named & { readonly lastIndex: number }>
+    readonly running: readonly string[]
+    readonly unreached: readonly string[]
+  } | null
+  readonly peer: { readonly address: string, readonly wasVoter: boolean }
 }
 
 /** Number of entries to show of a list. The JSON output has all of them. */
 const SHOWN = 8
 
 /** The whole plan. */
-export function planText ({ hash, plan }: NamedPlan, style: Style): string {
+export function planText (found: NamedPlan, style: Style): string {
+  const { hash, plan } = found
   const { survivor, epoch, maybeLost } = plan
   const nextOf = (id: string): string => id === survivor.id ? 'votes immediately' : 'votes when it has caught up'
   return [
@@ -59,11 +67,11 @@ export function planText ({ hash, plan }: NamedPlan, style: Style): string {
       ['epoch', `${epoch.from} -> ${epoch.to}`],
       ['voters', plan.voters.map(({ id, name }) => `${name} (${nextOf(id)})`).join(', ')],
       ['excluded', list(plan.lost.map(({ name, id }) => `${name} (${id})`))],
-      ['others', othersText(plan)]
+      ['others', othersText(found)]
     ]),
     '',
     paint(style, 'bold', 'Possible data loss'),
-    ...lossLines(plan).map(line => `  ${line}`),
+    ...[...surveyLines(found), ...lossLines(plan)].map(line => `  ${line}`),
     '',
     paint(style, maybeLost.possible ? 'yellow' : 'green', maybeLost.possible
       ? 'Stop here if any excluded node may still be running.'
@@ -74,10 +82,14 @@ export function planText ({ hash, plan }: NamedPlan, style: Style): string {
 
 /** The command that applies the plan. Only the node that continues can run it, on its own data directory. */
 export function nextStep (
-  { hash, plan: { survivor, voters }, directories }: NamedPlan,
+  { hash, plan: { survivor, voters }, directories, survey }: Omit<NamedPlan, 'peer'>,
   sources: readonly string[]
 ): string {
   const options = `--plan ${hash.slice(0, 16)} --reason "..."`
+  const [longest] = survey?.longer ?? []
+  if (longest !== undefined)
+    return `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To give up ` +
+      `its entries instead, run on ${survivor.name}: hivemind recover apply ${sources.join(' ')} ${options}`
   if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${sources.join(' ')} ${options}`
   const reports = voters.filter(({ id }) => id !== survivor.id).map(({ name }) => `${name}.report.json`)
   const copied = reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, ` +
@@ -85,8 +97,31 @@ export function nextStep (
   return `next, on ${survivor.name}: ${copied}hivemind recover apply ${['DATA_DIR', ...reports].join(' ')} ${options}`
 }
 
-const othersText = ({ others }: Plan): string =>
-  others.length === 0 ? '-' : `${list(others.map(({ name }) => name))}: they follow the new voters while they run`
+function othersText ({ plan: { others, survivor }, peer }: NamedPlan): string {
+  if (others.length === 0) return '-'
+  const how = peer.wasVoter
+    ? 'they follow the new voters while they run'
+    : `they do not know ${survivor.name} as a voter; when it runs, run on each: hivemind agent start --peer ${peer.address}`
+  return `${list(others.map(({ name }) => name))}: ${how}`
+}
+
+/** What the members without a report have, or may have, beyond the log that continues. */
+function surveyLines ({ plan: { survivor, others, maybeLost }, survey }: NamedPlan): string[] {
+  const { longer = [], running = [], unreached = others.map(({ name }) => name) } = survey ?? {}
+  const unknown = maybeLost.possible ? unreached : []
+  const more = longer.slice(SHOWN).map(({ name }) => name)
+  return [
+    ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it for ever. Name it as a survivor.`),
+    ...longer.slice(0, SHOWN).map(({ name, lastIndex }, at) =>
+      `LONGER LOG: ${name} has ${formatCount(lastIndex - survivor.lastIndex)} committed entries that ${survivor.name} ` +
+      `lacks, through entry ${lastIndex}.${at === 0 ? ' Name it as a survivor to keep them.' : ''}`),
+    ...more.length === 0 ? [] : [`LONGER LOG: also ${list(more)}.`],
+    ...unknown.length === 0 ? [] : [`Not ${survey === null ? 'asked' : 'reached'}, and may have a longer log: ${list(unknown)}.`],
+    ...longer.length + unknown.length === 0 ? [] : [
+      'A member with a longer log gives up these entries when it follows, and keeps them in archive/*/dropped.ndjson.'
+    ]
+  ]
+}
 
 /** Possible losses, one line each. */
 export function lossLines ({ survivor, undecided, dropped, behind, maybeLost }: Plan): string[] {

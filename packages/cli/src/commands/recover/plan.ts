@@ -10,7 +10,8 @@ export const recoverPlan = defineCommand({
   about: 'Plan the recovery from a lost quorum, and show what may be lost.',
   details: 'Use this only if a majority of voters is lost for good; if they are only down, start them again. First ' +
     'stop the agents of the survivors that you name: they become the new voters, even if they did not vote before. ' +
-    'Leave the other nodes running; they follow the new voters. This command changes nothing.',
+    'Leave the other nodes running: the plan asks them, and names those that have more of the log. This command ' +
+    'changes nothing.',
   examples: [
     'hivemind recover plan /var/lib/hivemind',
     'hivemind recover plan /var/lib/hivemind b.report.json',

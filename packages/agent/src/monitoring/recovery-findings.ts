@@ -1,0 +1,82 @@
+/** What a recovery leaves to do: nodes that still have the old log, and entries that a node gave up. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { NodeId } from '@hivemind/base'
+import { isDegraded, type Kernel } from '@hivemind/kernel'
+import type { Wal } from '@hivemind/wal'
+import type { Logger } from '../logging.ts'
+import type { Finding } from './finding.ts'
+
+/** In an archive: the entries that the cluster's log lacks, and their number, once the logs have been compared. */
+export const DROPPED_FILE = 'dropped.ndjson'
+export const COMPARED_FILE = 'dropped.count'
+
+/** Nodes that do not follow the recovered cluster: this one, or connected ones if this one leads or votes. */
+export function oldLogFindings (kernel: Kernel): readonly Finding[] {
+  const { control, otherLineages, evictionNotice, open, self } = kernel
+  const finding = (stuck: NodeId, recovered: NodeId, cause: string): Finding => {
+    const name = control.members.get(stuck)?.name ?? stuck
+    const [address = 'ADDRESS'] = control.members.get(recovered)?.addresses ?? []
+    return {
+      role: '', type: 'old-log', object: `node/${name}`, severity: 'warning',
+      cause: `${name} has the log from before a recovery${cause}`,
+      remedy: `If you recovered the cluster, run on ${name}: hivemind agent start --peer ${address}`
+    }
+  }
+  const peers = [...otherLineages].filter(([id]) => open.has(id))
+  if (control.voters.includes(self) && !isDegraded(kernel))
+    return peers
+      .filter(([, lineage]) => lineage < control.lineage)
+      .map(([id]) => finding(id, self, ', and does not follow'))
+  const from = peers.find(([, lineage]) => lineage > control.lineage)?.[0] ?? evictionNotice?.from
+  if (from === undefined || !isDegraded(kernel)) return []
+  return [finding(self, from, `, says ${control.members.get(from)?.name ?? from}, which is no voter in that log`)]
+}
+
+interface ArchiveNeeds {
+  readonly kernel: Kernel
+  readonly wal: Wal
+  readonly dataDirectory: string
+  readonly log: Pick<Logger, 'warn'>
+}
+
+/** The archives of this node that have entries which the cluster's log lacks. They change only between two starts. */
+export class DroppedEntries {
+  readonly #needs: ArchiveNeeds
+  #archives: Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> | null = null
+
+  constructor (needs: ArchiveNeeds) { this.#needs = needs }
+
+  async findings (): Promise<readonly Finding[]> {
+    const { kernel } = this.#needs
+    if (kernel.phase !== 'member' || (this.#archives === null && isDegraded(kernel))) return []
+    this.#archives ??= this.#compare()
+    const found = (await this.#archives).filter(({ file }) => existsSync(file))
+    return found.length === 0 ? [] : [{
+      role: '', type: 'entries-dropped', object: `node/${kernel.name}`, severity: 'warning', afterMs: 0,
+      cause: `${kernel.name} gave up ${found.reduce((sum, { count }) => sum + count, 0)} entries that the cluster's ` +
+        'log lacks; they may have been acknowledged',
+      remedy: `Repeat the changes that you need, then move away or delete ${found.map(({ file }) => file).join(' and ')}`
+    }]
+  }
+
+  async #compare (): Promise<ReadonlyArray<{ readonly file: string, readonly count: number }>> {
+    const { kernel, wal, dataDirectory, log } = this.#needs
+    const root = join(dataDirectory, 'archive')
+    const found = []
+    for (const archive of existsSync(root) ? readdirSync(root).map(name => join(root, name)) : []) {
+      const [file, compared] = [join(archive, DROPPED_FILE), join(archive, COMPARED_FILE)]
+      try {
+        if (!existsSync(compared)) {
+          const { saveDroppedEntries } = await import('../recovery/dropped-entries.ts')
+          const count = await saveDroppedEntries(archive, kernel.self, wal, kernel.control)
+          if (count > 0) log.warn({ count, file }, "this node gave up entries that the cluster's log lacks")
+        }
+        found.push({ file, count: Number(readFileSync(compared, 'utf8')) })
+      } catch (error) {
+        log.warn({ archive, error: String(error) }, 'cannot compare an archived log; trying again at the next start')
+      }
+    }
+    return found
+  }
+}
