@@ -1,6 +1,7 @@
 /**
  * Measures how long exporting, encoding, decoding and importing a large state takes, and for how long each step blocks
- * the event loop. The state has 10,000 members and 100,000 resources, created from log entries in this process.
+ * the event loop. The state has the most members that the log accepts and 100,000 resources, created from log entries
+ * in this process.
  */
 import { parseArgs } from 'node:util'
 import { type Control, exportState, importState } from '@hivemind/control'

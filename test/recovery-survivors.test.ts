@@ -28,7 +28,9 @@ const statusWith = (name: string, text: RegExp): Promise<string> =>
     `${text} in the status of ${name}`,
     async () => {
       const { stdout } = await fleet.run(name, ['status'])
-      return text.test(stdout) ? (await fleet.run(name, ['problems'])).stdout : await new Promise<null>(resolve => setTimeout(resolve, 500, null))
+      return text.test(stdout)
+        ? (await fleet.run(name, ['problems'])).stdout
+        : await new Promise<null>(resolve => setTimeout(resolve, 500, null))
     },
     60_000
   )
@@ -74,8 +76,14 @@ t.test('one command lets each member follow, whether it runs or was off', async 
 
 t.test('a member that the recovered log does not know asks to join', async t => {
   await vouch('late')
-  const request = await until('its request', async () =>
-    /J-\w+/.exec((await fleet.run('old', ['join-request', 'list'])).stdout.split('\n').find(line => line.includes('late')) ?? '')?.[0], 60_000)
+  const request = await until(
+    'its request',
+    async () =>
+      /J-\w+/.exec(
+        (await fleet.run('old', ['join-request', 'list'])).stdout.split('\n').find(line => line.includes('late')) ?? ''
+      )?.[0],
+    60_000
+  )
   expectOk(await fleet.run('old', ['join-request', 'approve', request]))
   t.ok(await until('late to follow', async () => (await late.client.status()).leader?.name === 'old', 60_000))
 })

@@ -8,8 +8,12 @@ import { ticks } from './ids.ts'
 export const LIMITS = {
   /** With more than seven voters every write waits for more disks, and no fleet needs to survive more failures. */
   votersMax: 7,
-  /** Members of a cluster: each one has its own entries in the log and its own record in the state. */
+  /** The supported size of a cluster, which `npm run sim -- size` and bench/cluster-size.ts show. More is a warning. */
+  membersSupported: 1_000,
+  /** Members that the log accepts: it bounds the lists in entries and snapshots, and is the same in all releases. */
   membersMax: 10_000,
+  /** Of a voter: one for frames, one for the member's pull of the log, and one while both ends dial at once. */
+  connectionsPerMember: 3,
   /** A member's name: it becomes a DNS label, RFC 1035 2.3.4. */
   nameBytesMax: 63,
   /** Addresses one member may claim: dual stack on a few networks. */
@@ -110,7 +114,7 @@ export const LIMITS = {
   broadcastBytesMax: 16 * 1024,
   broadcastsPerSecond: 10,
   broadcastsAtOnce: 50,
-  /** Facts that one node publishes on one topic, and their size: a replica of 10,000 such nodes stores 320 MB. */
+  /** Facts that one node publishes on one topic, and their size: a replica of 1,000 such nodes stores 32 MB. */
   feedFactsMax: 256,
   /** Of these, the observed states of resources that the roles of a node report: their number, and their size. */
   observationsMax: 128,

@@ -1,4 +1,6 @@
 /** Timeouts and limits of the network, each with its reason. Limits that all packages share are in `LIMITS` of base. */
+import { LIMITS } from '@hivemind/base'
+
 export const NET_LIMITS = {
   /** How long a stranger may stay: the handshake, and one join request. */
   strangerTimeoutMs: 5_000,
@@ -92,7 +94,11 @@ export const NET_LIMITS = {
   /** Inbound streams per connection of each other protocol: one, and one that replaces it. */
   streamsPerProtocolMax: 2,
   streamsMax: 32,
-  connectionsMax: 4_096,
+  /**
+   * Enough for a voter of the largest cluster that the log accepts: at this limit libp2p would close connections of
+   * members without an error. Strangers, handshakes and each peer have limits of their own.
+   */
+  connectionsMax: LIMITS.connectionsPerMember * LIMITS.membersMax,
   /** Both ends dial at once, bulk transfers have their own connection, a restart overlaps. More is hostile. */
   connectionsPerPeerMax: 8,
   /** New connections per second from one address: many nodes may share a NAT or a test host. */

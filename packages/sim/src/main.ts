@@ -5,6 +5,7 @@
  */
 import { HELP, type Options, parseOptions } from './options.ts'
 import { add, failureText, newSummary, run, type Summary } from './run.ts'
+import { runSize, type StepResult } from './size/run.ts'
 import { runSwim, type ScenarioSummary, swimText } from './swim/run.ts'
 
 /** Time between two lines of progress. */
@@ -50,6 +51,20 @@ function simulateSwim ({ swim, from, seeds, json }: Options): number {
   return all.reduce((sum, { failures: broken }) => sum + broken.length, 0)
 }
 
+/** Print each step of a large cluster when it is over. @returns whether all kept their limits */
+function simulateSize ({ from, seeds, json }: Options, members: number): boolean {
+  const all: Array<StepResult & { readonly seed: number }> = []
+  for (let seed = from; seed < from + seeds; seed++) {
+    if (!json) say(`${members} members, seed ${seed}`)
+    for (const one of runSize(seed, members)) {
+      all.push({ seed, ...one })
+      if (!json) say(`  ${one.step}: ${one.isMet ? `${one.ms} ms` : 'FAILED'} (limit ${one.limitMs} ms)`)
+    }
+  }
+  if (json) say(JSON.stringify(all, null, 2))
+  return all.every(({ isMet }) => isMet)
+}
+
 async function main (words: readonly string[]): Promise<number> {
   let wanted: Options
   try {
@@ -63,6 +78,7 @@ async function main (words: readonly string[]): Promise<number> {
     return 0
   }
   if (wanted.swim !== null) return simulateSwim(wanted) > 0 ? 1 : 0
+  if (wanted.size !== null) return simulateSize(wanted, wanted.size) ? 0 : 1
   const startedMs = performance.now()
   const sum = await simulate(wanted)
   if (wanted.json) say(JSON.stringify(sum, null, 2))

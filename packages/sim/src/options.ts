@@ -4,6 +4,7 @@
  * Pure.
  */
 import { parseArgs } from 'node:util'
+import { LIMITS } from '@hivemind/base'
 import { FAULT_TICKS, SIMULATIONS, type SimulationName } from './run.ts'
 import { scenariosOf } from './swim/run.ts'
 import { MEMBERS_MIN, SCENARIO_NAMES } from './swim/scenarios.ts'
@@ -12,14 +13,14 @@ export const HELP = `usage: npm run sim -- [SIMULATION] [options]
 
 Run simulated clusters from random seeds and check their properties.
 
-  SIMULATION       raft, kernel, tasks, restores, moves, joins, forgeries or swim (default: raft and kernel)
+  SIMULATION       raft, kernel, tasks, restores, moves, joins, forgeries, swim or size (default: raft and kernel)
   --world NAME     the same as SIMULATION
-  --seeds N        number of seeds (default 100; swim 1)
+  --seeds N        number of seeds (default 100; swim and size 1)
   --from N         first seed (default 1)
   --seed N         run this seed only
   --ticks N        duration of the faults (default: raft ${FAULT_TICKS.raft}, others ${FAULT_TICKS.kernel})
-  --trace          print the history of each seed, one line for each event (not for swim)
-  --members N      swim: number of members (default 128)
+  --trace          print the history of each seed, one line for each event (not for swim and size)
+  --members N      swim and size: number of members (default 128 and ${LIMITS.membersSupported})
   --scenario NAME  swim: run one scenario only: ${SCENARIO_NAMES.slice(0, 8).join(', ')},
                    ${SCENARIO_NAMES.slice(8).join(', ')}
   --json           print the summary as JSON
@@ -37,6 +38,8 @@ export interface Options {
   readonly simulations: readonly SimulationName[]
   /** The SWIM scenarios to run; null for other simulations. */
   readonly swim: { readonly members: number, readonly scenarios: readonly string[] } | null
+  /** The number of members for `size`; null for other simulations. */
+  readonly size: number | null
   readonly from: number
   readonly seeds: number
   readonly ticks: number | undefined
@@ -69,17 +72,18 @@ export function parseOptions (words: readonly string[]): Options {
   const simulations = SIMULATIONS.filter(name =>
     wanted === undefined ? name === 'raft' || name === 'kernel' : name === wanted
   )
-  if (simulations.length === 0 && wanted !== 'swim')
-    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins or swim`)
+  if (simulations.length === 0 && wanted !== 'swim' && wanted !== 'size')
+    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, swim or size`)
   if (seed !== undefined && (values.seeds ?? values.from) !== undefined) {
     throw new Error('--seed runs a single seed and cannot be combined with --seeds or --from')
   }
   return {
     simulations,
     swim: wanted === 'swim' ? swimOptions(values) : null,
+    size: wanted === 'size' ? membersOf(values.members, LIMITS.membersSupported) : null,
     from: seed ?? wholeNumber('from', values.from) ?? 1,
     ticks: wholeNumber('ticks', values.ticks),
-    seeds: seed === undefined ? (wholeNumber('seeds', values.seeds) ?? (wanted === 'swim' ? 1 : 100)) : 1,
+    seeds: seed === undefined ? (wholeNumber('seeds', values.seeds) ?? (simulations.length === 0 ? 1 : 100)) : 1,
     trace: values.trace,
     json: values.json,
     help: values.help
@@ -87,11 +91,16 @@ export function parseOptions (words: readonly string[]): Options {
 }
 
 function swimOptions (values: { readonly members?: string, readonly scenario?: string }): Options['swim'] {
-  const members = wholeNumber('members', values.members) ?? 128
-  if (members < MEMBERS_MIN) throw new Error(`--members is ${members}, expected ${MEMBERS_MIN} or more`)
+  const members = membersOf(values.members, 128)
   const scenarios = scenariosOf(values.scenario)
   if (scenarios.length > 0) return { members, scenarios }
   throw new Error(`--scenario is ${values.scenario}, expected one of ${SCENARIO_NAMES.join(', ')}`)
+}
+
+function membersOf (text: string | undefined, byDefault: number): number {
+  const members = wholeNumber('members', text) ?? byDefault
+  if (members < MEMBERS_MIN) throw new Error(`--members is ${members}, expected ${MEMBERS_MIN} or more`)
+  return members
 }
 
 function wholeNumber (name: string, text: string | undefined): number | undefined {

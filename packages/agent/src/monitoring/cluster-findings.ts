@@ -1,12 +1,12 @@
 /** What is wrong according to the log: nodes that are down, roles that nobody can hold, updates that stopped. Pure. */
-import type { NodeId } from '@hivemind/base'
+import { LIMITS, type NodeId } from '@hivemind/base'
 import {
   type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey, type Role, runsOn
 } from '@hivemind/control'
 import type { Finding } from './finding.ts'
 
 export const clusterFindings = (control: Control): readonly Finding[] => [
-  ...unreachableNodes(control), ...unfinishedRotation(control),
+  ...unreachableNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
@@ -26,6 +26,15 @@ function unreachableNodes (control: Control): readonly Finding[] {
       remedy: `Start its agent; hivemind member why ${name} shows who misses it. If it is lost for good: ${forGood}`
     }
   })
+}
+
+function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
+  return size <= LIMITS.membersSupported ? [] : [{
+    role: '', type: 'cluster-size', object: 'cluster', severity: 'warning', afterMs: 0,
+    cause: `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
+    remedy: 'Remove members that are gone for good (hivemind node remove), or split the cluster. It keeps working: ' +
+      'watch the memory and the processor time of the voters'
+  }]
 }
 
 function unfinishedRotation (control: Control): readonly Finding[] {

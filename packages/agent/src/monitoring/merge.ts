@@ -13,7 +13,8 @@ const CLUSTER_PROBLEMS_MAX = 1_000
 /** What an agent finds on its own node, and the kind of object that each type is about. */
 const LOCAL_TYPES: ReadonlyMap<string, string> = new Map([
   ['disk-full', 'node'], ['https-closed', 'node'], ['more-problems', 'node'], ['process-failed', 'process'],
-  ['role-failing', 'role'], ['role-not-ready', 'role'], ['problems-unknown', 'role'], ['entries-dropped', 'node']
+  ['role-failing', 'role'], ['role-not-ready', 'role'], ['problems-unknown', 'role'], ['entries-dropped', 'node'],
+  ['open-files', 'node']
 ])
 
 /** Whether a node can know about a problem. One that was broken into must not speak for other nodes or roles. */

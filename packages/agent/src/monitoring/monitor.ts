@@ -4,6 +4,7 @@
  *
  * Every member may send both calls: they only read.
  */
+import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { NodeId } from '@hivemind/base'
 import { isUnreachable } from '@hivemind/control'
@@ -20,7 +21,7 @@ import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
-import { nodeFindings, processFindings } from './node-findings.ts'
+import { nodeFindings, openFileFindings, processFindings } from './node-findings.ts'
 import { DroppedEntries, oldLogFindings } from './recovery-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
@@ -45,6 +46,7 @@ const HEDGE_MS = 250
 /** Time for the roles to start, and to find their problems again. */
 const RESTORED_MS = 30_000
 const VOTER_MS = 3_000
+const LIMITS_FILE = '/proc/self/limits'
 const PROBLEMS_FACT = 'problems'
 /** Where the HTTPS port listens; absent while it is closed. */
 const HTTPS_FACT = 'https'
@@ -56,6 +58,7 @@ export class Monitor {
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
   readonly #dropped: DroppedEntries
+  readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
   #timer: NodeJS.Timeout | null = null
@@ -155,6 +158,7 @@ export class Monitor {
       const { diskFull } = node().agentStatus()
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel),
+        ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())

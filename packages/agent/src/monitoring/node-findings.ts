@@ -1,4 +1,5 @@
 /** What is wrong with this node itself, and with its managed processes. Pure. */
+import { LIMITS } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
 import type { Kernel } from '@hivemind/kernel'
@@ -18,6 +19,20 @@ export function nodeFindings (node: string, diskFull: string | null, https: Http
       remedy: `On ${node}, choose another address or certificate: hivemind agent https on`
     } as const]
   ]
+}
+
+/** For the log, the API's clients, roles and managed processes. */
+const OTHER_FILES = 256
+
+/** @param limits - the text of /proc/self/limits of a node that is connected to all members */
+export function openFileFindings (node: string, members: number, limits: string): readonly Finding[] {
+  const allowed = Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? Infinity)
+  const needed = members * LIMITS.connectionsPerMember + OTHER_FILES
+  return allowed >= needed ? [] : [{
+    role: '', type: 'open-files', object: `node/${node}`, severity: 'warning',
+    cause: `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
+    remedy: `Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`
+  }]
 }
 
 export function processFindings ({ control, feed, self }: Kernel): readonly Finding[] {
