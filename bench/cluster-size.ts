@@ -76,6 +76,10 @@ const token = await fleet.token(['--uses', String(light)])
 await measure('all join', async () => {
   const names = Array.from({ length: light }, (_, at) => `m${at}`)
   await ask(at => ({ type: 'join', address: a.address, token, names: names.filter((_, n) => n % PROCESSES === at) }))
+})
+// Only now: otherwise each join would be sent to all earlier members, which takes minutes on two cores.
+await measure('all fetch the log', async () => {
+  await ask(() => ({ type: 'follow' }))
   await arrivals([await append()])
 })
 await measure('idle', () => delay(IDLE_MS))

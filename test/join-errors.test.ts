@@ -153,4 +153,10 @@ t.test('a member with an old epoch is refused and stops if the cluster is config
   const back = await fleet.runToEnd('d')
   t.equal(back.code, 79, 'fenced')
   t.match(back.stderr, /HIVE_EPOCH_STALE/)
+
+  const again = await fleet.run('d', ['agent', 'start', '--peer', fleet.agent('a').address])
+  t.match(again.stderr, /moves it to .*archive/, 'the command of the hint lets it join again')
+  const { client } = fleet.started('d')
+  const { epoch } = await fleet.agent('a').client.status()
+  await until('d to be in the new epoch', async () => (await client.status()).epoch === epoch)
 })

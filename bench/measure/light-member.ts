@@ -36,6 +36,7 @@ export class LightMember {
   #ticksToFacts = 0
   #wasFetched = false
   #isPulling = false
+  #follows = false
 
   constructor (identity: Identity) {
     const seed = prng(randomBytes(4).readUInt32LE())
@@ -51,7 +52,7 @@ export class LightMember {
     })
   }
 
-  /** Join, and wait until the log has arrived through the own approval. */
+  /** Join, and connect to the voters. */
   async join (name: string, address: string, text: string): Promise<void> {
     const net = this.#net
     await net.start()
@@ -65,7 +66,14 @@ export class LightMember {
     this.#stepFeed({ type: 'members', cluster: digest.cluster, members: new Set([net.self, ...replicas]), replicas })
     net.setPeers(digest.peers.map(({ id, addresses }) =>
       ({ id, addresses, admitted: true, keepConnected: true, watched: false })))
-    while (this.index < digest.index) await delay(TICK_MS)
+  }
+
+  /** Fetch the log, and follow it from now on. */
+  async follow (): Promise<void> {
+    this.#follows = true
+    const [voter] = this.#digest?.peers ?? []
+    if (voter !== undefined) void this.#pull(voter.id)
+    while (this.index < (this.#digest?.index ?? 0)) await delay(TICK_MS)
   }
 
   async #approval (address: string, message: JoinMessage): Promise<Digest> {
@@ -127,7 +135,7 @@ export class LightMember {
 
   /** Follow the log while the voter is connected. */
   async #pull (from: NodeId): Promise<void> {
-    if (this.#isPulling) return
+    if (this.#isPulling || !this.#follows) return
     this.#isPulling = true
     while (this.#net.peers().some(({ id, connected }) => id === from && connected)) {
       const request = { after: toIndex(this.index), chain: this.#chain, wantState: true, through: toIndex(0) }

@@ -5,6 +5,7 @@ import { LightMember, TICK_MS } from './light-member.ts'
 
 export type Order =
   | { readonly type: 'join', readonly address: string, readonly token: string, readonly names: readonly string[] }
+  | { readonly type: 'follow' }
   /** Wait until all members have these entries. */
   | { readonly type: 'arrivals', readonly indexes: readonly number[] }
   /** Count the members whose facts a voter has fetched since they were last counted. */
@@ -13,7 +14,7 @@ export type Order =
 /** `times`: when the last member had each entry. */
 export interface Report { readonly times: readonly number[], readonly count: number }
 
-const JOINS_AT_ONCE = 8
+const AT_ONCE = 8
 const DEADLINE_MS = 90_000
 const TICKS_AT_ONCE = 10
 const members: LightMember[] = []
@@ -26,15 +27,20 @@ async function follow (order: Order): Promise<Report> {
       if (Date.now() > end) throw new Error(`${members.filter(one => one.index < last).length} members lack entry ${last}`)
     return { times: order.indexes.map(index => Math.max(...members.map(one => one.arrivalOf(index)))), count: 0 }
   }
-  const names = order.names.values()
-  await Promise.all(Array.from({ length: JOINS_AT_ONCE }, async () => {
-    for (const name of names) {
+  if (order.type === 'follow') await inTurn(members, member => member.follow())
+  else {
+    await inTurn(order.names, async name => {
       const member = new LightMember(await createIdentity())
       await member.join(name, order.address, order.token)
       members.push(member)
-    }
-  }))
+    })
+  }
   return { times: [], count: members.length }
+}
+
+async function inTurn <Item> (items: readonly Item[], work: (item: Item) => Promise<void>): Promise<void> {
+  const waiting = items.values()
+  await Promise.all(Array.from({ length: AT_ONCE }, async () => { for (const item of waiting) await work(item) }))
 }
 
 setInterval(() => { for (const member of members) member.tick(TICKS_AT_ONCE) }, TICK_MS * TICKS_AT_ONCE)

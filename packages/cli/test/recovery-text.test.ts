@@ -1,6 +1,6 @@
 /** The next step after a recovery plan, which an operator copies. */
 import t from 'tap'
-import { nextStep, type Plan } from '../src/commands/recover/plan-text.ts'
+import { nextStep, type Plan, surveyLines } from '../src/commands/recover/plan-text.ts'
 
 const plan = {
   survivor: { id: 'B', name: 'b', lastIndex: 9, lastTerm: 1 }, voters: [{ id: 'A', name: 'a' }, { id: 'B', name: 'b' }]
@@ -17,4 +17,11 @@ t.test('the next step on another node does not name directories of this one', as
   const step = nextStep(found, ['/a', 'b.report.json'])
   t.match(step, /^next, on b: copy a\.report\.json .* recover apply DATA_DIR a\.report\.json --plan 1f0c8a2b44d09e17/)
   t.notMatch(step, '/a ')
+})
+
+t.test('a plan names an excluded node that runs, and the members that it could not ask', async t => {
+  const risky = { ...plan, others: [{ id: 'M', name: 'm' }], maybeLost: { possible: true } } as unknown as Plan
+  const survey = { longer: [], running: ['c'], unreached: [] }
+  t.match(surveyLines({ plan: risky, survey }), [/^RUNNING: c answers/])
+  t.match(surveyLines({ plan: risky, survey: null }), [/^Not asked, and may have a longer log: m\./, /dropped/])
 })

@@ -14,6 +14,11 @@ export const NET_LIMITS = {
   joinTimeoutMsMax: 30_000,
   /** One dial of all addresses of a peer. */
   dialTimeoutMs: 5_000,
+  /**
+   * Dials of unwatched peers at once. A voter that starts has a thousand to dial: all at once, they time out before
+   * their handshakes are done, and the other voters wait behind them.
+   */
+  unwatchedDialsMax: 16,
   /** How long a pull waits for a connection of its own. Followers give up a silent source after two seconds. */
   bulkConnectionWaitMs: 1_500,
   /** One connect probe. */

@@ -18,6 +18,8 @@ export class PeerDialer {
   readonly #self: NodeId
   readonly #events: NetEvents
   readonly #dials = new Map<NodeId, Dials>()
+  /** Unwatched peers that are being dialled, and those that wait for their turn, in order. */
+  readonly #unwatched = { dialling: new Set<NodeId>(), waiting: new Map<NodeId, Dials>() }
   #node: Libp2p | undefined
   #peers: PeerConnections | undefined
   readonly #stopping = new AbortController()
@@ -37,6 +39,7 @@ export class PeerDialer {
     this.#stopping.abort()
     for (const { timer } of this.#dials.values()) clearTimeout(timer)
     this.#dials.clear()
+    this.#unwatched.waiting.clear()
   }
 
   /** Forget peers that were removed. */
@@ -45,6 +48,7 @@ export class PeerDialer {
       if (this.#peers?.find(id) !== undefined || dialling) continue
       clearTimeout(timer)
       this.#dials.delete(id)
+      this.#unwatched.waiting.delete(id)
     }
   }
 
@@ -52,7 +56,7 @@ export class PeerDialer {
   redial (peer: Peer, isNew = false): void {
     if (this.#node === undefined || this.#stopping.signal.aborted || !this.#isKept(peer)) return
     const dials = this.#dials.get(peer.id) ?? this.#add(peer)
-    if (dials.dialling || dials.timer !== undefined) return
+    if (dials.dialling || dials.timer !== undefined || this.#unwatched.waiting.has(peer.id)) return
     if (performance.now() - dials.dialledAt > NET_LIMITS.stableConnectionMs) dials.pauseMs = this.#firstPauseMs(peer)
     this.#schedule(peer.id, dials, isNew ? NET_LIMITS.newPeerDelayMs : dials.pauseMs)
   }
@@ -74,8 +78,23 @@ export class PeerDialer {
   #schedule (id: NodeId, dials: Dials, meanMs: number): void {
     dials.timer = setTimeout(() => {
       dials.timer = undefined
-      void this.#dial(id, dials)
+      if (this.#peers?.find(id)?.options.watched !== false) return void this.#dial(id, dials)
+      this.#unwatched.waiting.set(id, dials)
+      this.#dialWaiting()
     }, meanMs * (0.5 + Math.random()))
+  }
+
+  #dialWaiting (): void {
+    const { dialling, waiting } = this.#unwatched
+    for (const [id, dials] of waiting) {
+      if (dialling.size >= NET_LIMITS.unwatchedDialsMax) return
+      waiting.delete(id)
+      dialling.add(id)
+      void this.#dial(id, dials).finally(() => {
+        dialling.delete(id)
+        this.#dialWaiting()
+      })
+    }
   }
 
   async #dial (id: NodeId, dials: Dials): Promise<void> {

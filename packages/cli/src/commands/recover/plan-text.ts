@@ -106,7 +106,9 @@ function othersText ({ plan: { others, survivor }, peer }: NamedPlan): string {
 }
 
 /** What the members without a report have, or may have, beyond the log that continues. */
-function surveyLines ({ plan: { survivor, others, maybeLost }, survey }: NamedPlan): string[] {
+export function surveyLines (
+  { plan: { survivor, others, maybeLost }, survey }: Pick<NamedPlan, 'plan' | 'survey'>
+): string[] {
   const { longer = [], running = [], unreached = others.map(({ name }) => name) } = survey ?? {}
   const unknown = maybeLost.possible ? unreached : []
   const more = longer.slice(SHOWN).map(({ name }) => name)
