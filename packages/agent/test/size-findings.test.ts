@@ -12,7 +12,9 @@ t.test('one member beyond the supported size is a warning', async t => {
   while (control.members.size < LIMITS.membersSupported) add()
   t.same(clusterFindings(control), [])
   add()
-  t.match(clusterFindings(control), [{ type: 'cluster-size', severity: 'warning', cause: /1001 members/ }])
+  t.match(clusterFindings(control), [
+    { type: 'cluster-size', severity: 'warning', cause: `${LIMITS.membersSupported + 1} members` }
+  ])
 })
 
 t.test('a voter warns when its limit of open files is too low for its members', async t => {

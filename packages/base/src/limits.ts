@@ -9,7 +9,7 @@ export const LIMITS = {
   /** With more than seven voters every write waits for more disks, and no fleet needs to survive more failures. */
   votersMax: 7,
   /** The supported size of a cluster, which `npm run sim -- size` and bench/cluster-size.ts show. More is a warning. */
-  membersSupported: 1_000,
+  membersSupported: 500,
   /** Members that the log accepts: it bounds the lists in entries and snapshots, and is the same in all releases. */
   membersMax: 10_000,
   /** Of a voter: one for frames, one for the member's pull of the log, and one while both ends dial at once. */
@@ -114,7 +114,7 @@ export const LIMITS = {
   broadcastBytesMax: 16 * 1024,
   broadcastsPerSecond: 10,
   broadcastsAtOnce: 50,
-  /** Facts that one node publishes on one topic, and their size: a replica of 1,000 such nodes stores 32 MB. */
+  /** Facts that one node publishes on one topic, and their size: a replica of 500 such nodes stores 16 MB. */
   feedFactsMax: 256,
   /** Of these, the observed states of resources that the roles of a node report: their number, and their size. */
   observationsMax: 128,

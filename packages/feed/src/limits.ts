@@ -6,7 +6,7 @@
 import { ticks } from '@hivemind/base'
 
 export const FEED_LIMITS = {
-  /** Sums in a digest. With 1,000 origins, one that differs costs the versions of 16, about 1 KiB. */
+  /** Sums in a digest. With 500 origins, one that differs costs the versions of 8, about 500 bytes. */
   buckets: 64,
   /** Versions in one message. */
   versionsMax: 512,
@@ -15,7 +15,7 @@ export const FEED_LIMITS = {
   /** Facts in one message, unless those of a single origin are more. */
   giveBytes: 256 * 1024,
   giveFactsMax: 4_096,
-  /** Sent to one peer between two rounds: a new replica of 1,000 nodes has everything after two rounds. */
+  /** Sent to one peer between two rounds: a new replica of 500 nodes has everything after a round. */
   bytesPerRoundMax: 16 * 1024 * 1024,
   /** Facts that a replica stores of all nodes on one topic. Beyond that it keeps those that it has. */
   storedBytesMax: 256 * 1024 * 1024,

@@ -15,7 +15,7 @@ export const NET_LIMITS = {
   /** One dial of all addresses of a peer. */
   dialTimeoutMs: 5_000,
   /**
-   * Dials of unwatched peers at once. A voter that starts has a thousand to dial: all at once, they time out before
+   * Dials of unwatched peers at once. A voter that starts has hundreds to dial: all at once, they time out before
    * their handshakes are done, and the other voters wait behind them.
    */
   unwatchedDialsMax: 16,

@@ -20,7 +20,13 @@ t.test('unwatched peers that do not answer take turns, and delay no watched one'
     t.teardown(() => { server.close() })
     await once(server, 'listening')
     const addresses = [`127.0.0.1:${(server.address() as AddressInfo).port}`]
-    peers.push({ id: (await createIdentity()).id, addresses, admitted: true, keepConnected: true, watched: at === count })
+    peers.push({
+      id: (await createIdentity()).id,
+      addresses,
+      admitted: true,
+      keepConnected: true,
+      watched: at === count
+    })
   }
   const net = libp2pNet({ identity: await createIdentity(), listen: [] })(EVENTS)
   t.teardown(async () => { for (const socket of sockets.values()) socket.destroy(); await net.stop() })

@@ -1,5 +1,5 @@
 /**
- * A cluster of a thousand whole nodes in one process: each runs the real kernel, with Raft, the applied state, failure
+ * A cluster of hundreds of whole nodes in one process: each runs the real kernel, with Raft, the applied state, failure
  * detection and feeds. Messages take one tick. Disks are arrays that never fail, and signatures are not cryptographic.
  *
  * Pure. Unlike in ../kernel, a tick costs time for the nodes that have work and not for each pair of nodes.
