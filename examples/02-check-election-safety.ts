@@ -7,24 +7,25 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-interface TraceLine { readonly event: string, readonly node: string, readonly term: number, readonly number: number }
+interface TraceLine { readonly standing: string, readonly node: string, readonly term: number, readonly number: number }
 
 const samples = ['a', 'b', 'c'].map(name => join(import.meta.dirname, 'traces', `${name}.ndjson`))
 const files = process.argv.length > 2 ? process.argv.slice(2) : samples
 
 const leaders = new Map<number, string>()
-const violations: string[] = []
+const violations = new Map<string, string>()
 let lines = 0
 for (const file of files) {
   for (const line of readFileSync(file, 'utf8').split('\n').slice(0, -1)) { // The last line may be incomplete.
-    const { event, node, term, number } = JSON.parse(line) as TraceLine
+    const { standing, node, term, number } = JSON.parse(line) as TraceLine
     lines++
-    if (event !== 'BecomeLeader') continue
+    if (standing !== 'leader') continue // A trace that is switched on later lacks the event BecomeLeader.
     const other = leaders.get(term) ?? node
-    if (other !== node) violations.push(`term ${term} has two leaders: ${other}, and ${node} (${file}, line ${number})`)
-    leaders.set(term, node)
+    const violation = `term ${term} has two leaders: ${other}, and ${node}`
+    if (other !== node && !violations.has(violation)) violations.set(violation, `${file}, line ${number}`)
+    leaders.set(term, other)
   }
 }
-for (const violation of violations) console.error(violation)
-if (violations.length > 0) process.exit(1)
+for (const [violation, place] of violations) console.error(`${violation} (${place})`)
+if (violations.size > 0) process.exit(1)
 console.log(`${lines} lines in ${files.length} traces: ${leaders.size} terms with one leader each`)

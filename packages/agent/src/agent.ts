@@ -13,6 +13,7 @@ import { ReachabilityCheck } from './addresses/reachability-check.ts'
 import { Broadcasts } from './broadcast/broadcasts.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { CronLoader } from './cron/loader.ts'
+import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
 import { type HttpServer, startHttp } from './http/index.ts'
 import type { LocalNode } from './http/local-node.ts'
@@ -26,7 +27,6 @@ import { notifySupervisor } from './readiness.ts'
 import { RoleLoader } from './roles/loader.ts'
 import { type BootstrappedNode, bootstrap, persistMembership } from './runtime/bootstrap.ts'
 import { Runtime } from './runtime/runtime.ts'
-import { openTrace, type TraceFile } from './runtime/trace-file.ts'
 import { SecretService } from './secrets/service.ts'
 import { readSettings, type Settings } from './settings.ts'
 import { closeAll, closeStorage, isFrozen, SHUTDOWN_MS } from './shutdown.ts'
@@ -44,7 +44,7 @@ interface AgentParts {
   readonly log: Logger
   readonly storage: Storage
   readonly node: BootstrappedNode
-  readonly trace: TraceFile | null
+  readonly switches: DebugSwitches
   readonly startupTimes: StartupTimes
 }
 
@@ -77,14 +77,14 @@ export class Agent {
 
   private constructor (parts: AgentParts) {
     this.#parts = parts
-    const { directory, settings, addresses, log, trace, storage: { wal, db, identity } } = parts
+    const { directory, settings, addresses, log, switches, storage: { wal, db, identity } } = parts
     const { kernel } = parts.node.started
     const ending = Promise.withResolvers<number>()
     this.ended = ending.promise
     this.#ended = ending.resolve
     const [calls, broadcasts] = [new PeerCalls(), new Broadcasts(kernel)]
     this.#runtime = new Runtime({
-      kernel, wal, db, log, directory, trace,
+      kernel, wal, db, log, directory, trace: switches,
       tickMs: settings.tickMs, retainEntries: settings.retainEntries,
       makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
       onFenced: effect => { void this.#fenced(effect) },
@@ -101,7 +101,7 @@ export class Agent {
     this.#secrets = new SecretService({ ...needs, directory, calls })
     this.#monitor = new Monitor({
       ...needs, roleReports: () => this.#roles.reports, https: () => this.#http?.https.view() ?? null,
-      node: () => this.#node, wal
+      node: () => this.#node, wal, notices: () => switches.notices(kernel.name)
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({ ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db } })
@@ -111,7 +111,7 @@ export class Agent {
     this.#node = createLocalNode({
       ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      stop: reason => void this.stop(reason)
+      calls, stop: reason => void this.stop(reason)
     })
   }
 
@@ -135,11 +135,11 @@ export class Agent {
     try {
       directory.markStarted()
       for (const note of storage.notes) log.warn({ dataDir: directory.path }, note)
-      const trace = openTrace(tracePath, log)
+      const switches = new DebugSwitches({ log, dataDirectory: directory.path, tracePath })
       const addresses = await chooseAddresses(settings, [])
-      const node = bootstrap(directory, settings, storage, addresses.advertise, trace !== null)
+      const node = bootstrap(directory, settings, storage, addresses.advertise, tracePath !== null)
       const startupTimes = { loaded, opened, applied: sinceStartMs() }
-      return new Agent({ directory, settings, addresses, log, storage, node, trace, startupTimes })
+      return new Agent({ directory, settings, addresses, log, storage, node, switches, startupTimes })
     } catch (error) {
       await closeStorage(directory, storage)
       throw error
@@ -213,7 +213,7 @@ export class Agent {
   }
 
   async #close (): Promise<void> {
-    const { directory, log, trace, storage } = this.#parts
+    const { directory, log, switches, storage } = this.#parts
     await closeAll(log, [
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
@@ -223,7 +223,7 @@ export class Agent {
       ['network and kernel', () => this.#runtime.stop()],
       ['commit index', () => writeCommitted(storage, this.#runtime.appliedIndex.value)],
       ['storage', () => closeStorage(directory, storage)],
-      ['trace', () => trace?.close()]
+      ['trace', () => switches.close()]
     ])
   }
 

@@ -9,7 +9,10 @@ import type { StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
 import { chainAt, createBackup } from './backup/backup-stream.ts'
+import type { PeerCalls } from './calls/peer-calls.ts'
 import type { CronLoader } from './cron/loader.ts'
+import { connectDebug } from './debug/debug-calls.ts'
+import type { DebugSwitches } from './debug/debug-switches.ts'
 import { errorOf } from './errors.ts'
 import type { AgentStatus, LocalNode, LogRow } from './http/local-node.ts'
 import type { Monitor } from './monitoring/monitor.ts'
@@ -44,13 +47,15 @@ export interface LocalNodeNeeds {
   readonly cron: CronLoader
   readonly monitor: Monitor
   readonly secrets: SecretService
+  readonly switches: DebugSwitches
+  readonly calls: PeerCalls
   readonly stop: (reason: string) => void
 }
 
 export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
   const { kernel, runtime, storage: { wal, db } } = needs
   const startedAt = Date.now()
-  return {
+  const node: LocalNode = {
     now: () => runtime.wallClock.now(), view: () => runtime.view(),
     clusterStatus: () => ({ ...clusterStatus(kernel), appliedIndex: kernel.control.appliedIndex, phase: kernel.phase }),
     control: () => runtime.control(),
@@ -67,14 +72,7 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     hostFacts: (id, deadlineMs) => hostFacts(needs, id, Math.min(deadlineMs, HOST_FACTS_TIMEOUT_MS)),
     request: (request, deadlineMs) => runtime.request(request, deadlineMs),
     readLog: (from, limit, where) => readLog(needs, from, limit, where), firstIndex: () => wal.first(),
-    async exportState (deadlineMs) {
-      const state = await durableState(runtime, deadlineMs)
-      return { chain: await chainAt(wal, state.appliedIndex), state }
-    },
-    async backup (deadlineMs) {
-      const { self: id, name } = runtime.view()
-      return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(needs) })
-    },
+    ...copiesOf(needs),
     readableIndex: () => runtime.appliedIndex.value, searchLog: search => runtime.indexes.search.find(search),
     findEvents: (type, from, limit) => db.eventsByType(type, from, limit),
     async waitForApplied (index, deadlineMs) {
@@ -84,9 +82,27 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     },
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
-    stop: reason => needs.stop(reason)
+    stop: reason => needs.stop(reason), askDebug: debugOf(needs, () => node)
+  }
+  return node
+}
+
+function copiesOf (needs: LocalNodeNeeds): Pick<LocalNode, 'exportState' | 'backup'> {
+  const { runtime, storage: { wal } } = needs
+  return {
+    async exportState (deadlineMs) {
+      const state = await durableState(runtime, deadlineMs)
+      return { chain: await chainAt(wal, state.appliedIndex), state }
+    },
+    async backup (deadlineMs) {
+      const { self: id, name } = runtime.view()
+      return createBackup({ wal, state: await durableState(runtime, deadlineMs), from: { id, name }, ...codeOf(needs) })
+    }
   }
 }
+
+const debugOf = (needs: LocalNodeNeeds, node: () => LocalNode): LocalNode['askDebug'] =>
+  connectDebug({ ...needs, node, audit: needs.secrets.audit, tickMs: needs.settings.tickMs })
 
 const codeOf = ({ directory }: LocalNodeNeeds): { readonly code: ArchiveStore } =>
   ({ code: new ArchiveStore(directory.file(CODE_DIRECTORY)) })

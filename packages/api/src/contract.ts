@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import { accessContract } from './contract/access.ts'
+import { debugContract } from './contract/debug.ts'
 import { monitoringContract } from './contract/monitoring.ts'
 import { processContract } from './contract/processes.ts'
 import { registryContract } from './contract/registry.ts'
@@ -20,7 +21,7 @@ import { epochBumped, epochState } from './schemas/epoch.ts'
 import * as joins from './schemas/joins.ts'
 import * as log from './schemas/log.ts'
 import * as members from './schemas/members.ts'
-import { debugState, exportedState, status } from './schemas/status.ts'
+import { exportedState, status } from './schemas/status.ts'
 
 export interface RouteContract {
   readonly about: string
@@ -223,11 +224,7 @@ export const contract = {
     errors: waits
   },
 
-  'debug-state': {
-    about: 'Show the internal state for checkers and bug reports.',
-    response: one('DebugState', debugState),
-    errors: []
-  },
+  ...debugContract,
   'agent-stop': {
     about: 'Stop this agent, as SIGTERM does. It remains a member.',
     response: one('AgentStopping', z.object({ pid: z.int() })),

@@ -8,6 +8,7 @@ import * as access from './requests/access.ts'
 import * as broadcasts from './requests/broadcasts.ts'
 import * as config from './requests/config.ts'
 import * as cron from './requests/cron.ts'
+import * as debug from './requests/debug.ts'
 import * as epoch from './requests/epoch.ts'
 import * as health from './requests/health.ts'
 import * as joins from './requests/joins.ts'
@@ -61,6 +62,9 @@ const requests = {
   'log-follow': { query: log.followQuery },
   'log-search': { query: log.searchQuery },
   'log-show': { params: log.indexParams, query: log.showQuery },
+  'debug-show': { query: debug.debugQuery },
+  'debug-set': { body: debug.debugBody },
+  'debug-report': { query: debug.debugQuery },
   'agent-stop': { body: members.reasonBody },
   'livez': { query: health.healthQuery },
   'readyz': { query: health.healthQuery },

@@ -69,6 +69,8 @@ export type Input =
    * Peers reach this node at other addresses from now on. `boot` is larger than all earlier ones, as after a restart.
    */
   | { readonly type: 'addresses-changed', readonly boot: number, readonly addresses: readonly string[] }
+  /** Switch the Raft trace on or off. It begins with the present state. */
+  | { readonly type: 'tracing', readonly on: boolean }
   /** Prepare to stop: hand over leadership. `handed-over` follows, also when no other voter can take it. */
   | { readonly type: 'stopping' }
 

@@ -155,7 +155,7 @@ export interface Kernel {
   /** Serve reads on a leader lease. All voters should have the same setting. */
   readonly leaseReads: boolean
   /** Emit a `trace` effect for each transition of Raft. */
-  readonly tracing: boolean
+  tracing: boolean
   prng: Prng
   tick: Ticks
   now: WallMs

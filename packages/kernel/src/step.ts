@@ -23,7 +23,7 @@ import { recordAcknowledged, stopIfRestored } from './membership/restored-disk.t
 import type { AskMessage, SwimFrameMessage } from './message.ts'
 import { advance, idleTicks } from './next-deadline.ts'
 import { isInRaftLog } from './replication/applied-configuration.ts'
-import { stepRaft } from './replication/consensus.ts'
+import { stepRaft, switchTrace } from './replication/consensus.ts'
 import {
   answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick
 } from './replication/leader-discovery.ts'
@@ -69,8 +69,7 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
     case 'idle': return advanceIdle(kernel, input)
     case 'clock-jumped': return stepRaft(kernel, input, effects)
     case 'frame': return handleFrame(kernel, input, effects)
-    case 'opened':
-      return handleOpened(kernel, input.peer, effects)
+    case 'opened': return handleOpened(kernel, input.peer, effects)
     case 'closed':
       return handleClosed(kernel, input.peer, effects)
     case 'gone':
@@ -101,6 +100,7 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
     case 'publish': return publish(kernel, input.topic ?? HOST_FACTS, input.facts, effects)
     case 'look': return stepFeed(kernel, kernel.feed, { type: 'look', origin: input.member }, effects)
     case 'addresses-changed': return changeAddresses(kernel, input, effects)
+    case 'tracing': return switchTrace(kernel, input.on, effects)
     case 'stopping': return startShutdown(kernel, effects)
   }
 }

@@ -50,6 +50,7 @@ export function randomInput (kernel: Kernel, numbers: readonly number[], id: num
 type Kind = Input['type']
 const MAKERS: { readonly [K in Kind]: (kernel: Kernel, draws: Draws, id: number) => Input } = {
   'clock-jumped': () => ({ type: 'clock-jumped' }),
+  tracing: (_, draws) => ({ type: 'tracing', on: draws.below(2) === 0 }),
   idle: (kernel, draws) => {
     const idle = idleTicks(kernel)
     return idle === 0

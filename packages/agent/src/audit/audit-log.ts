@@ -1,6 +1,6 @@
 /**
- * The audit log of this agent: refused calls, requests that have a role change something, and uses of secrets. One
- * JSON object a line, in `audit.log` of the data directory and in syslog.
+ * The audit log of this agent: refused calls, requests that have a role change something, uses of secrets, and changes
+ * of its log level and trace. One JSON object a line, in `audit.log` of the data directory and in syslog.
  *
  * The agent never waits for it. When a record cannot be written, the agent warns once and goes on.
  */
@@ -10,7 +10,7 @@ import type { Log } from '../http/service.ts'
 import { Syslog } from './syslog.ts'
 
 export interface AuditRecord {
-  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused'
+  readonly event: 'call-refused' | 'role-asked' | 'role-refused' | 'secret-used' | 'secret-refused' | 'debug-changed'
   /** `person:ann`, `role:dns`, or `nobody` for a caller without a valid token. */
   readonly actor: string
   /** The node or address that asked. */

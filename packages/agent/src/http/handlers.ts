@@ -4,6 +4,7 @@ import * as broadcasts from './routes/broadcasts.ts'
 import * as config from './routes/config.ts'
 import * as controlPlane from './routes/control-plane.ts'
 import * as cron from './routes/cron.ts'
+import * as debug from './routes/debug.ts'
 import { bumpEpoch, showEpoch } from './routes/epoch.ts'
 import * as health from './routes/health.ts'
 import { setHttps, showHttps } from './routes/https.ts'
@@ -125,6 +126,9 @@ export const handlers: Handlers = {
   'state-export': state.exportState,
   'backup-save': state.saveBackup,
   'debug-state': showDebugState,
+  'debug-show': debug.showDebug,
+  'debug-set': debug.setDebug,
+  'debug-report': debug.showReport,
   'agent-stop': stopAgent,
   'sign-on-begin': beginSignOn,
   'sign-on-finish': finishSignOn,

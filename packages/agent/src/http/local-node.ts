@@ -7,6 +7,7 @@ import type { FactsView } from '@hivemind/feed'
 import type { Answer, ClockStep, ClusterStatus, NodeView, Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
+import type { AskDebug } from '../debug/debug-calls.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/local-status.ts'
@@ -135,6 +136,8 @@ export interface LocalNode {
   ): Promise<readonly number[]>
   readonly broadcasts: Pick<Broadcasts, 'send' | 'listen'>
   readonly monitor: Omit<Monitor, 'start' | 'stop'>
+  /** The log level, the trace and the report of an agent. */
+  readonly askDebug: AskDebug
   agentStatus (): AgentStatus
   /** Host facts of a node; null when unknown. A node that does not store them asks a replica for up to a second. */
   hostFacts (id: NodeId, deadlineMs: number): Promise<FactsView | null>

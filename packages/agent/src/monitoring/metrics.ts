@@ -12,6 +12,9 @@ export async function exposition (service: Service): Promise<string> {
   return expositionText([...ofNode(service), ...ofProcess(service), ...ofProblems(problems), ...ofRoles(roles)])
 }
 
+/** Without what roles name and report. */
+export const agentExposition = (service: Service): string => expositionText([...ofNode(service), ...ofProcess(service)])
+
 function ofNode ({ node, tickMs }: Service): readonly Family[] {
   const view = node.view()
   const members = Map.groupBy(view.members, ({ condition }) => condition === 'self' ? 'alive' : condition)

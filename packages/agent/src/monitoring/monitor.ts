@@ -35,6 +35,8 @@ export interface MonitorNeeds {
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReports | null
   readonly https: () => HttpsView | null
+  /** What an operator has switched on. It is certain, so it begins and ends without a delay. */
+  readonly notices: () => readonly NodeProblem[]
   readonly node: () => LocalNode
   readonly tickMs: number
   readonly dataDirectory: string
@@ -48,6 +50,8 @@ const RESTORED_MS = 30_000
 const VOTER_MS = 3_000
 const LIMITS_FILE = '/proc/self/limits'
 const PROBLEMS_FACT = 'problems'
+/** Types of notices, which end with the agent. */
+const NOTICES: ReadonlySet<string> = new Set(['log-level-changed', 'trace-on'])
 /** Where the HTTPS port listens; absent while it is closed. */
 const HTTPS_FACT = 'https'
 /** Of the text of metrics in one frame, and of problems. */
@@ -84,7 +88,7 @@ export class Monitor {
   async #restore (fact: Uint8Array): Promise<void> {
     this.#needs.runtime.feed({ type: 'publish', facts: [{ key: PROBLEMS_FACT, value: fact }] })
     this.#published = { ...this.#published, problems: '' }
-    this.#own = (await import('./problem-fact.ts')).decodeProblems(fact)
+    this.#own = (await import('./problem-fact.ts')).decodeProblems(fact).filter(({ type }) => !NOTICES.has(type))
     this.#ofNode.restore(this.#own, performance.now() + RESTORED_MS)
   }
 
@@ -106,7 +110,7 @@ export class Monitor {
   async knownProblems (): Promise<readonly ClusterProblem[]> {
     const { kernel } = this.#needs
     const reports: Report[] = [
-      { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#own }
+      { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#withNotices() }
     ]
     for (const { id, name } of this.knowsAll ? [...kernel.control.members.values()] : []) {
       const fact = id === kernel.self || isUnreachable(kernel.control, id) ? undefined : this.#fact(id, PROBLEMS_FACT)
@@ -136,6 +140,8 @@ export class Monitor {
   topic (name: string): ReadonlyMap<string, StoredContents> {
     return this.#needs.kernel.topics.get(name)?.stored ?? new Map()
   }
+
+  #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#needs.notices()] }
 
   #fact (id: NodeId, key: string): Uint8Array | undefined {
     return factsOf(this.#needs.kernel.feed, id)?.facts.get(key)
@@ -168,7 +174,7 @@ export class Monitor {
 
   async #publish (): Promise<void> {
     const { kernel, runtime, https, dataDirectory } = this.#needs
-    const [own, port] = [this.#own, https()]
+    const [own, port] = [this.#withNotices(), https()]
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
     const problems = own.length === 0 ? null : (await import('./problem-fact.ts')).encodeProblems(kernel.name, own)

@@ -24,6 +24,6 @@ export interface RuntimeNeeds {
   readonly onInternalError: (error: unknown) => void
   /** Leadership is transferred, or there was none. */
   readonly onHandedOver: () => void
-  /** File for the Raft trace; null when tracing is off. */
-  readonly trace: TraceFile | null
+  /** Takes the Raft trace, while the kernel traces. */
+  readonly trace: Pick<TraceFile, 'write'>
 }

@@ -218,7 +218,7 @@ export class Runtime {
       case 'repaired': return void this.#repaired()
       case 'fence': return this.#needs.onFenced(effect)
       case 'handed-over': return this.#needs.onHandedOver()
-      case 'trace': return this.#needs.trace?.write(effect.rows)
+      case 'trace': return this.#needs.trace.write(effect.rows)
       case 'note': return this.#needs.log[effect.level](effect.fields, effect.message)
     }
   }

@@ -4,18 +4,22 @@
  * Lines of one event loop turn are written together, without a sync: they survive the process, not the host. When the
  * file cannot be written, tracing stops and the agent continues.
  */
-import { closeSync, fstatSync, openSync, renameSync, writeSync } from 'node:fs'
-import { HivemindError } from '@hivemind/base'
+import { closeSync, fstatSync, openSync, renameSync, statfsSync, writeSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { formatSize, HivemindError } from '@hivemind/base'
 import type { TraceRow } from '@hivemind/raft'
 import { errorOf } from '../errors.ts'
-import type { Logger } from '../logging.ts'
 
 /** At this size (about 100,000 lines) the file is renamed to FILE.1, which replaces the previous one. */
 const BYTES_MAX = 64 * 1024 * 1024
+/** The free space is checked after so many bytes. */
+const CHECK_BYTES = 1024 * 1024
 
 export interface TraceOptions {
   readonly path: string
   readonly bytesMax?: number
+  /** The trace ends when the disk has less free space; by default it may use all. */
+  readonly freeBytesMin?: number
   /** Called once when the file cannot be written, after which tracing stops. */
   readonly onFailure: (error: unknown) => void
 }
@@ -23,23 +27,27 @@ export interface TraceOptions {
 export class TraceFile {
   readonly #path: string
   readonly #bytesMax: number
+  readonly #freeBytesMin: number
   readonly #failed: (error: unknown) => void
   readonly #flush = (): void => this.flush()
   #file: number | null
   #bytes: number
   #lines: string[] = []
   #number = 0
+  #uncheckedBytes = 0
 
   /**
    * Open the file; lines are added to what it holds.
    *
    * @throws {HivemindError} HIVE_AGENT_TRACE
    */
-  constructor ({ path, bytesMax = BYTES_MAX, onFailure: failed }: TraceOptions) {
+  constructor ({ path, bytesMax = BYTES_MAX, freeBytesMin = 0, onFailure: failed }: TraceOptions) {
     this.#path = path
     this.#bytesMax = bytesMax
+    this.#freeBytesMin = freeBytesMin
     this.#failed = failed
     try {
+      this.#checkSpace()
       this.#file = openSync(path, 'a', 0o600)
       this.#bytes = fstatSync(this.#file).size
     } catch (cause) {
@@ -67,7 +75,10 @@ export class TraceFile {
       const bytes = Buffer.from(`${lines.join('\n')}\n`)
       for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at)
       this.#bytes += bytes.length
+      this.#uncheckedBytes += bytes.length
+      if (this.#uncheckedBytes >= CHECK_BYTES) this.#checkSpace()
     } catch (error) {
+      try { closeSync(this.#file) } catch { /* It is of no use either way. */ }
       this.#file = null
       this.#failed(error)
     }
@@ -83,17 +94,18 @@ export class TraceFile {
   /** Rotate the file when it is full. @returns the file to write to */
   #rotate (file: number): number {
     if (this.#bytes < this.#bytesMax) return file
-    closeSync(file)
     renameSync(this.#path, `${this.#path}.1`)
+    const next = openSync(this.#path, 'a', 0o600)
+    closeSync(file)
     this.#bytes = 0
-    return openSync(this.#path, 'a', 0o600)
+    return next
   }
-}
 
-/** @param path - null for no trace */
-export function openTrace (path: string | null, log: Pick<Logger, 'warn'>): TraceFile | null {
-  if (path === null) return null
-  const failed = (error: unknown): void =>
-    log.warn({ path, error: String(error) }, 'the trace file cannot be written; tracing stops')
-  return new TraceFile({ path, onFailure: failed })
+  #checkSpace (): void {
+    this.#uncheckedBytes = 0
+    if (this.#freeBytesMin === 0) return
+    const { bavail, bsize } = statfsSync(dirname(this.#path))
+    if (bavail * bsize < this.#freeBytesMin)
+      throw new Error(`the disk has ${formatSize(bavail * bsize)} free; a trace needs ${formatSize(this.#freeBytesMin)}`)
+  }
 }

@@ -73,3 +73,9 @@ t.test('a file that cannot be opened is an error', async t => {
   const path = join(newDirectory(t), 'no', 'trace.ndjson')
   t.throws(() => new TraceFile({ path, onFailure: neverFails }), { code: 'HIVE_AGENT_TRACE' })
 })
+
+t.test('a trace does not begin on a disk with too little free space', async t => {
+  const path = join(newDirectory(t), 'trace.ndjson')
+  t.throws(() => new TraceFile({ path, freeBytesMin: 2 ** 52, onFailure: neverFails }),
+    { code: 'HIVE_AGENT_TRACE', message: /the disk has .* free; a trace needs/ })
+})

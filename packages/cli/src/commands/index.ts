@@ -62,6 +62,7 @@ export const commands = {
   'process start': () => import('./process/start-stop.ts').then(({ processStart }) => any(processStart)),
   'process stop': () => import('./process/start-stop.ts').then(({ processStop }) => any(processStop)),
   'process restart': () => import('./process/start-stop.ts').then(({ processRestart }) => any(processRestart)),
+  'process reset': () => import('./process/reset.ts').then(({ processReset }) => any(processReset)),
   'process remove': () => import('./process/remove.ts').then(({ processRemove }) => any(processRemove)),
   'process logs': () => import('./process/logs.ts').then(({ processLogs }) => any(processLogs)),
   'resource list': () => import('./resource/list.ts').then(({ resourceList }) => any(resourceList)),
@@ -157,6 +158,9 @@ export const commands = {
   'lab web': () => import('./lab/web.ts').then(({ labWeb }) => any(labWeb)),
   'lab vm': () => import('./lab/vm.ts').then(({ labVm }) => any(labVm)),
   'debug state': () => import('./debug/state.ts').then(({ debugState }) => any(debugState)),
+  'debug log-level': () => import('./debug/switches.ts').then(({ debugLogLevel }) => any(debugLogLevel)),
+  'debug trace': () => import('./debug/switches.ts').then(({ debugTrace }) => any(debugTrace)),
+  'debug bundle': () => import('./debug/bundle.ts').then(({ debugBundle }) => any(debugBundle)),
   'completion': () => import('./completion.ts').then(({ completion }) => any(completion)),
   'version': () => import('./version.ts').then(({ version }) => any(version)),
   'help': () => import('./help.ts').then(({ help }) => any(help))
@@ -194,5 +198,5 @@ export const groups: Readonly<Record<string, string>> = {
   'state': 'Export and import the applied state, without the log.',
   'backup': 'Save, check and restore backups of the log and the state.',
   'lab': 'Run a test cluster on this machine.',
-  'debug': 'Show internal state for bug reports.'
+  'debug': 'Look into an agent, and collect what a bug report needs.'
 }

@@ -6,8 +6,8 @@ import { Header, Pack, ReadEntry } from 'tar'
 export interface ArchiveEntry {
   /** Path in the archive. */
   readonly path: string
-  /** The file with its content, or null for a link. */
-  readonly file: string | null
+  /** The file with its content, the content itself, or null for a link. */
+  readonly file: string | Buffer | null
   readonly isProgram: boolean
   /** Target of a link, relative to its own folder. */
   readonly target?: string
@@ -24,7 +24,7 @@ export async function writeArchive (entries: readonly ArchiveEntry[], bytesMax: 
   })
   const sorted = [...entries].sort((one, other) => one.path < other.path ? -1 : 1)
   for (const { path, file, isProgram, target } of sorted) {
-    const content = file === null ? Buffer.alloc(0) : readFileSync(file)
+    const content = typeof file === 'string' ? readFileSync(file) : file ?? Buffer.alloc(0)
     const kind = target === undefined ? { type: 'File' } as const : { type: 'SymbolicLink', linkpath: target } as const
     const header = new Header({ path, mode: isProgram ? 0o755 : 0o644, size: content.length, ...kind })
     const entry = new ReadEntry(header)

@@ -55,6 +55,12 @@ export function traceStart (kernel: Kernel, effects: Effects): void {
   if (kernel.tracing) trace([initialRow(kernel.raft)], effects)
 }
 
+/** A node that only follows the log begins its trace when it takes part in Raft. */
+export function switchTrace (kernel: Kernel, on: boolean, effects: Effects): void {
+  kernel.tracing = on
+  if (kernel.mode === 'raft') traceStart(kernel, effects)
+}
+
 function trace (rows: readonly TraceRow[], effects: Effects): void {
   if (rows.length > 0) effects.push({ type: 'trace', lane: 'early', rows })
 }

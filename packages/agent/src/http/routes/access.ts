@@ -22,7 +22,7 @@ type AccessCall = Call<'access-show'>
 /** Writes that concern this node alone, or that every node may do. */
 const OWN: ReadonlySet<RouteName> = new Set([
   'login', 'log-append', 'key-claim', 'key-release', 'leave', 'broadcast-send', 'agent-stop', 'https-set',
-  'state-export', 'backup-save'
+  'state-export', 'backup-save', 'debug-set'
 ])
 
 export const showAccess: Handler<'access-show'> = call => {

@@ -10,7 +10,7 @@ export const followJoining: Handler<'joining-follow'> = call =>
   new Streamed('text/event-stream', disconnected => steps(call, disconnected))
 
 /** The present step. A member is `ready`; a fenced node is `refused`. */
-export function joinProgress ({ node }: Service): Joining {
+export function joinProgress ({ node }: Pick<Service, 'node'>): Joining {
   const { joining, phase, cluster, appliedIndex } = node.view()
   if (joining === null) {
     const step = phase === 'member' ? 'ready' : phase === 'fenced' ? 'refused' : 'reach'

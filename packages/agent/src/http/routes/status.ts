@@ -1,5 +1,5 @@
 /** Routes of the agent itself: its status, state for checkers, and shutdown. */
-import type { Status } from '@hivemind/api'
+import type { DebugState, Status } from '@hivemind/api'
 import { missingCapabilities } from '@hivemind/control'
 import type { NodeView } from '@hivemind/kernel'
 import { quorumOf } from '../../monitoring/quorum.ts'
@@ -18,7 +18,7 @@ export const showStatus: Handler<'status'> = async call => {
   return one(call, 'Status', { ...statusOf(call), problems })
 }
 
-function statusOf (service: Service): Status {
+export function statusOf (service: Pick<Service, 'node'>): Status {
   const view = service.node.view()
   const {
     self, name, phase, cluster, epoch, lineage, degraded, degradedReason, leader, term, commitIndex, appliedIndex,
@@ -80,7 +80,7 @@ function addressErrorsOf ({ self, members }: NodeView, { peers, addressError }: 
 }
 
 /** Capabilities that enabled roles require and no reachable node provides. */
-function unmetNow ({ node }: Service): Status['unmet'] {
+function unmetNow ({ node }: Pick<Service, 'node'>): Status['unmet'] {
   const control = node.control()
   return [...control.roles.values()].flatMap(role =>
     missingCapabilities(control, role).map(capability => ({ role: role.id, capability }))).slice(0, UNMET_MAX)
@@ -106,8 +106,9 @@ function agentOf (facts: AgentStatus): Status['agent'] {
   }
 }
 
-export const showDebugState: Handler<'debug-state'> = async call => {
-  const { node } = call
+export const showDebugState: Handler<'debug-state'> = async call => one(call, 'DebugState', await debugStateOf(call))
+
+export async function debugStateOf ({ node }: Pick<Service, 'node'>): Promise<DebugState> {
   const view = node.view()
   const {
     self, name, cluster, epoch, lineage, term, commitIndex, appliedIndex, appliedTerm, lastIndex, snapshotIndex,
@@ -115,7 +116,7 @@ export const showDebugState: Handler<'debug-state'> = async call => {
   } = view
   const kept = appliedIndex > 0 && appliedIndex >= node.firstIndex()
   const [last] = kept ? await node.readLog(appliedIndex, 1) : []
-  return one(call, 'DebugState', {
+  return {
     id: self, name, cluster: cluster?.id ?? null, epoch, lineage, term, firstIndex: node.firstIndex(),
     commitIndex, appliedIndex, appliedTerm, lastIndex, snapshotIndex, stateHash,
     chain: last === undefined ? null : { index: last.index, hash: last.hash },
@@ -130,7 +131,7 @@ export const showDebugState: Handler<'debug-state'> = async call => {
     events: view.eventCount,
     unknownEntries: view.unknownCount,
     sessions: view.sessionCount
-  })
+  }
 }
 
 export const stopAgent: Handler<'agent-stop'> = call => {

@@ -4,7 +4,7 @@ import { EXIT, type ExitCode } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { reasonOf } from '../../output/reply.ts'
-import { type StateOptions, stateOptions, waitForProcesses } from '../process/process-options.ts'
+import { hasSettled, type StateOptions, stateOptions, waitForProcesses } from '../process/process-options.ts'
 
 const operands = [{ name: 'NAME', about: 'Name or ID of a node.' }] as const
 
@@ -51,5 +51,7 @@ async function changeAll (
     text: () => `${names.length === 0 ? `no process of ${node.name} needs ${verb}` : `${verb} ${names.join(', ')}`}` +
       `${dryRun ? '\n(dry run: nothing was changed)' : ''}`
   })
-  return detach || dryRun ? EXIT.ok : await waitForProcesses(context, processes.map(({ id }) => id), wait)
+  // Also for what an earlier command has requested, or a repeated one would report success too early.
+  const open = items.filter(process => processes.includes(process) || (process.managed && !hasSettled(process)))
+  return detach || dryRun ? EXIT.ok : await waitForProcesses(context, open.map(({ id }) => id), wait)
 }

@@ -77,7 +77,7 @@ export async function waitForProcesses (context: Context, ids: readonly string[]
   for (const id of ids) {
     for (;;) {
       const { item } = await client.call('process-show', { params: { name: id } })
-      if (isOver(item)) {
+      if (hasSettled(item)) {
         if (item.state === 'FAILED') failed++
         const problem = item.problem === '' ? '' : `: ${item.problem}`
         const done = `${item.name} is ${item.state}${problem}`
@@ -93,7 +93,8 @@ export async function waitForProcesses (context: Context, ids: readonly string[]
   return failed === 0 ? EXIT.ok : EXIT.failure
 }
 
-const isOver = ({ settled, state, managed, wanted }: Process): boolean => {
+/** Whether it has its desired state, or has failed. */
+export const hasSettled = ({ settled, state, managed, wanted }: Process): boolean => {
   if (!settled) return false
   if (!managed) return state !== 'UNKNOWN'
   return state === 'FAILED' || state === (wanted === 'online' ? 'ONLINE' : 'OFFLINE')

@@ -4,30 +4,34 @@ import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, yesOption } from '../../output/reply.ts'
-import { dryRunOption, processOperand, showProcessWritten, waitForProcesses } from './process-options.ts'
-
-/** Time for the node of a failed process to confirm that it stays off. */
-const STOP_MS = 30_000
+import { dryRunOption, showProcessWritten, waitForProcesses, waitOptions } from './process-options.ts'
+import { removeAll } from './remove-all.ts'
+import { nameOrAll, optionalProcessOperand, selectionOptions } from './selection.ts'
 
 export const processRemove = defineCommand({
   name: 'process remove',
-  about: 'Remove a stopped process and release its ports.',
+  about: 'Remove a stopped process, or all of a node, and release their ports.',
   details: 'The process must be OFFLINE or FAILED; stop it first with hivemind process stop. With --force and ' +
     '--reason, any process is removed: its node stops it if it is managed, and an unmanaged process keeps running ' +
-    'unknown to the cluster.',
+    'unknown to the cluster. --all --on NODE stops the managed processes of the node first; the node and its roles ' +
+    'stay. Exit code 10 means that some processes are left.',
   examples: [
-    'hivemind process remove b.web-1 --yes', 'hivemind process remove b.backup-1 --force --reason "the machine is gone"'
+    'hivemind process remove b.web-1 --yes', 'hivemind process remove b.backup-1 --force --reason "the machine is gone"',
+    'hivemind process remove --all --on b --dry-run'
   ],
-  operands: [processOperand],
+  operands: [optionalProcessOperand],
   options: {
+    ...selectionOptions, all: { kind: 'flag', about: 'All processes of the node of --on, instead of NAME.' },
     force: { kind: 'flag', about: 'Remove it even if it may be running. Requires --reason.' },
-    'dry-run': dryRunOption, reason: reasonOption, yes: yesOption
+    'dry-run': dryRunOption, wait: waitOptions.wait, reason: reasonOption, yes: yesOption
   },
-  async run ({ operands: [name = ''], options }, context) {
+  async run ({ operands: [given], options }, context) {
+    const name = nameOrAll('process remove', given, options)
     const { force, reason, yes } = options
     const dryRun = options['dry-run']
     if (force && (reason ?? '') === '') throw usageError('--force requires --reason TEXT',
       'The reason is recorded in the log.')
+    if (name === null) return await removeAll(context, options)
     if (!dryRun) await confirm(context, yes, name, `remove process ${name} and release its ports`)
     const client = await context.client()
     const { item: process } = await client.call('process-show', { params: { name } })
@@ -39,7 +43,7 @@ export const processRemove = defineCommand({
         showProcessWritten(context, { ...stopped, kind: 'ProcessRemoved' }, `${process.name} would be removed`)
         return EXIT.ok
       }
-      await waitForProcesses(context, [process.id], STOP_MS)
+      await waitForProcesses(context, [process.id], options.wait)
     }
     const word = (is: boolean) => is ? 'true' as const : 'false' as const
     const reply = await client.call('process-remove', {

@@ -1,28 +1,52 @@
 /** `hivemind process start`, `stop` and `restart`. */
 import { defineCommand } from '../../framework/command.ts'
+import { usageError } from '../../framework/options.ts'
+import { yesOption } from '../../output/reply.ts'
 import { changeProcessState, processOperand, stateOptions } from './process-options.ts'
+import { nameOrAll, optionalProcessOperand, selectionOptions } from './selection.ts'
+import { startAll, stopAll } from './start-stop-all.ts'
 
 export const processStart = defineCommand({
   name: 'process start',
-  about: 'Start a process, or retry one that failed.',
+  about: 'Start a process or all of them, or retry one that failed.',
   details: 'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
-    'means that the process failed.',
-  examples: ['hivemind process start b.web-1', 'hivemind process start b.web-1 --detach'],
-  operands: [processOperand],
-  options: stateOptions,
-  run: ({ operands: [name = ''], options }, context) => changeProcessState(context, name, 'online', 'starting', options)
+    'means that the process failed. --all starts what process stop --all has stopped and retries what has failed, ' +
+    'each role after those that it requires; exit code 10 means that not all of them are ONLINE.',
+  examples: [
+    'hivemind process start b.web-1', 'hivemind process start b.web-1 --detach', 'hivemind process start --all'
+  ],
+  operands: [optionalProcessOperand],
+  options: {
+    ...selectionOptions,
+    stopped: { kind: 'flag', about: 'With --all: also start processes that were stopped in another way.' },
+    ...stateOptions
+  },
+  async run ({ operands: [given], options }, context) {
+    const name = nameOrAll('process start', given, options)
+    if (name === null) return await startAll(context, options)
+    if (options.stopped) throw usageError('--stopped needs --all', 'A process that is named is always started.')
+    return await changeProcessState(context, name, 'online', 'starting', options)
+  }
 })
 
 export const processStop = defineCommand({
   name: 'process stop',
-  about: 'Stop a process.',
+  about: 'Stop a process, or all of them.',
   details: 'The process gets its stop signal and, if its template allows it, is killed after a timeout. If it still ' +
-    'does not stop, it is FAILED: exit code 1. Unmanaged processes cannot be stopped.',
-  examples: ['hivemind process stop b.web-1', 'hivemind process stop b.web-1 --reason "new disk" --wait 2m'],
-  operands: [processOperand],
-  options: stateOptions,
-  run: ({ operands: [name = ''], options }, context) =>
-    changeProcessState(context, name, 'offline', 'stopping', options)
+    'does not stop, it is FAILED: exit code 1. Unmanaged processes cannot be stopped. --all asks first, and stops ' +
+    'each role before those that it requires; exit code 10 means that not all managed processes are known to be ' +
+    'OFFLINE. Roles and agents keep running.',
+  examples: [
+    'hivemind process stop b.web-1', 'hivemind process stop b.web-1 --reason "new disk" --wait 2m',
+    'hivemind process stop --all --dry-run', 'hivemind process stop --all --yes --reason "power work"'
+  ],
+  operands: [optionalProcessOperand],
+  options: { ...selectionOptions, ...stateOptions, yes: yesOption },
+  async run ({ operands: [given], options }, context) {
+    const name = nameOrAll('process stop', given, options)
+    if (name === null) return await stopAll(context, options)
+    return await changeProcessState(context, name, 'offline', 'stopping', options)
+  }
 })
 
 export const processRestart = defineCommand({
