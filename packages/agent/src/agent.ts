@@ -84,7 +84,7 @@ export class Agent {
     this.#ended = ending.resolve
     const [calls, broadcasts] = [new PeerCalls(), new Broadcasts(kernel)]
     this.#runtime = new Runtime({
-      kernel, wal, db, log, directory, trace: switches,
+      kernel, identity, wal, db, log, directory, trace: switches,
       tickMs: settings.tickMs, retainEntries: settings.retainEntries,
       makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
       onFenced: effect => { void this.#fenced(effect) },

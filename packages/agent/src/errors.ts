@@ -182,6 +182,22 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'no'
   },
+  HIVE_PULL_FORGED: {
+    about: 'A member that relays the log sent something that no voter signed. Nothing of it was used.',
+    hint: 'Upgrade that member if it runs an older release. Otherwise it, or a relay behind it, runs a changed program.',
+    exit: 1,
+    status: 500,
+    changed: 'no',
+    retry: 'yes'
+  },
+  HIVE_PULL_NO_VOTER: {
+    about: 'A member that relays the log reaches none of the voters that this node knows, or only with a long delay.',
+    hint: 'None. The agent tries another peer.',
+    exit: 1,
+    status: 500,
+    changed: 'no',
+    retry: 'yes'
+  },
   HIVE_PULL_ORDER: {
     about: 'A peer sent log entries or a snapshot that do not continue the local log.',
     hint: 'None. The agent tries another peer.',

@@ -72,6 +72,8 @@ export type Effect =
       readonly through: Index
       /** Few entries are expected: the shared connection is good enough. */
       readonly little: boolean
+      /** `from` is only a relay, and one of these nodes must sign all that it sends; null if it is believed itself. */
+      readonly signers: readonly NodeId[] | null
     }
   /** End a pull. In the early lane it may overtake the `pull` effect that it refers to; ids of pulls always rise. */
   | { readonly type: 'stop-pull', readonly lane: 'early', readonly pull: number }

@@ -213,7 +213,12 @@ export interface PullMessage {
   readonly wantState: boolean
   /** The stream ends after this entry; 0 for a stream without end. */
   readonly through: Index
+  /** Set if the receiver is only a relay (replication/log-relay.ts). */
+  readonly relayed?: RelayedPull
 }
+
+/** The request is passed on until it reaches one of `signers`. `hops` counts the relays so far. */
+export interface RelayedPull { readonly nonce: Uint8Array, readonly signers: readonly NodeId[], readonly hops: number }
 
 /** Frames of the answer to a pull, in order: at most one `start`, the snapshot, then entries and status messages. */
 export type PullFrame =
@@ -237,6 +242,14 @@ export type PullFrame =
       readonly degraded: boolean
     }
   | { readonly type: 'refused', readonly code: ErrorCode, readonly message: string }
+  /** Any other frame, encoded, in the answer to a relayed request. `elapsedMs`: since the signer got the request. */
+  | {
+      readonly type: 'signed'
+      readonly frame: Uint8Array
+      readonly elapsedMs: number
+      readonly signer: NodeId
+      readonly signature: Uint8Array
+    }
 export interface PulledState {
   readonly index: Index
   readonly term: Term

@@ -239,6 +239,7 @@ const emptyPeers = (startIndex: Index) => ({
   upstream: { leader: null, commit: toIndex(0), degraded: false },
   pull: null,
   nextPullId: 1,
+  forgedAt: new Map(),
   nextPullAt: ticks(0),
   backoffUntil: new Map(),
   rejectedBy: new Set<NodeId>(),

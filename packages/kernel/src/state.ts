@@ -120,6 +120,8 @@ export interface ActivePull {
   readonly from: NodeId
   readonly purpose: 'follow' | 'snapshot'
   readonly through: Index
+  /** As in the `pull` effect. */
+  readonly signers: readonly NodeId[] | null
   /** When any part of it arrived last; before that, when it began. */
   heardAt: Ticks
   /** Whether any part of it arrived. */
@@ -237,6 +239,8 @@ export interface Kernel {
   nextPullAt: Ticks
   /** Upstream members that failed recently: not used before this tick. */
   readonly backoffUntil: Map<NodeId, Ticks>
+  /** When a relay last sent what no voter signed (replication/log-relay.ts). */
+  readonly forgedAt: Map<NodeId, Ticks>
   /** Voters that refused to send entries because their history differs, since the last one that sent some. */
   readonly rejectedBy: Set<NodeId>
   /** The last upstream that fell silent: when, and after which timeout. */

@@ -21,6 +21,7 @@ import {
   view
 } from '../src/index.ts'
 import { boot, type Disk, emptyDisk, write } from './disk.ts'
+import { type Pull, sourceOf } from './pulls.ts'
 
 /** Something on its way from one node to another. */
 export type Packet = { readonly from: NodeId, readonly to: NodeId } & (
@@ -28,8 +29,6 @@ export type Packet = { readonly from: NodeId, readonly to: NodeId } & (
   | { readonly kind: 'join', readonly id: number, readonly message: JoinMessage }
   | { readonly kind: 'reply', readonly id: number, readonly reply: JoinReply }
 )
-
-interface Pull { readonly id: number, readonly from: NodeId, at: number, readonly through: number }
 
 export interface Node {
   readonly id: NodeId
@@ -137,7 +136,13 @@ export class Cluster {
       }
       case 'join-reply': return this.#replied(node, effect.id, effect.reply)
       case 'pull':
-        node.pull = { id: effect.pull, from: effect.from, at: effect.after, through: effect.through }
+        node.pull = {
+          id: effect.pull,
+          from: effect.from,
+          at: effect.after,
+          through: effect.through,
+          signers: effect.signers
+        }
         return
       case 'stop-pull':
         if (node.pull?.id === effect.pull) node.pull = null
@@ -247,8 +252,10 @@ export class Cluster {
   /** Give a pull new entries of the upstream member, and its status. */
   feedPull (node: Node): void {
     const { pull } = node
-    const source = pull === null ? undefined : this.nodes.get(pull.from)
-    if (pull === null || source === undefined || !node.up) return
+    if (pull === null || !this.nodes.has(pull.from) || !node.up) return
+    const answering = sourceOf(id => this.at(id).kernel, node.id, pull)
+    if (answering === null) return this.endPull(node, 'HIVE_PULL_NO_VOTER')
+    const source = this.at(answering)
     const { appliedIndex: commit, leader, ageTicks, degraded } = view(source.kernel)
     const through = Math.min(commit, pull.through === 0 ? commit : pull.through)
     const entries = source.disk.entries.filter(entry => entry.index > pull.at && entry.index <= through)

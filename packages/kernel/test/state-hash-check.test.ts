@@ -25,7 +25,14 @@ function newcomer () {
   const effects: Effect[] = []
   joining.digest = digestAt(index(5), '0000000000000000')
   joining.signer = nodeId('b')
-  const pull = { id: 1, from: nodeId('a'), purpose: 'follow', through: index(0), answered: true } as const
+  const pull = {
+    id: 1,
+    from: nodeId('a'),
+    purpose: 'follow',
+    through: index(0),
+    answered: true,
+    signers: null
+  } as const
   kernel.pull = { ...pull, heardAt: kernel.tick }
   for (const at of [7, 8]) {
     kernel.control.appliedIndex = index(at)

@@ -92,8 +92,8 @@ export const NET_LIMITS = {
   broadcastsOfOrigin: { perSecond: 20, burst: 100 },
   /** The largest receive window of a stream. It limits bulk transfers to 20 MB/s at a round trip of 100 ms. */
   windowBytes: 2 * 1024 * 1024,
-  /** Bulk streams per connection. */
-  pullsMax: 4,
+  /** Bulk streams per connection. A relay has one for each member that follows the log through it. */
+  pullsMax: 16,
   /** Calls of a peer in progress per connection. The other half of its streams is for everything else. */
   callsMax: 16,
   /** Inbound streams per connection of each other protocol: one, and one that replaces it. */

@@ -29,9 +29,15 @@ export function verifyWith (publicKey: Uint8Array, bytes: Uint8Array, signature:
   }
 }
 
+/** Importing a key takes longer than a signature. */
+const identityKeys = new WeakMap<Identity, KeyObject>()
+
 /** Sign with the identity key. */
-export const signBytes = (identity: Identity, bytes: Uint8Array): Uint8Array =>
-  signWith(privateKeyOf(identity.privateKeyBytes).raw.subarray(0, SEED_BYTES), bytes)
+export function signBytes (identity: Identity, bytes: Uint8Array): Uint8Array {
+  const key = identityKeys.get(identity) ?? keyOf(privateKeyOf(identity.privateKeyBytes).raw.subarray(0, SEED_BYTES))
+  identityKeys.set(identity, key)
+  return sign(null, bytes, key)
+}
 
 /** Whether a node signed these bytes. Returns false for a malformed id or signature. */
 export function verifySignature (id: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {

@@ -216,6 +216,8 @@ const CASES: readonly Case[] = [
     [...histories('x'), { type: 'ended', members: [A, B] }], [...histories('y'), { type: 'ended', members: [A, B] }]],
   ['histories-agree', 'a third member differs', [...histories('y'), { type: 'ended', members: [A] }],
     [...histories('x'), synced(C, [mark(1, 2)]), applied(C, mark(1, 2)), { type: 'ended', members: [A, B, C] }]],
+  ['forged-never-applied', 'a forged entry is applied', [applied(A, mark(1, 1))],
+    [applied(A, { ...mark(1, 1), content: '{"type":"forged"}' })]],
   ['removed-cannot-rejoin', 'a forged token is accepted', [{ type: 'joined', node: A, member: B, token: 't' }],
     [{ type: 'joined', node: A, member: B, token: 'forged-secret' }]]
 ]

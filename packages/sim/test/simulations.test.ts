@@ -83,10 +83,11 @@ t.test('a join that fails leaves its token to the next node', async t => {
     t.ok((counts[what] ?? 0) > 0, what)
 })
 
-t.test('nobody believes the Raft messages of a member that does not vote', async t => {
+t.test('nobody believes the Raft messages or the log of a member that does not vote', async t => {
   const { failures, counts } = await live('forgeries', 1, 4)
   t.same(failures.map(failureText), [])
-  t.ok((counts['forged messages'] ?? 0) > 0)
+  for (const what of ['forged messages', 'forged logs', 'logs withheld', 'pulls through relays'])
+    t.ok((counts[what] ?? 0) > 0, what)
 })
 
 for (const { simulation, seed, showed } of REGRESSIONS) {

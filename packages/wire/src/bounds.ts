@@ -26,6 +26,7 @@ export const BOUNDS = {
   feedFrameBytesMax: 2 * 1024 * 1024,
   /** A broadcast: its value, topic and stamp. */
   broadcastFrameBytesMax: 18 * 1024,
+  nonceBytes: 16,
   hashBytes: 32,
   signatureBytes: 64
 } as const

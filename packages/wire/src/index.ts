@@ -24,5 +24,7 @@ export { errors } from './errors.ts'
 export { signedContentsBytes } from './feed.ts'
 export { decodeFrame, encodeFrame } from './frame.ts'
 export { decodeJoin, decodeJoinReply, encodeJoin, encodeJoinReply } from './join.ts'
-export { decodePull, decodePullFrame, encodePull, encodePullFrame } from './pull.ts'
+export {
+  decodePull, decodePullFrame, encodePull, encodePullFrame, pullRequestBytes, signedFrameBytes
+} from './pull.ts'
 export { concatState, concatStateSteps, decodeState, encodeState, encodeStateSlices } from './state.ts'

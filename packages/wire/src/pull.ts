@@ -1,22 +1,44 @@
 /** Transfers of committed entries and applied state (proto/pull.proto). */
 import { index, invariant, LIMITS, ticks } from '@hivemind/base'
-import type { PulledEntry, PulledState, PullFrame, PullMessage } from '@hivemind/kernel'
+import type { PulledEntry, PulledState, PullFrame, PullMessage, RelayedPull } from '@hivemind/kernel'
 import { BOUNDS } from './bounds.ts'
 import { fromEntry, toEntryFields } from './entry.ts'
 import { malformed } from './errors.ts'
 import {
-  boundedBytes, code, count, epochField, fixedBytes, indexField, nodeOrNull, required, termField, text, truncate
+  boundedBytes, code, count, epochField, fixedBytes, indexField, list, node, nodeOrNull, required, termField, text,
+  truncate
 } from './fields.ts'
 import { hivemind } from './generated/messages.js'
 import { decodeMessage, encodedBytes } from './protobuf.ts'
 import { toStamp } from './stamp.ts'
 
-/** A request has a stamp, a hash and three numbers. */
-const PULL_BYTES_MAX = 1024
+/** A request has a stamp, a hash and three numbers; a relayed one also the IDs of its signers. */
+const PULL_BYTES_MAX = 1024 + LIMITS.signersMax * (BOUNDS.idBytesMax + 3)
+
+/** Separates signatures of frames from all others. */
+const DOMAIN = 'hivemind pull 1\n'
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
-export const encodePull = (message: PullMessage): Uint8Array =>
-  encodedBytes('pull', hivemind.PullRequest.encode(message), PULL_BYTES_MAX)
+export function encodePull ({ relayed, ...message }: PullMessage): Uint8Array {
+  const raw = relayed === undefined ? message : { ...message, relayed: { ...relayed, signers: [...relayed.signers] } }
+  return encodedBytes('pull', hivemind.PullRequest.encode(raw), PULL_BYTES_MAX)
+}
+
+/** The parts of a request that the first signature of its answer covers: all that the answer depends on. */
+export const pullRequestBytes = ({ stamp, after, chain, wantState, through, relayed }: PullMessage): Uint8Array =>
+  encodePull({
+    stamp, after, chain, wantState, through, ...relayed && { relayed: { nonce: relayed.nonce, signers: [], hops: 0 } }
+  })
+
+/** The bytes to sign for a frame. @param before - the previous signature; for the first frame, `pullRequestBytes` */
+export function signedFrameBytes (before: Uint8Array, elapsedMs: number, frame: Uint8Array): Uint8Array {
+  const head = new TextEncoder().encode(`${DOMAIN}${elapsedMs} ${before.length}\n`)
+  const bytes = new Uint8Array(head.length + before.length + frame.length)
+  bytes.set(head)
+  bytes.set(before, head.length)
+  bytes.set(frame, head.length + before.length)
+  return bytes
+}
 
 /** @throws {HivemindError} HIVE_WIRE_* */
 export function decodePull (bytes: Uint8Array): PullMessage {
@@ -26,9 +48,16 @@ export function decodePull (bytes: Uint8Array): PullMessage {
     after: indexField(raw.after, 'after'),
     chain: fixedBytes(raw.chain, 'chain', BOUNDS.hashBytes),
     wantState: raw.wantState ?? false,
-    through: indexField(raw.through, 'through')
+    through: indexField(raw.through, 'through'),
+    ...(raw.relayed == null ? {} : { relayed: toRelayed(raw.relayed) })
   }
 }
+
+const toRelayed = (raw: hivemind.RelayedPull.$Properties): RelayedPull => ({
+  nonce: fixedBytes(raw.nonce, 'nonce', BOUNDS.nonceBytes),
+  signers: list(raw.signers, 'signers', LIMITS.signersMax, node),
+  hops: count(raw.hops, 'hops')
+})
 
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
 export const encodePullFrame = (frame: PullFrame): Uint8Array =>
@@ -45,12 +74,21 @@ export function decodePullFrame (bytes: Uint8Array): PullFrame {
     return { type: 'state-chunk', bytes: chunk }
   }
   if (raw.start != null) return toStart(raw.start)
+  if (raw.signed != null) return toSigned(raw.signed)
   if (raw.refused != null) {
     const message = text(raw.refused.message, 'message', BOUNDS.errorMessageBytesMax)
     return { type: 'refused', code: code(raw.refused.code, 'code'), message }
   }
   throw malformed('the pull frame is empty')
 }
+
+const toSigned = (raw: hivemind.SignedFrame.$Properties): PullFrame => ({
+  type: 'signed',
+  frame: boundedBytes(raw.frame, 'signed frame', LIMITS.frameBytesMax),
+  elapsedMs: count(raw.elapsedMs, 'elapsed time'),
+  signer: node(raw.signer, 'signer'),
+  signature: fixedBytes(raw.signature, 'signature', BOUNDS.signatureBytes)
+})
 
 const toBeat = (raw: hivemind.Beat.$Properties): PullFrame => ({
   type: 'beat',
@@ -67,6 +105,7 @@ function fromFrame (frame: PullFrame): hivemind.PullFrame.$Properties {
     case 'state-chunk': return { stateChunk: frame }
     case 'entries': return { entries: fromEntries(frame.entries, frame.chain) }
     case 'beat': return { beat: frame }
+    case 'signed': return { signed: frame }
     case 'refused': {
       const message = truncate(frame.message, BOUNDS.errorMessageBytesMax)
       return { refused: { code: frame.code, message } }

@@ -127,7 +127,7 @@ test('a frame above the size limit is not decoded', t => {
   t.equal(codeOf(() => decodePullFrame(new Uint8Array(LIMITS.frameBytesMax + 1))), 'HIVE_WIRE_TOO_LARGE')
   t.equal(codeOf(() => decodeJoin(new Uint8Array(LIMITS.joinFrameBytesMax + 1))), 'HIVE_WIRE_TOO_LARGE')
   t.equal(codeOf(() => decodeJoinReply(new Uint8Array(BOUNDS.joinReplyBytesMax + 1))), 'HIVE_WIRE_TOO_LARGE')
-  t.equal(codeOf(() => decodePull(new Uint8Array(1_025))), 'HIVE_WIRE_TOO_LARGE')
+  t.equal(codeOf(() => decodePull(new Uint8Array(5_217))), 'HIVE_WIRE_TOO_LARGE')
   t.end()
 })
 

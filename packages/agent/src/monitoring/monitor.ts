@@ -21,7 +21,7 @@ import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
-import { nodeFindings, openFileFindings, processFindings } from './node-findings.ts'
+import { nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
 import { DroppedEntries, oldLogFindings } from './recovery-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
@@ -163,7 +163,7 @@ export class Monitor {
       this.#checkCluster()
       const { diskFull } = node().agentStatus()
       const findings = [
-        ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel),
+        ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
         ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]

@@ -2,7 +2,7 @@
 import { LIMITS } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
-import type { Kernel } from '@hivemind/kernel'
+import { forgingRelays, type Kernel } from '@hivemind/kernel'
 import type { HttpsView } from '../http/https/port.ts'
 import { readStatus } from '../processes/process-status.ts'
 import type { Finding } from './finding.ts'
@@ -32,6 +32,16 @@ export function openFileFindings (node: string, members: number, limits: string)
     role: '', type: 'open-files', object: `node/${node}`, severity: 'warning',
     cause: `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
     remedy: `Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`
+  }]
+}
+
+/** A forged log was sent to this node. */
+export function relayFindings (kernel: Kernel): readonly Finding[] {
+  const relays = forgingRelays(kernel).join(', ')
+  return relays === '' ? [] : [{
+    role: '', type: 'log-forged', object: `node/${kernel.name}`, severity: 'critical', afterMs: 0,
+    cause: `${kernel.name} got a log from ${relays} that no voter signed, and did not use it`,
+    remedy: 'One of these nodes, or a relay behind it, runs a changed program. Find it, then: hivemind node remove NAME'
   }]
 }
 

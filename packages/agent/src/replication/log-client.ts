@@ -2,9 +2,9 @@
  * Log replication client: fetches the log from a peer, and a snapshot when the node is far behind.
  *
  * It trusts nothing that the peer sends: it checks the order and the hash chain of entries, and the digest of a
- * snapshot, before it uses them.
+ * snapshot, before it uses them. From a relay it takes only frames that a voter signed.
  */
-import { hash } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import {
   type ErrorDetails,
   HivemindError,
@@ -19,10 +19,11 @@ import type { Effect, Input, PulledEntry, PullFrame, Stamp } from '@hivemind/ker
 import type { Net } from '@hivemind/net'
 import type { Entry } from '@hivemind/raft'
 import { CHAIN_BYTES, type ChainedEntries, chainsAfter, NO_CHAIN, sameChain, type Wal } from '@hivemind/wal'
-import { decodePullFrame, decodeState, encodePull, entryOf } from '@hivemind/wire'
+import { BOUNDS, decodePullFrame, decodeState, encodePull, entryOf } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
 import type { LogLane } from '../storage/log-lane.ts'
 import type { SnapshotStore } from '../storage/snapshot-store.ts'
+import { FrameVerifier } from './signed-frames.ts'
 
 export interface LogClientNeeds {
   readonly net: Net
@@ -71,15 +72,20 @@ export class LogClient {
 
   stop (): void { this.#abort.abort() }
 
-  async #run ({ from, after, wantState, through, little }: Effect & { type: 'pull' }): Promise<void> {
+  async #run ({ from, after, wantState, through, little, signers }: Effect & { type: 'pull' }): Promise<void> {
     if (this.#abort.signal.aborted) return
     let problem: ErrorDetails | null = null
     try {
       await this.#findPosition(after)
-      const request = { after: this.#position, chain: this.#chain, wantState, through }
-      const frame = encodePull({ stamp: this.#needs.stamp(), ...request })
-      for await (const bytes of this.#needs.net.pull(from, frame, this.#abort.signal, little))
-        await this.#receive(decodePullFrame(bytes), from)
+      const request = {
+        stamp: this.#needs.stamp(), after: this.#position, chain: this.#chain, wantState, through,
+        ...signers !== null && { relayed: { nonce: randomBytes(BOUNDS.nonceBytes), signers, hops: 0 } }
+      }
+      const verifier = signers === null ? null : new FrameVerifier(request)
+      for await (const bytes of this.#needs.net.pull(from, encodePull(request), this.#abort.signal, little)) {
+        const frame = decodePullFrame(bytes)
+        await this.#receive(verifier === null ? frame : verifier.open(frame), from)
+      }
     } catch (error) {
       problem =
         error instanceof HivemindError
@@ -129,6 +135,8 @@ export class LogClient {
         return this.#onSnapshotChunk(frame.bytes)
       case 'entries':
         return this.#onEntries(frame.entries, frame.chain)
+      case 'signed':
+        throw this.#protocolError('a signed frame that was not asked for')
       case 'beat':
         return this.#needs.feed({
           type: 'upstream-status',

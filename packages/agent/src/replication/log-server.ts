@@ -55,6 +55,14 @@ export async function serveLog (needs: LogServerNeeds, message: PullMessage, str
   }
 }
 
+/** The answer of a relay that knows no way to a voter. If the histories differ it says so, as one member of two. */
+export async function refuseRelay (needs: LogServerNeeds, message: PullMessage, stream: BulkWriter): Promise<void> {
+  const own = await validateRequest(needs, message)
+  await stream.write(encodePullFrame(own?.type === 'refused' && own.code === 'HIVE_PULL_DIVERGED'
+    ? own
+    : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it reaches none of the voters that were asked for' }))
+}
+
 async function validateRequest (
   needs: LogServerNeeds, { stamp, after, chain }: PullMessage
 ): Promise<PullFrame | null> {

@@ -1,14 +1,19 @@
-/** All log transfers of this node: the one that it receives, and those that it serves. */
+/** All log transfers of this node: the one that it receives, and those that it serves or relays. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { type NodeId, index as toIndex } from '@hivemind/base'
 import type { Db } from '@hivemind/db'
-import type { ClusterStatus, Effect } from '@hivemind/kernel'
-import type { BulkWriter, Net } from '@hivemind/net'
-import { decodePull } from '@hivemind/wire'
+import type { ClusterStatus, Effect, RelayedPull } from '@hivemind/kernel'
+import type { BulkWriter, Identity, Net } from '@hivemind/net'
+import { decodePull, encodePull } from '@hivemind/wire'
 import type { Logger } from '../logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
 import { EntryFrames } from './entry-frames.ts'
 import { LogClient, type LogClientNeeds } from './log-client.ts'
-import { type LogServerNeeds, serveLog } from './log-server.ts'
+import { type LogServerNeeds, refuseRelay, serveLog } from './log-server.ts'
+import { signingWriter } from './signed-frames.ts'
+
+/** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */
+const SIGNED_PAUSE_MS = 100
 
 export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
   readonly net: () => Net
@@ -17,6 +22,9 @@ export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
   readonly appliedIndex: AppliedIndex
   readonly clusterStatus: () => ClusterStatus
   readonly history: LogServerNeeds['history']
+  readonly identity: Identity
+  /** Who gets a relayed request next; null if there is no way. */
+  readonly nextHop: (asker: NodeId, relayed: RelayedPull) => NodeId | null
 }
 
 export class LogTransfers {
@@ -57,16 +65,32 @@ export class LogTransfers {
 
   async serve (from: NodeId, frame: Uint8Array, stream: BulkWriter): Promise<void> {
     const message = decodePull(frame)
-    const { wal, db, log, clusterStatus, history, appliedIndex } = this.#needs
-    log.debug({ from, after: message.after, through: message.through }, 'a peer follows the log through this node')
+    const { after, through, relayed } = message
+    const { log, identity, nextHop } = this.#needs
+    log.debug({ from, after, through }, 'a peer follows the log through this node')
     this.#streams.add(stream)
     try {
-      await serveLog({
-        wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
-        waitForEntries: async (after, ms, signal) => { await appliedIndex.waitFor(toIndex(after + 1), ms, signal) }
-      }, message, stream)
+      if (relayed === undefined) return await serveLog(this.#server(0), message, stream)
+      const next = nextHop(from, relayed)
+      if (next === null) return await refuseRelay(this.#server(0), message, stream)
+      if (next === identity.id)
+        return await serveLog(this.#server(SIGNED_PAUSE_MS), message, signingWriter(identity, message, stream))
+      const request = encodePull({ ...message, relayed: { ...relayed, hops: relayed.hops + 1 } })
+      for await (const answer of this.#needs.net().pull(next, request, stream.signal)) await stream.write(answer)
     } finally {
       this.#streams.delete(stream)
+    }
+  }
+
+  /** @param pauseMs - before it looks for new entries */
+  #server (pauseMs: number): LogServerNeeds {
+    const { wal, db, clusterStatus, history, appliedIndex } = this.#needs
+    return {
+      wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
+      waitForEntries: async (after, ms, signal) => {
+        if (pauseMs > 0) await delay(pauseMs, undefined, { signal })
+        await appliedIndex.waitFor(toIndex(after + 1), Math.max(0, ms - pauseMs), signal)
+      }
     }
   }
 }

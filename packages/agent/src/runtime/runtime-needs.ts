@@ -1,7 +1,7 @@
 /** What the runtime needs from the agent: the opened storage, the kernel, and whom to tell. */
 import type { Db } from '@hivemind/db'
 import type { Effect, Kernel } from '@hivemind/kernel'
-import type { Net, NetEvents } from '@hivemind/net'
+import type { Identity, Net, NetEvents } from '@hivemind/net'
 import type { Wal } from '@hivemind/wal'
 import type { Logger } from '../logging.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
@@ -9,6 +9,7 @@ import type { TraceFile } from './trace-file.ts'
 
 export interface RuntimeNeeds {
   readonly kernel: Kernel
+  readonly identity: Identity
   readonly wal: Wal
   readonly db: Db
   readonly log: Logger

@@ -7,7 +7,7 @@ import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
 import {
   type Answer, type AppliedRow, clusterStatus, type Effect, failureAges, type Input, idleTicks, type NodeView,
-  type Request, stamp, step, view, withOwnHash
+  nextHop, type Request, stamp, step, view, withOwnHash
 } from '@hivemind/kernel'
 import type { FrameProtocol, Net } from '@hivemind/net'
 import { decodeFrame } from '@hivemind/wire'
@@ -80,7 +80,8 @@ export class Runtime {
     this.transfers = new LogTransfers({
       wal, db, log, snapshots: this.#snapshots, lane: this.#lane,
       appliedIndex: this.appliedIndex, net: () => this.net, clusterStatus: () => clusterStatus(needs.kernel),
-      stamp: () => stamp(needs.kernel), feed: input => this.feed(input), history: () => needs.kernel.control
+      stamp: () => stamp(needs.kernel), feed: input => this.feed(input), history: () => needs.kernel.control,
+      identity: needs.identity, nextHop: (asker, relayed) => nextHop(needs.kernel, asker, relayed)
     })
     this.net = needs.makeNet(this.#netEvents())
   }

@@ -15,7 +15,8 @@ const pull = (id: number): Effect & { type: 'pull' } => ({
   after: index(0),
   wantState: true,
   through: index(0),
-  little: false
+  little: false,
+  signers: null
 })
 
 async function newPulls (t: Test): Promise<{ pulls: LogTransfers, asked: string[], ask: Promise<void> }> {

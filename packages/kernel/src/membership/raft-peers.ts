@@ -33,6 +33,14 @@ export const isRaftPeer = (kernel: Kernel, id: NodeId): boolean =>
   isConfigured(kernel, id) ||
   (kernel.voterReports.size > 0 && reportedVoters(kernel).has(id))
 
+/** The Raft peers by name, the applied voters first. */
+export function raftPeers (kernel: Kernel): readonly NodeId[] {
+  const { control, knownPeers, vouchedPeers } = kernel
+  const saved = knownPeers?.peers.map(({ id }) => id) ?? []
+  const configured = [...control.members.keys(), ...saved].filter(id => isConfigured(kernel, id))
+  return [...new Set([...control.voters, ...vouchedPeers, ...reportedVoters(kernel), ...configured])]
+}
+
 /** Whether the own log or an operator says so or, while the log is damaged, the peers that were saved before. */
 function isConfigured ({ control, raft, knownPeers, vouchedPeers }: Kernel, id: NodeId): boolean {
   if (vouchedPeers.has(id)) return true
@@ -62,7 +70,7 @@ export function isReportBelieved (
 }
 
 /** Tell operators once of a member that is not believed. It may be the only one left that knows the present voters. */
-function noteDoubt (kernel: Kernel, from: NodeId, effects: Effects): void {
+export function noteDoubt (kernel: Kernel, from: NodeId, effects: Effects): void {
   const member = kernel.control.members.get(from)
   if (kernel.tick - kernel.leaderSeenAt < DOUBT_TICKS || kernel.doubtedPeers.has(from) || member === undefined) return
   kernel.doubtedPeers.add(from)
@@ -94,8 +102,11 @@ function reportedVoters (kernel: Kernel): ReadonlySet<NodeId> {
 export function queryVoters (kernel: Kernel, peers: Iterable<NodeId>, effects: Effects): void {
   if (kernel.tick < kernel.nextLeaderQueryAt) return
   kernel.nextLeaderQueryAt = ticks(kernel.tick + QUERY_TICKS)
-  for (const to of peers)
-    effects.push({ type: 'send', lane: 'early', to, framed: { protocol: 'ask', message: { type: 'where' } } })
+  for (const to of peers) queryPeer(to, effects)
+}
+
+export function queryPeer (to: NodeId, effects: Effects): void {
+  effects.push({ type: 'send', lane: 'early', to, framed: { protocol: 'ask', message: { type: 'where' } } })
 }
 
 /**

@@ -12,7 +12,9 @@ import { stopIfCloned } from '../membership/advertised-addresses.ts'
 import { fence, isEvictionTrusted, isRecovered, mayHaveOldEpoch } from '../membership/eviction.ts'
 import { isAdmitted, stamp } from '../membership/peer-authorization.ts'
 import { admittedPeers } from '../membership/peers.ts'
-import { isReportBelieved, queryVoters, recordVoterReport, type VoterReport } from '../membership/raft-peers.ts'
+import {
+  isRaftPeer, isReportBelieved, noteDoubt, queryVoters, recordVoterReport, type VoterReport
+} from '../membership/raft-peers.ts'
 import type { AskMessage, JoinReply } from '../message.ts'
 import type { Kernel } from '../state.ts'
 import { appliedVoters, isNamedAfter } from './applied-configuration.ts'
@@ -149,8 +151,9 @@ export function handleLeaderReply (
   kernel: Kernel, from: NodeId, here: AskMessage & { type: 'here' }, effects: Effects
 ): void {
   recordVoterReport(kernel, from, here)
-  if (kernel.mode !== 'raft' || leaderOf(kernel.raft) !== null || here.voters.length === 0) return
-  if (here.appliedIndex <= kernel.control.appliedIndex) return
+  if (here.voters.length === 0 || here.appliedIndex <= kernel.control.appliedIndex) return
+  if (kernel.mode === 'follow' && !here.voters.some(id => isRaftPeer(kernel, id))) noteDoubt(kernel, from, effects)
+  if (kernel.mode !== 'raft' || leaderOf(kernel.raft) !== null) return
   const counts = ({ voters, learners }: VoterReport): boolean => [...voters, ...learners].includes(kernel.self)
   if (counts(here) || isNamedAfter(kernel, here.appliedIndex)) {
     // A leader that joined after our last applied entry is not admitted yet. This peer has the entry that admits it.

@@ -3,7 +3,7 @@
  * voter that is too far behind fetches a snapshot once.
  *
  * Pure. An upstream member sends committed entries only, so they are applied at once. The runtime has checked their
- * hash chain. Raft 7 (snapshots).
+ * hash chain and, if they came through a relay, a voter's signature (log-relay.ts). Raft 7 (snapshots).
  */
 import { type ErrorDetails, type Index, type NodeId, type Term, ticks, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, importState } from '@hivemind/control'
@@ -19,6 +19,7 @@ import type { ActivePull, Kernel } from '../state.ts'
 import { applyEntries } from './applied-entries.ts'
 import { checkRejectedHistory } from './divergence.ts'
 import { isDegraded } from './known-leader.ts'
+import { isOutdatedPull, leaveRelay, signersFor } from './log-relay.ts'
 import { advanceRaft, restartRaft, rewriteTail } from './raft-log.ts'
 import {
   BACKOFF_TICKS, backOff, chooseUpstream, hasBetterUpstream, hasOtherUpstream, isNearlyCaughtUp, isOtherUpstream,
@@ -46,7 +47,8 @@ function startPull (
   kernel: Kernel, from: NodeId, purpose: ActivePull['purpose'], through: Index, effects: Effects
 ): void {
   const id = kernel.nextPullId++
-  kernel.pull = { id, from, purpose, through, heardAt: kernel.tick, answered: false }
+  const signers = signersFor(kernel, from)
+  kernel.pull = { id, from, purpose, through, signers, heardAt: kernel.tick, answered: false }
   effects.push({
     type: 'pull',
     lane: 'log',
@@ -55,7 +57,8 @@ function startPull (
     after: kernel.control.appliedIndex,
     wantState: true,
     through,
-    little: purpose === 'follow' && isNearlyCaughtUp(kernel)
+    little: purpose === 'follow' && isNearlyCaughtUp(kernel),
+    signers
   })
 }
 
@@ -70,6 +73,7 @@ function abandonPull (kernel: Kernel, effects: Effects): void {
   const { pull } = kernel
   if (pull === null) return
   backOff(kernel, pull.from)
+  if (pull.signers !== null) leaveRelay(kernel, pull.from, null, effects)
   stopPull(kernel, effects)
   completeFetch(kernel, pull, effects)
 }
@@ -102,11 +106,16 @@ export function handlePulledEntries (kernel: Kernel, id: number, entries: readon
   kernel.rejectedBy.clear()
   persistMissing(kernel, newEntries, effects)
   applyEntries(kernel, newEntries, effects)
-  if (kernel.mode !== 'raft') return
+  if (kernel.mode !== 'raft') return stopOutdatedPull(kernel, effects)
   // Raft's log must always equal the log on disk. The leader is only told at the end of the fetch.
   const raftEffects: Effects = []
   advanceRaft(kernel, from, raftEffects)
   effects.push(...raftEffects.filter(({ type }) => type !== 'send'))
+}
+
+/** What was just applied may have taken the vote from the source. */
+function stopOutdatedPull (kernel: Kernel, effects: Effects): void {
+  if (kernel.pull !== null && isOutdatedPull(kernel, kernel.pull)) stopPull(kernel, effects)
 }
 
 /**
@@ -166,6 +175,7 @@ export function installState (
   checkAppliedState(kernel, effects)
   updatePeers(kernel, effects)
   fenceIfRemoved(kernel, effects)
+  stopOutdatedPull(kernel, effects)
 }
 
 export function handlePullEnd (kernel: Kernel, id: number, error: ErrorDetails | null, effects: Effects): void {
@@ -178,13 +188,14 @@ export function handlePullEnd (kernel: Kernel, id: number, error: ErrorDetails |
     fenceIfSuperseded(kernel, pull.from, error, effects)
     checkRejectedHistory(kernel, pull.from, error, effects)
     effects.push(
-      note('warn', 'log replication was interrupted', {
+      note(error.code === 'HIVE_PULL_NO_VOTER' ? 'debug' : 'warn', 'log replication was interrupted', {
         from: pull.from,
         code: error.code,
         reason: error.message
       })
     )
   }
+  if (pull.signers !== null) leaveRelay(kernel, pull.from, error, effects)
   completeFetch(kernel, pull, effects)
 }
 

@@ -28,8 +28,15 @@ export function chooseUpstream (kernel: Kernel): NodeId | null {
   const recovered = isDegraded(kernel) ? usable.filter(id => isRecovered(kernel, id)) : []
   const believed = recovered.filter(id => kernel.vouchedPeers.has(id) || knownVoters(kernel).includes(id))
   const voters = believed.length > 0 ? believed : usable.filter(id => knownVoters(kernel).includes(id))
-  const preferred = voters.length > 0 ? voters : recovered
-  return upstreamOf(kernel.self, preferred.length > 0 ? preferred : usable)
+  const others = recovered.length > 0 ? recovered : usable
+  return upstreamOf(kernel.self, voters.length > 0 ? voters : leastRecentlyFailed(kernel, others))
+}
+
+/** Other members take turns, so that one that withholds the log is not chosen again and again. */
+function leastRecentlyFailed ({ backoffUntil }: Kernel, ids: readonly NodeId[]): readonly NodeId[] {
+  const failedAt = (id: NodeId): number => backoffUntil.get(id) ?? 0
+  const earliest = ids.reduce((least, id) => Math.min(least, failedAt(id)), Number.POSITIVE_INFINITY)
+  return ids.filter(id => failedAt(id) === earliest)
 }
 
 /**

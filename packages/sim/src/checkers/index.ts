@@ -9,6 +9,7 @@ import { cronTicksOnce } from './cron-ticks-once.ts'
 import { electedByQuorum } from './elected-by-quorum.ts'
 import { electionSafety } from './election-safety.ts'
 import { exactlyOnce } from './exactly-once.ts'
+import { forgedNeverApplied } from './forged-never-applied.ts'
 import { historiesAgree } from './histories-agree.ts'
 import { leaderAppendOnly } from './leader-append-only.ts'
 import { leaderCompleteness } from './leader-completeness.ts'
@@ -32,6 +33,7 @@ export const allCheckers = (): readonly Checker[] => [
   leaderAppendOnly(),
   logMatching(),
   leaderCompleteness(),
+  forgedNeverApplied(),
   stateMachineSafety(),
   commitNeverRegresses(),
   committedIsDurable(),

@@ -1,17 +1,18 @@
 /**
  * Log replication: a node pulls what another one has applied, in batches. As agent/replication/log-client.ts and
- * log-server.ts.
+ * log-server.ts. Signatures are not computed: where the kernel asks for them, what a relay makes up ends the pull.
  *
  * Pure.
  */
 import { type ErrorDetails, type Index, type NodeId, index as toIndex, term as toTerm } from '@hivemind/base'
-import { type Effect, view } from '@hivemind/kernel'
+import { type Effect, nextHop, view } from '@hivemind/kernel'
 import type { Entry } from '@hivemind/raft'
 import { marksOf } from '../marks.ts'
 import { isCut } from '../network.ts'
 import { historyWrite } from '../raft/snapshot-fetch.ts'
 import { between, percent } from '../random.ts'
 import { observe, tally } from '../simulation.ts'
+import { drawRelayFault, forgedEntry, type RelayFault } from './forged-messages.ts'
 import { unreachable } from './join-protocol.ts'
 import { deliver, type KernelNode, writeTerm } from './node.ts'
 import { diskFailed } from './node-shutdown.ts'
@@ -21,7 +22,10 @@ import { afterWrites, readableEntries, type Saved, write  } from './storage.ts'
 export interface Pull {
   readonly id: number
   readonly from: NodeId
-  readonly sourceBoot: number
+  /** `from` and the nodes behind it, each with its boot; the last one answers. Empty if a relay knows no way. */
+  readonly route: ReadonlyArray<{ readonly id: NodeId, readonly boot: number }>
+  readonly isSigned: boolean
+  readonly fault: RelayFault
   readonly wantState: boolean
   readonly through: Index
   at: Index
@@ -36,29 +40,59 @@ const STATUS_TICKS = 20
 const DEAD_TICKS = 250
 
 export function beginPull (
-  sim: KernelSimulation, node: KernelNode, { pull, from, after, wantState, through }: Effect & { type: 'pull' }
+  sim: KernelSimulation, node: KernelNode, { pull, from, after, wantState, through, signers }: Effect & { type: 'pull' }
 ): void {
   if (pull <= node.lastStoppedPull) return
+  const route = signers === null ? [from] : routeOf(sim, [node.id, from], signers)
+  if (route.length > 1) tally(sim, 'pulls through relays')
   node.pull = {
-    id: pull, from, wantState, through, sourceBoot: sim.nodes.get(from)?.boot ?? 0, at: after, begun: false,
+    id: pull, from, wantState, through, at: after, begun: false, isSigned: signers !== null,
+    route: route.map(id => ({ id, boot: sim.nodes.get(id)?.boot ?? 0 })), fault: drawRelayFault(sim, [from, ...route]),
     nextAt: sim.tick + between(sim, 1, 4), nextStatusAt: 0, heardAt: sim.tick
   }
+}
+
+/** Follow a relayed request to its signer. @param path - the nodes that had it so far, the member first */
+function routeOf (sim: KernelSimulation, path: readonly NodeId[], signers: readonly NodeId[]): readonly NodeId[] {
+  const [asker, asked] = path.slice(-2) as [NodeId, NodeId]
+  const kernel = sim.nodes.get(asked)?.kernel
+  const next = kernel == null ? null : nextHop(kernel, asker, { signers, hops: path.length - 2 })
+  if (next === null) return []
+  return next === asked ? path.slice(1) : routeOf(sim, [...path, next], signers)
+}
+
+const isRouteOpen = (sim: KernelSimulation, node: KernelNode, { route }: Pull): boolean =>
+  route.every(({ id, boot }, at) => {
+    const [before, hop] = [route[at - 1]?.id ?? node.id, sim.nodes.get(id)]
+    return hop?.kernel != null && hop.boot === boot && !isCut(sim.net, before, id) && !isCut(sim.net, id, before)
+  })
+
+/** A relay makes up the next entry, or sends nothing. */
+function lie (sim: KernelSimulation, node: KernelNode, pull: Pull): void {
+  pull.nextAt = sim.tick + DEAD_TICKS
+  if (pull.begun) return endPull(sim, node, pull)
+  pull.begun = true
+  tally(sim, pull.fault === 'forges' ? 'forged logs' : 'logs withheld')
+  if (pull.fault !== 'forges') return
+  if (pull.isSigned) return endPull(sim, node, pull, { ...unreachable(pull.from), code: 'HIVE_PULL_FORGED' })
+  const entry = forgedEntry(toIndex(pull.at + 1), node.kernel?.control.appliedTerm ?? toTerm(1))
+  deliver(sim, node, { type: 'pulled', pull: pull.id, entries: [entry] })
 }
 
 /** One tick of a pull. Backpressure: nothing arrives while the node's disk is busy. */
 export function continuePull (sim: KernelSimulation, node: KernelNode): void {
   const { pull } = node
   if (pull === null || sim.tick < pull.nextAt || node.disk.lane.length > 0) return
-  const source = sim.nodes.get(pull.from)
-  const reached = source?.kernel != null && source.boot === pull.sourceBoot && !isCut(sim.net, node.id, pull.from) &&
-    !isCut(sim.net, pull.from, node.id)
-  if (source === undefined || !reached) return endPull(sim, node, pull)
+  if (pull.fault !== 'none') return lie(sim, node, pull)
+  const source = sim.nodes.get(pull.route.at(-1)?.id ?? node.id)
+  if (source === undefined || pull.route.length === 0 || !isRouteOpen(sim, node, pull)) return endPull(sim, node, pull)
   if (sim.tick < source.disk.pausedUntil)
     return sim.tick - pull.heardAt > DEAD_TICKS ? endPull(sim, node, pull) : undefined
   pull.heardAt = sim.tick
   if (!pull.begun) {
     pull.begun = true
-    if (pull.at > source.appliedThrough || !admits(source, node.id)) return endPull(sim, node, pull)
+    if (pull.at > source.appliedThrough || !admits(source, pull.route.at(-2)?.id ?? node.id))
+      return endPull(sim, node, pull)
     if (differs(node, source, pull.at)) return endPull(sim, node, pull, diverged(pull))
     if (pull.wantState && source.disk.saved !== null && source.disk.saved.index > pull.at && percent(sim, 70))
       return takeState(sim, node, pull, source.disk.saved, source)

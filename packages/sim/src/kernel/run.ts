@@ -71,6 +71,10 @@ const JOINING_NODES: readonly JoiningNode[] = [
   { name: 'j', voter: true, token: `${FORGED}-secret`, percent: 20 }
 ]
 
+/** Beside a forger there are always plain members, which relay the log to each other. */
+const RELAYS: readonly JoiningNode[] =
+  ['k', 'l', 'm'].map(name => ({ name, voter: false, token: 'members', percent: 100 }))
+
 /** Run one seed. */
 export const simulateKernel = (choices: KernelOptions): Promise<KernelSimulation> => simulate(choices, null)
 
@@ -108,7 +112,7 @@ function simulate (
   const base = newSimulation(seed, checkers ?? allCheckers(), traced)
   const workload = drawWorkload(base)
   return withLimits(workload.limits, () =>
-    scenario === null ? runPhases({ ...base, forger: forges ? newForger(seed) : null }, workload, tasks, ticks)
+    scenario === null ? runPhases({ ...base, forger: forges ? newForger(seed, ticks) : null }, workload, tasks, ticks)
       : runScenario({ ...base, faults: NO_FAULTS }, workload, ticks, scenario, release))
 }
 
@@ -133,7 +137,7 @@ async function runPhases (
   tasks: TaskWorkload | null,
   ticks: number
 ): Promise<KernelSimulation> {
-  const sim = newKernelSimulation(base, workload, tasks)
+  const sim = newKernelSimulation(base, workload, tasks, base.forger == null ? '0.1.0' : '0.1.2')
   while (sim.tick < ticks && !hasFailed(sim)) {
     guarded(sim, () => { injectFaults(sim) })
     await runTick(sim)
@@ -143,7 +147,7 @@ async function runPhases (
 }
 
 function newKernelSimulation (
-  base: Start, workload: Workload, tasks: TaskWorkload | null, release = '0.1.0'
+  base: Start, workload: Workload, tasks: TaskWorkload | null, release: string
 ): KernelSimulation {
   // Connections neither duplicate nor replay frames.
   const machine = drawMachineFaults(base, base.faults)
@@ -168,7 +172,8 @@ function newKernelSimulation (
     'account:root@a'
   )
   sim.nodes.set(FOUNDER, newNode(newStorage(FOUNDER), null, entries))
-  for (const one of JOINING_NODES) if (percent(sim, one.percent)) sim.nodes.set(nodeId(one.name), joiningNode(sim, one))
+  for (const one of sim.forger === null ? JOINING_NODES : [...JOINING_NODES, ...RELAYS])
+    if (percent(sim, one.percent)) sim.nodes.set(nodeId(one.name), joiningNode(sim, one))
   for (const node of sim.nodes.values()) {
     drift(sim, node)
     if (node.upAt <= 0) bootNode(sim, node)

@@ -4337,6 +4337,9 @@ export namespace hivemind {
         /** PullRequest through. */
         through: number;
 
+        /** PullRequest relayed. */
+        relayed?: (hivemind.RelayedPull.$Properties|null);
+
         /**
          * Encodes the specified PullRequest message. Does not implicitly {@link hivemind.PullRequest.verify|verify} messages.
          * @param message PullRequest message or plain object to encode
@@ -4376,12 +4379,84 @@ export namespace hivemind {
             /** PullRequest through */
             through?: (number|null);
 
+            /** PullRequest relayed */
+            relayed?: (hivemind.RelayedPull.$Properties|null);
+
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
         }
 
         /** Shape of a PullRequest. */
         type $Shape = hivemind.PullRequest.$Properties;
+    }
+
+    /**
+     * Properties of a RelayedPull.
+     * @deprecated Use hivemind.RelayedPull.$Properties instead.
+     */
+    interface IRelayedPull extends hivemind.RelayedPull.$Properties {
+    }
+
+    /** Represents a RelayedPull. */
+    class RelayedPull {
+
+        /**
+         * Constructs a new RelayedPull.
+         * @param [properties] Properties to set
+         */
+        constructor(properties?: hivemind.RelayedPull.$Properties);
+
+        /** Unknown fields preserved while decoding when enabled */
+        $unknowns?: Uint8Array[];
+
+        /** RelayedPull nonce. */
+        nonce: Uint8Array;
+
+        /** RelayedPull signers. */
+        signers: string[];
+
+        /** RelayedPull hops. */
+        hops: number;
+
+        /**
+         * Encodes the specified RelayedPull message. Does not implicitly {@link hivemind.RelayedPull.verify|verify} messages.
+         * @param message RelayedPull message or plain object to encode
+         * @param [writer] Writer to encode to
+         * @returns Writer
+         */
+        static encode(message: hivemind.RelayedPull.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+        /**
+         * Decodes a RelayedPull message from the specified reader or buffer.
+         * @param reader Reader or buffer to decode from
+         * @param [length] Message length if known beforehand
+         * @returns {hivemind.RelayedPull & hivemind.RelayedPull.$Shape} RelayedPull
+         * @throws {Error} If the payload is not a reader or valid buffer
+         * @throws {$protobuf.util.ProtocolError} If required fields are missing
+         */
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): hivemind.RelayedPull & hivemind.RelayedPull.$Shape;
+    }
+
+    namespace RelayedPull {
+
+        /** Properties of a RelayedPull. */
+        interface $Properties {
+
+            /** RelayedPull nonce */
+            nonce?: (Uint8Array|null);
+
+            /** RelayedPull signers */
+            signers?: (string[]|null);
+
+            /** RelayedPull hops */
+            hops?: (number|null);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        /** Shape of a RelayedPull. */
+        type $Shape = hivemind.RelayedPull.$Properties;
     }
 
     /**
@@ -4418,8 +4493,11 @@ export namespace hivemind {
         /** PullFrame refused. */
         refused?: (hivemind.PullRefused.$Properties|null);
 
+        /** PullFrame signed. */
+        signed?: (hivemind.SignedFrame.$Properties|null);
+
         /** PullFrame frame. */
-        frame?: ("start"|"stateChunk"|"entries"|"beat"|"refused");
+        frame?: ("start"|"stateChunk"|"entries"|"beat"|"refused"|"signed");
 
         /**
          * Encodes the specified PullFrame message. Does not implicitly {@link hivemind.PullFrame.verify|verify} messages.
@@ -4460,8 +4538,11 @@ export namespace hivemind {
             /** PullFrame refused */
             refused?: (hivemind.PullRefused.$Properties|null);
 
+            /** PullFrame signed */
+            signed?: (hivemind.SignedFrame.$Properties|null);
+
             /** PullFrame frame */
-            frame?: ("start"|"stateChunk"|"entries"|"beat"|"refused");
+            frame?: ("start"|"stateChunk"|"entries"|"beat"|"refused"|"signed");
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
@@ -4474,10 +4555,86 @@ export namespace hivemind {
           entries?: hivemind.PullEntries.$Shape|null;
           beat?: hivemind.Beat.$Shape|null;
           refused?: hivemind.PullRefused.$Shape|null;
+          signed?: hivemind.SignedFrame.$Shape|null;
           $unknowns?: Uint8Array[];
         } & (
-          ({ frame?: undefined; start?: null; stateChunk?: null; entries?: null; beat?: null; refused?: null }|{ frame?: "start"; start: hivemind.PullStart.$Shape; stateChunk?: null; entries?: null; beat?: null; refused?: null }|{ frame?: "stateChunk"; start?: null; stateChunk: hivemind.StateChunk.$Shape; entries?: null; beat?: null; refused?: null }|{ frame?: "entries"; start?: null; stateChunk?: null; entries: hivemind.PullEntries.$Shape; beat?: null; refused?: null }|{ frame?: "beat"; start?: null; stateChunk?: null; entries?: null; beat: hivemind.Beat.$Shape; refused?: null }|{ frame?: "refused"; start?: null; stateChunk?: null; entries?: null; beat?: null; refused: hivemind.PullRefused.$Shape })
+          ({ frame?: undefined; start?: null; stateChunk?: null; entries?: null; beat?: null; refused?: null; signed?: null }|{ frame?: "start"; start: hivemind.PullStart.$Shape; stateChunk?: null; entries?: null; beat?: null; refused?: null; signed?: null }|{ frame?: "stateChunk"; start?: null; stateChunk: hivemind.StateChunk.$Shape; entries?: null; beat?: null; refused?: null; signed?: null }|{ frame?: "entries"; start?: null; stateChunk?: null; entries: hivemind.PullEntries.$Shape; beat?: null; refused?: null; signed?: null }|{ frame?: "beat"; start?: null; stateChunk?: null; entries?: null; beat: hivemind.Beat.$Shape; refused?: null; signed?: null }|{ frame?: "refused"; start?: null; stateChunk?: null; entries?: null; beat?: null; refused: hivemind.PullRefused.$Shape; signed?: null }|{ frame?: "signed"; start?: null; stateChunk?: null; entries?: null; beat?: null; refused?: null; signed: hivemind.SignedFrame.$Shape })
         );
+    }
+
+    /**
+     * Properties of a SignedFrame.
+     * @deprecated Use hivemind.SignedFrame.$Properties instead.
+     */
+    interface ISignedFrame extends hivemind.SignedFrame.$Properties {
+    }
+
+    /** Represents a SignedFrame. */
+    class SignedFrame {
+
+        /**
+         * Constructs a new SignedFrame.
+         * @param [properties] Properties to set
+         */
+        constructor(properties?: hivemind.SignedFrame.$Properties);
+
+        /** Unknown fields preserved while decoding when enabled */
+        $unknowns?: Uint8Array[];
+
+        /** SignedFrame frame. */
+        frame: Uint8Array;
+
+        /** SignedFrame elapsedMs. */
+        elapsedMs: number;
+
+        /** SignedFrame signer. */
+        signer: string;
+
+        /** SignedFrame signature. */
+        signature: Uint8Array;
+
+        /**
+         * Encodes the specified SignedFrame message. Does not implicitly {@link hivemind.SignedFrame.verify|verify} messages.
+         * @param message SignedFrame message or plain object to encode
+         * @param [writer] Writer to encode to
+         * @returns Writer
+         */
+        static encode(message: hivemind.SignedFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+        /**
+         * Decodes a SignedFrame message from the specified reader or buffer.
+         * @param reader Reader or buffer to decode from
+         * @param [length] Message length if known beforehand
+         * @returns {hivemind.SignedFrame & hivemind.SignedFrame.$Shape} SignedFrame
+         * @throws {Error} If the payload is not a reader or valid buffer
+         * @throws {$protobuf.util.ProtocolError} If required fields are missing
+         */
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): hivemind.SignedFrame & hivemind.SignedFrame.$Shape;
+    }
+
+    namespace SignedFrame {
+
+        /** Properties of a SignedFrame. */
+        interface $Properties {
+
+            /** SignedFrame frame */
+            frame?: (Uint8Array|null);
+
+            /** SignedFrame elapsedMs */
+            elapsedMs?: (number|null);
+
+            /** SignedFrame signer */
+            signer?: (string|null);
+
+            /** SignedFrame signature */
+            signature?: (Uint8Array|null);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        /** Shape of a SignedFrame. */
+        type $Shape = hivemind.SignedFrame.$Properties;
     }
 
     /**

@@ -6499,6 +6499,7 @@ export const hivemind = $root.hivemind = (() => {
         PullRequest.prototype.chain = $util.newBuffer([]);
         PullRequest.prototype.wantState = false;
         PullRequest.prototype.through = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        PullRequest.prototype.relayed = null;
 
         PullRequest.encode = function (message, writer, _depth) {
             if (!writer)
@@ -6517,6 +6518,8 @@ export const hivemind = $root.hivemind = (() => {
                 writer.uint32(32).bool(message.wantState);
             if (message.through != null && $Object.hasOwnProperty.call(message, "through") && (typeof message.through === "object" ? message.through.low || message.through.high : message.through !== 0))
                 writer.uint32(40).uint64(message.through);
+            if (message.relayed != null && $Object.hasOwnProperty.call(message, "relayed"))
+                $root.hivemind.RelayedPull.encode(message.relayed, writer.uint32(50).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -6592,6 +6595,12 @@ export const hivemind = $root.hivemind = (() => {
                             delete message.through;
                         continue;
                     }
+                case 6: {
+                        if (wireType !== 2)
+                            break;
+                        message.relayed = $root.hivemind.RelayedPull.decode(reader, reader.size(), $undefined, _depth + 1, message.relayed);
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -6612,6 +6621,113 @@ export const hivemind = $root.hivemind = (() => {
         return PullRequest;
     })();
 
+    hivemind.RelayedPull = (function() {
+
+        const RelayedPull = function (properties) {
+            this.signers = [];
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+
+        RelayedPull.prototype.nonce = $util.newBuffer([]);
+        RelayedPull.prototype.signers = $util.emptyArray;
+        RelayedPull.prototype.hops = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+        RelayedPull.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.nonce != null && $Object.hasOwnProperty.call(message, "nonce") && message.nonce.length)
+                writer.uint32(10).bytes(message.nonce);
+            if (message.signers != null && message.signers.length)
+                for (let i = 0; i < message.signers.length; ++i)
+                    writer.uint32(18).string(message.signers[i]);
+            if (message.hops != null && $Object.hasOwnProperty.call(message, "hops") && (typeof message.hops === "object" ? message.hops.low || message.hops.high : message.hops !== 0))
+                writer.uint32(24).uint64(message.hops);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+
+        RelayedPull.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.hivemind.RelayedPull();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.nonce = value;
+                        else
+                            delete message.nonce;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.signers && message.signers.length))
+                            message.signers = [];
+                        message.signers.push(reader.stringVerify());
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.hops = value;
+                        else
+                            delete message.hops;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+
+        return RelayedPull;
+    })();
+
     hivemind.PullFrame = (function() {
 
         const PullFrame = function (properties) {
@@ -6626,11 +6742,12 @@ export const hivemind = $root.hivemind = (() => {
         PullFrame.prototype.entries = null;
         PullFrame.prototype.beat = null;
         PullFrame.prototype.refused = null;
+        PullFrame.prototype.signed = null;
 
         let $oneOfFields;
 
         $Object.defineProperty(PullFrame.prototype, "frame", {
-            get: $util.oneOfGetter($oneOfFields = ["start", "stateChunk", "entries", "beat", "refused"]),
+            get: $util.oneOfGetter($oneOfFields = ["start", "stateChunk", "entries", "beat", "refused", "signed"]),
             set: $util.oneOfSetter($oneOfFields)
         });
 
@@ -6651,6 +6768,8 @@ export const hivemind = $root.hivemind = (() => {
                 $root.hivemind.Beat.encode(message.beat, writer.uint32(34).fork(), _depth + 1).ldelim();
             if (message.refused != null && $Object.hasOwnProperty.call(message, "refused"))
                 $root.hivemind.PullRefused.encode(message.refused, writer.uint32(42).fork(), _depth + 1).ldelim();
+            if (message.signed != null && $Object.hasOwnProperty.call(message, "signed"))
+                $root.hivemind.SignedFrame.encode(message.signed, writer.uint32(50).fork(), _depth + 1).ldelim();
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -6719,6 +6838,13 @@ export const hivemind = $root.hivemind = (() => {
                         message.frame = "refused";
                         continue;
                     }
+                case 6: {
+                        if (wireType !== 2)
+                            break;
+                        message.signed = $root.hivemind.SignedFrame.decode(reader, reader.size(), $undefined, _depth + 1, message.signed);
+                        message.frame = "signed";
+                        continue;
+                    }
                 }
                 reader.skipType(wireType, _depth, tag);
                 if (!reader.discardUnknown) {
@@ -6737,6 +6863,124 @@ export const hivemind = $root.hivemind = (() => {
         };
 
         return PullFrame;
+    })();
+
+    hivemind.SignedFrame = (function() {
+
+        const SignedFrame = function (properties) {
+            if (properties)
+                for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                    if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                        this[keys[i]] = properties[keys[i]];
+        };
+
+        SignedFrame.prototype.frame = $util.newBuffer([]);
+        SignedFrame.prototype.elapsedMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        SignedFrame.prototype.signer = "";
+        SignedFrame.prototype.signature = $util.newBuffer([]);
+
+        SignedFrame.encode = function (message, writer, _depth) {
+            if (!writer)
+                writer = $Writer.create();
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $util.recursionLimit)
+                throw $Error("max depth exceeded");
+            if (message.frame != null && $Object.hasOwnProperty.call(message, "frame") && message.frame.length)
+                writer.uint32(10).bytes(message.frame);
+            if (message.elapsedMs != null && $Object.hasOwnProperty.call(message, "elapsedMs") && (typeof message.elapsedMs === "object" ? message.elapsedMs.low || message.elapsedMs.high : message.elapsedMs !== 0))
+                writer.uint32(16).uint64(message.elapsedMs);
+            if (message.signer != null && $Object.hasOwnProperty.call(message, "signer") && message.signer !== "")
+                writer.uint32(26).string(message.signer);
+            if (message.signature != null && $Object.hasOwnProperty.call(message, "signature") && message.signature.length)
+                writer.uint32(34).bytes(message.signature);
+            if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                for (let i = 0; i < message.$unknowns.length; ++i)
+                    writer.raw(message.$unknowns[i]);
+            return writer;
+        };
+
+        SignedFrame.decode = function (reader, length, _end, _depth, _target) {
+            if (!(reader instanceof $Reader))
+                reader = $Reader.create(reader);
+            if (_depth === $undefined)
+                _depth = 0;
+            if (_depth > $Reader.recursionLimit)
+                throw $Error("max depth exceeded");
+            let end, message, value;
+            if (length === $undefined)
+                end = reader.len;
+            else {
+                end = reader.pos + length;
+                if (end > reader.len)
+                    throw $RangeError("index out of range");
+                length = reader.len;
+                reader.len = end;
+            }
+            message = _target || new $root.hivemind.SignedFrame();
+            while (reader.pos < end) {
+                let start = reader.pos;
+                let tag = reader.tag();
+                if (tag === _end) {
+                    _end = $undefined;
+                    break;
+                }
+                let wireType = tag & 7;
+                switch (tag >>>= 3) {
+                case 1: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.frame = value;
+                        else
+                            delete message.frame;
+                        continue;
+                    }
+                case 2: {
+                        if (wireType !== 0)
+                            break;
+                        if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                            message.elapsedMs = value;
+                        else
+                            delete message.elapsedMs;
+                        continue;
+                    }
+                case 3: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.stringVerify()).length)
+                            message.signer = value;
+                        else
+                            delete message.signer;
+                        continue;
+                    }
+                case 4: {
+                        if (wireType !== 2)
+                            break;
+                        if ((value = reader.bytes()).length)
+                            message.signature = value;
+                        else
+                            delete message.signature;
+                        continue;
+                    }
+                }
+                reader.skipType(wireType, _depth, tag);
+                if (!reader.discardUnknown) {
+                    $util.makeProp(message, "$unknowns", false);
+                    (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                }
+            }
+            if (length !== $undefined) {
+                if (reader.pos !== end)
+                    throw $RangeError("index out of range");
+                reader.len = length;
+            }
+            if (_end !== $undefined)
+                throw $Error("missing end group");
+            return message;
+        };
+
+        return SignedFrame;
     })();
 
     hivemind.PullStart = (function() {

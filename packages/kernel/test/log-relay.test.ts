@@ -1,0 +1,184 @@
+/**
+ * A member that reaches no voter asks for a voter's signature, whatever its relay says, and gets past relays that lie
+ * or withhold. The signatures themselves are tested in packages/agent.
+ */
+import { index, nodeId, term } from '@hivemind/base'
+import t from 'tap'
+import { forgingRelays, nextHop, stamp } from '../src/index.ts'
+import { Cluster, type Node } from './cluster.ts'
+import { clusterDisk, copyOf, recoverDisk } from './disk.ts'
+import { draft, planOf } from './drafts.ts'
+
+const VOTERS = ['a', 'b', 'c']
+const MEMBERS = ['m', 'r', 's']
+
+function run (cluster: Cluster, ticks: number): void { for (; ticks > 0; ticks--) cluster.tickAll() }
+
+function newCluster (version = '0.1.2'): Cluster {
+  const cluster = new Cluster(() => {})
+  const disk = clusterDisk(VOTERS.map(nodeId), MEMBERS.map(nodeId), cluster.now, version)
+  for (const id of [...VOTERS, ...MEMBERS]) cluster.begin(nodeId(id), copyOf(disk), null)
+  cluster.connectPeers()
+  cluster.elect(cluster.at('a'))
+  run(cluster, 20)
+  return cluster
+}
+
+function cutOff (cluster: Cluster, id: string, from = VOTERS): Node {
+  for (const other of from) cluster.setLink([id, other], false)
+  run(cluster, 20)
+  return cluster.at(id)
+}
+
+let requests = 0
+function write (cluster: Cluster, type: string, body: unknown): void {
+  const request = { type: 'propose', drafts: [draft(type, body, {}, 0)] } as const
+  cluster.give(cluster.at('a'), { type: 'request', id: ++requests, deadlineTicks: 100, request })
+  run(cluster, 60)
+}
+
+/** Start an agent again with another release. */
+function install (cluster: Cluster, id: string, version: string): void {
+  const node = cluster.at(id)
+  cluster.crash(node)
+  node.disk.version = version
+  cluster.restart(node)
+  run(cluster, 200)
+}
+
+const signersOf = ({ kernel }: Node): readonly string[] | null | undefined =>
+  kernel.pull === null ? undefined : kernel.pull.signers?.toSorted() ?? null
+
+t.test('a voter is believed, and a relay needs the signature of one', async t => {
+  const cluster = newCluster()
+  t.equal(signersOf(cluster.at('m')), null)
+  t.same(signersOf(cutOff(cluster, 'm')), VOTERS)
+})
+
+t.test('relays that claim to be old do not switch the check off', async t => {
+  const cluster = newCluster()
+  for (const id of ['r', 's']) install(cluster, id, '0.1.1')
+  t.equal(cluster.at('m').kernel.control.members.get(nodeId('r'))?.version, '0.1.1')
+  const m = cutOff(cluster, 'm')
+  t.same(signersOf(m), VOTERS)
+  cluster.endPull(m, 'HIVE_PULL_FORGED')
+  t.same(forgingRelays(m.kernel), [], 'one that knows no signatures is not accused')
+})
+
+t.test('the check begins with the entry that upgrades the last voter', async t => {
+  const cluster = newCluster('0.1.1')
+  for (const id of ['m', 'r', 's', 'b', 'c']) install(cluster, id, '0.1.2')
+  const m = cutOff(cluster, 'm')
+  t.equal(signersOf(m), null)
+  install(cluster, 'a', '0.1.2')
+  run(cluster, 400)
+  t.same(signersOf(m), VOTERS)
+})
+
+t.test('a voter that loses its vote becomes a relay, and signs no more', async t => {
+  const cluster = newCluster()
+  const m = cutOff(cluster, 'm', ['a', 'b', 'r', 's'])
+  const r = cutOff(cluster, 'r')
+  t.same([m.kernel.pull?.from, signersOf(m), signersOf(r)], ['c', null, VOTERS])
+  write(cluster, 'voter-unwanted', { member: 'c' })
+  run(cluster, 400)
+  t.same([m.kernel.pull?.from, signersOf(m), signersOf(r)], ['c', ['a', 'b'], ['a', 'b']])
+})
+
+t.test('a relay that forges is reported, and not asked for a minute', async t => {
+  const cluster = newCluster()
+  const m = cutOff(cluster, 'm', [...VOTERS, 's'])
+  cluster.endPull(m, 'HIVE_PULL_FORGED')
+  t.same([forgingRelays(m.kernel), m.kernel.refusedFrames['forged-log']], [['r'], 1])
+  const { nextPullId } = m.kernel
+  run(cluster, 2_900)
+  t.equal(m.kernel.nextPullId, nextPullId)
+  run(cluster, 200)
+  t.ok(m.kernel.nextPullId > nextPullId)
+})
+
+for (const liar of ['r', 's']) {
+  t.test(`a member gets past ${liar}, which withholds the log`, async t => {
+    const cluster = newCluster()
+    const m = cluster.at('m')
+    m.manual = true
+    cutOff(cluster, 'm')
+    write(cluster, 'event-appended', { event: 'x', payload: null })
+    for (let ticks = 0; ticks < 200; ticks++) {
+      cluster.tickAll()
+      if (m.pull?.from !== liar) cluster.feedPull(m)
+    }
+    t.equal(m.kernel.control.appliedIndex, cluster.at('a').kernel.control.appliedIndex)
+  })
+}
+
+t.test('a request goes from relay to relay until it reaches a signer, and not in a circle', async t => {
+  const cluster = newCluster()
+  const r = cutOff(cluster, 'r', [...VOTERS, 'm'])
+  const [m, s] = [nodeId('m'), cluster.at('s')]
+  const asked = { signers: VOTERS.map(nodeId), hops: 0 }
+  t.equal(nextHop(r.kernel, m, asked), 's')
+  t.equal(nextHop(s.kernel, r.id, asked), s.kernel.pull?.from)
+  t.equal(nextHop(cluster.at('b').kernel, s.id, asked), 'b')
+  t.equal(nextHop(cluster.at('b').kernel, s.id, { ...asked, signers: [nodeId('c')] }), 'c', 'a voter that is not known')
+  t.equal(nextHop(r.kernel, s.id, asked), null)
+  t.equal(nextHop(r.kernel, m, { ...asked, hops: 8 }), null)
+})
+
+t.test('one member cannot name other voters, and two can', async t => {
+  const cluster = newCluster()
+  const m = cutOff(cluster, 'm')
+  const signersAfterReportOf = (from: string): ReturnType<typeof signersOf> => {
+    const voters = [nodeId('r')]
+    const message = {
+      type: 'here',
+      leader: null,
+      term: term(9),
+      appliedIndex: index(99),
+      voters,
+      learners: []
+    } as const
+    cluster.give(m, {
+      type: 'frame',
+      from: nodeId(from),
+      stamp: stamp(m.kernel),
+      framed: { protocol: 'ask', message }
+    })
+    cluster.endPull(m, 'HIVE_PULL_NO_VOTER')
+    cluster.network = []
+    for (let ticks = 0; ticks < 300 && m.kernel.pull === null; ticks++) cluster.tick(m)
+    return signersOf(m)
+  }
+  cluster.setLink(['m', 's'], false)
+  t.same(signersAfterReportOf('r'), VOTERS)
+  t.equal(signersAfterReportOf('s'), null)
+})
+
+t.test('members follow a recovered member once an operator has vouched for it on one of them', async t => {
+  const cluster = newCluster()
+  for (const id of [...VOTERS, 'r']) cluster.crash(cluster.at(id))
+  recoverDisk(cluster.at('r').disk, nodeId('r'), [], VOTERS.map(nodeId))
+  cluster.restart(cluster.at('r'))
+  const epochs = (): number[] => MEMBERS.map(id => cluster.at(id).kernel.control.epoch)
+  run(cluster, 600)
+  t.same(epochs(), [1, 2, 1])
+  cluster.give(cluster.at('s'), { type: 'vouched', peer: nodeId('r') })
+  run(cluster, 900)
+  t.same(epochs(), [2, 2, 2])
+})
+
+t.test('a joining node believes the voters of its approval, not those of the history that it replays', async t => {
+  const cluster = newCluster('0.1.1')
+  write(cluster, 'voter-unwanted', { member: 'c' })
+  const { entries } = cluster.at('c').disk
+  const beforeDemotion = entries.slice(0, entries.findLastIndex(({ term }) => term === 1) + 1)
+  const n = cluster.newcomer(nodeId('n'), planOf('n', { via: 'r', version: '0.1.2' }))
+  n.manual = true
+  run(cluster, 40)
+  const request = [...cluster.at('a').kernel.control.requests.values()].at(-1)?.id
+  write(cluster, 'join-approved', { request, by: 'operator' })
+  cluster.give(n, { type: 'pulled', pull: n.kernel.pull?.id ?? 0, entries: beforeDemotion })
+  t.same(n.kernel.control.voters, VOTERS)
+  cutOff(cluster, 'n', ['a', 'b'])
+  t.same([n.kernel.pull?.from, signersOf(n)], ['c', ['a', 'b']])
+})
