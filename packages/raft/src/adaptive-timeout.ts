@@ -9,8 +9,11 @@
  *  - A leader with late ticks or late replies waits longer for a quorum before it steps down.
  *  - A candidate with late ticks waits longer for votes before it asks again.
  *
- * Late ticks of a follower do not matter: they are not counted as silence of its leader in the first place. And a node
- * that was away for longer than `slackTicksMax` was stopped, not slow.
+ * Late ticks of a follower do not matter: they are not counted as silence of its leader in the first place.
+ *
+ * A node that was stopped is not slow, and must be replaced as fast the next time. On a busy machine many ticks are
+ * late, after a stop only one. So a late tick is remembered only as far as another one just before it confirms it. By
+ * itself it counts for some seconds, and only if it is at most two election timeouts late.
  */
 import { type NodeId, type Ticks, ticks } from '@hivemind/base'
 import { votersOf } from './membership/configuration.ts'
@@ -20,6 +23,10 @@ import type { Configuration, LeaderState, Progress, Raft } from './state.ts'
 
 /** A delay fades by one tick in so many. A power of two, so that counting ticks one by one or at once is the same. */
 const FADE_TICKS = 128
+/** The same for a delay that nothing has confirmed. */
+const RECENT_FADE_TICKS = 32
+/** A recent delay confirms one that is up to so many times as long. */
+const CONFIRM_FACTOR = 2
 /** A timeout is at least so many times as long as the worst delay. */
 const DELAY_FACTOR = 3
 
@@ -28,13 +35,16 @@ const slackMax = ({ times }: Raft): number => times.slackTicksMax ?? 0
 /** `count` ticks have passed. */
 export function fadeDelays (raft: Raft, count: number): void {
   raft.tickDelay = Math.max(0, raft.tickDelay - count / FADE_TICKS)
+  raft.recentDelay = Math.max(0, raft.recentDelay - count / RECENT_FADE_TICKS)
   const { leaderState } = raft
   if (leaderState !== null) leaderState.replyDelay = Math.max(0, leaderState.replyDelay - count / FADE_TICKS)
 }
 
 /** A tick came after `missed` others that were not delivered. */
 export function recordLateTick (raft: Raft, missed: number): void {
-  if (missed <= slackMax(raft)) raft.tickDelay = Math.max(raft.tickDelay, missed)
+  if (missed > slackMax(raft)) return
+  raft.tickDelay = Math.max(raft.tickDelay, Math.min(missed, CONFIRM_FACTOR * raft.recentDelay))
+  if (missed <= 2 * raft.times.electionTicksMin) raft.recentDelay = Math.max(raft.recentDelay, missed)
 }
 
 /** A member replies. Its delay matters only if no quorum has replied more recently: one member may just be back. */
@@ -52,11 +62,13 @@ function quorumSilence (configuration: Configuration, silentTicksOf: (id: NodeId
 }
 
 /** How much longer than usual others should wait for this node. */
-export const ownSlack = (raft: Raft): Ticks => slackFor(raft, raft.tickDelay)
+export const ownSlack = (raft: Raft): Ticks => slackFor(raft, Math.max(raft.tickDelay, raft.recentDelay))
 
 /** How much longer than usual a leader waits for replies, in `laterTicks` from now. */
 export const replySlack = (raft: Raft, { replyDelay }: LeaderState, laterTicks = 0): Ticks =>
-  slackFor(raft, Math.max(0, Math.max(raft.tickDelay, replyDelay) - laterTicks / FADE_TICKS))
+  slackFor(raft, Math.max(
+    Math.max(raft.tickDelay, replyDelay) - laterTicks / FADE_TICKS, raft.recentDelay - laterTicks / RECENT_FADE_TICKS
+  ))
 
 const slackFor = (raft: Raft, delay: number): Ticks =>
   ticks(Math.max(0, Math.min(slackMax(raft), Math.floor(DELAY_FACTOR * delay) - raft.times.electionTicksMin)))

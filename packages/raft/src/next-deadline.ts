@@ -13,7 +13,7 @@ import type { LeaderState, Progress, Raft } from './state.ts'
 import { checkQuorumTicks, isQuorumActive } from './tick.ts'
 
 /** The timeout for replies fades by less than this before the next deadline. */
-const SHRINKS_MAX = 4
+const SHRINKS_MAX = 8
 
 /** @returns how many of the next ticks have no effect if the node gets no other input; 0 if the next one may have */
 export function idleTicks (raft: Raft): number {

@@ -54,7 +54,7 @@ export function start (options: StartOptions): Raft {
     electionElapsed: ticks(0),
     electionTimeout: ticks(0),
     timeoutExtension: ticks(0),
-    tickDelay: 0,
+    tickDelay: 0, recentDelay: 0,
     votes: new Map(),
     closedPeers: new Set(),
     startupPeers: leaderExpected ? null : new Set(),

@@ -184,6 +184,8 @@ export interface Raft {
   timeoutExtension: Ticks
   /** How many ticks this node missed in a row at the worst; it fades. */
   tickDelay: number
+  /** The same for the last seconds, whether or not another late tick has confirmed it. */
+  recentDelay: number
   /** Replies to this node's (pre-)campaign. */
   readonly votes: Map<NodeId, boolean>
   /** Peers whose connection is closed. */

@@ -72,13 +72,35 @@ t.test('slow followers do not make their leader step down', async t => {
   t.ok(Math.max(...elections(FIXED, 25, followers)) > 5, 'with fixed timeouts they do')
 })
 
+/** When the leader announces its next heartbeat for, after a late tick; undefined for the usual time. */
+function nextAfter (cluster: Cluster, missed: number): ReadonlyArray<number | undefined> {
+  cluster.network = []
+  give(cluster, leaderOf(cluster) ?? nodeId('a'), { type: 'tick', missed })
+  return cluster.network.flatMap(({ message }) => message.type === 'heartbeat' ? [message.next] : [])
+}
+
 t.test('a leader that was stopped for long does not count as slow', async t => {
   const cluster = startCluster(TIMES, 1)
-  const nextAfter = (missed: number): ReadonlyArray<number | undefined> => {
-    cluster.network = []
-    give(cluster, leaderOf(cluster) ?? nodeId('a'), { type: 'tick', missed })
-    return cluster.network.flatMap(({ message }) => message.type === 'heartbeat' ? [message.next] : [])
+  t.same(nextAfter(cluster, 51), [undefined, undefined])
+  t.same(nextAfter(cluster, 10), [21, 21], 'it announces three times its delay, less the shortest election timeout')
+})
+
+t.test('a leader that is stopped again and again on a quiet machine does not count as slow', async t => {
+  const cluster = startCluster(TIMES, 1)
+  for (let stop = 0; stop < 20; stop++) {
+    t.same(nextAfter(cluster, 40), [undefined, undefined])
+    t.same(nextAfter(cluster, 3), [undefined, undefined], 'nor does the work that waited for it')
+    for (let round = 0; round < 110; round++) tick(cluster)
   }
-  t.same(nextAfter(51), [undefined, undefined])
-  t.same(nextAfter(10), [21, 21], 'it announces three times its delay, less the shortest election timeout')
+})
+
+t.test('a single pause is forgotten within seconds, and two in a row only after a minute', async t => {
+  const after = (pauses: readonly number[], rounds: number): ReadonlyArray<number | undefined> => {
+    const cluster = startCluster(TIMES, 1)
+    for (const missed of pauses) nextAfter(cluster, missed)
+    for (let round = 0; round < rounds; round++) tick(cluster)
+    return nextAfter(cluster, 2)
+  }
+  t.same(after([20], 550), [undefined, undefined])
+  t.same(after([20, 40], ROUNDS), [40, 40])
 })
