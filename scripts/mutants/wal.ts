@@ -8,9 +8,9 @@ import type { Mutant } from './mutant.ts'
 /** Writing: what is durable when, and what stops after a failure. */
 const WRITING: readonly Mutant[] = [
   {
-    id: 'wal-writes-without-sync', rows: ['D1'], file: 'writer.ts',
+    id: 'wal-writes-without-sync', rows: ['D1'], file: 'disk.ts',
     bug: 'an append resolves when its bytes are written, before they are synced',
-    text: '    await active.file.sync()\n', becomes: ''
+    text: '  await file.sync()\n', becomes: ''
   },
   {
     id: 'wal-answers-before-the-write', rows: ['D1'], file: 'writer.ts',
@@ -19,10 +19,10 @@ const WRITING: readonly Mutant[] = [
     becomes: '    for (const { resolve } of group) resolve()\n    await this.#write(group.map('
   },
   {
-    id: 'wal-tries-a-failed-sync-again', rows: ['D2'], file: 'writer.ts',
+    id: 'wal-tries-a-failed-sync-again', rows: ['D2'], file: 'disk.ts',
     bug: 'a failed sync is repeated, and its success is trusted',
-    text: 'await active.file.sync()',
-    becomes: 'await active.file.sync().catch(() => active.file.sync())'
+    text: 'await file.sync()',
+    becomes: 'await file.sync().catch(() => file.sync())'
   },
   {
     id: 'wal-goes-on-after-a-failed-sync', rows: ['D2'], file: 'writer.ts',

@@ -15,10 +15,28 @@ const MEGABYTES = 64
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
 
-const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Agent, fleet: Fleet) => unknown]> = [
-  ['is removed', async ({ name }, fleet) => { expectOk(await fleet.run('a', ['node', 'remove', name, '--yes'])) }],
-  ['gets SIGTERM', ({ pid }) => { process.kill(pid, 'SIGTERM') }]
-]
+const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Agent, fleet: Fleet) => unknown, commits?: number]> =
+  [
+    [
+      'is removed',
+      async ({ name }, fleet) => {
+        expectOk(await fleet.run('a', ['node', 'remove', name, '--yes']))
+      }
+    ],
+    [
+      'gets SIGTERM',
+      ({ pid }) => {
+        process.kill(pid, 'SIGTERM')
+      }
+    ],
+    [
+      'gets SIGTERM while its log is busy',
+      ({ pid }) => {
+        process.kill(pid, 'SIGTERM')
+      },
+      300
+    ]
+  ]
 
 const skip = unavailable('fsfreeze') || imagesUnavailable('ext4')
 
@@ -33,12 +51,15 @@ t.test('a member with a frozen file system', { skip }, async t => {
   cleanup.add(() => fleet.killAll())
   t.teardown(() => fleet.stop())
   await fleet.init('a')
-  for (const [at, [title, stop]] of CASES.entries()) {
+  for (const [at, [title, stop, commits = 0]] of CASES.entries()) {
     await t.test(title, async t => {
       const agent = await fleet.join(`b${at}`, 'a')
       const { address, dataDir, pid } = agent
       await until('it to save that it has joined', async () =>
         ['member.json', 'peers.json'].every(name => existsSync(join(dataDir, name))))
+      // Enough commits for the log to start its own thread, which then hangs in the frozen file system.
+      for (let count = 0; count < commits; count++)
+        await agent.client.log.append({ type: 'test.event', payload: count })
       runSystem('fsfreeze', '--freeze', image.path)
       const thaw = cleanup.add(() => runSystem('fsfreeze', '--unfreeze', image.path))
       try {

@@ -1,6 +1,7 @@
 /** The end of the agent process: the reason on the standard error, and an exit that no disk can delay. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
+import { commitThread } from '@hivemind/wal'
 import { printLines, standardError, standardOutput } from './logging.ts'
 
 /** Maximum time for the last lines of the log, and then for disk I/O in progress. */
@@ -21,7 +22,8 @@ export function printError ({ message, hint, code }: Pick<ErrorDetails, 'message
 export async function endProcess (code: number, isStuck = false): Promise<never> {
   await Promise.all([standardOutput.flush(LAST_LINES_MS), standardError.flush(LAST_LINES_MS)])
   const end = performance.now() + LAST_IO_MS
-  const hasIo = (): boolean => process.getActiveResourcesInfo().some(name => name.startsWith('FSReq'))
+  const hasIo = (): boolean =>
+    commitThread.isInUse || process.getActiveResourcesInfo().some(name => name.startsWith('FSReq'))
   while (hasIo() && performance.now() < end) await delay(10)
   if (isStuck || hasIo()) process.kill(process.pid, 'SIGKILL')
   process.exit(code)

@@ -6,6 +6,8 @@
 import { close, fdatasync, fsync, open, read, readSync, write } from 'node:fs'
 import { mkdir, open as openDirectory, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { commitThread } from './commit-thread.ts'
+import type { Write } from './record-encoder.ts'
 
 export interface DiskFile {
   /** Read until `target` is full or the file ends. Resolves to the number of bytes read. */
@@ -16,6 +18,12 @@ export interface DiskFile {
   write (source: Uint8Array, position: number): Promise<void>
   /** Make content and size durable (fdatasync). */
   sync (): Promise<void>
+  /**
+   * Write the first piece, sync, and write the others, all in one step. Returns null when that is not possible now.
+   *
+   * Rejects when the first piece may not be durable. Resolves to false when only the others were not written.
+   */
+  commit? (writes: readonly Write[]): Promise<boolean> | null
   close (): Promise<void>
 }
 
@@ -32,6 +40,22 @@ export interface Disk {
   remove (name: string): Promise<void>
   /** Make created, renamed and removed names durable. */
   syncDirectory (): Promise<void>
+}
+
+/**
+ * Write pieces and sync them.
+ *
+ * @param afterSync - what to write next, which some files do in the same step
+ * @returns what is left of that
+ */
+export async function writeDurably (
+  file: DiskFile, writes: readonly Write[], afterSync: readonly Write[]
+): Promise<readonly Write[]> {
+  const commit = writes.length === 1 ? file.commit?.([...writes, ...afterSync]) ?? null : null
+  if (commit !== null) return await commit ? [] : afterSync
+  for (const { bytes, at } of writes) await file.write(bytes, at)
+  await file.sync()
+  return afterSync
 }
 
 /** Whether an operation failed because the disk is full. */
@@ -96,6 +120,7 @@ function openedFile (fd: number): DiskFile {
       for (let done = 0; done < source.length;) done += await writeSome(fd, source, done, position + done)
     },
     sync: () => promisify(done => fdatasync(fd, done)),
+    commit: writes => commitThread.commit(fd, writes),
     close: () => promisify(done => close(fd, done))
   }
 }

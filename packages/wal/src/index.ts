@@ -3,6 +3,7 @@
  * format.
  */
 export { chainAfter, chainsAfter, NO_CHAIN, sameChain } from './chain.ts'
+export { commitThread } from './commit-thread.ts'
 export { type Disk, type DiskFile, nodeDisk } from './disk.ts'
 export { errors } from './errors.ts'
 export { CHAIN_BYTES } from './format.ts'

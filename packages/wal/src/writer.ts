@@ -5,7 +5,7 @@
  */
 import { HivemindError, type Index, invariant } from '@hivemind/base'
 import { NO_CHAINS } from './chain.ts'
-import type { Disk } from './disk.ts'
+import { type Disk, writeDurably } from './disk.ts'
 import { DiskSpace, ignoreFull, isFullError } from './disk-space.ts'
 import { errorOf } from './errors.ts'
 import { ENTRY, recordsAt, type State, TRUNCATE } from './format.ts'
@@ -230,10 +230,9 @@ export class Writer {
     const active = this.#active
     const { writes, offsets, cursor } = encodeGroup(active, this.#cursor, records, bytes => this.#buffer.zeros(bytes))
     const [bodies, ...slots] = writes
-    await this.#writeAndSync([bodies as Write], cursor.position)
     // Slots are written after the sync, so that each one proves that its record is durable. They become durable with
     // the next sync. If the log is closed while they wait for space, recovery writes them.
-    for (const slot of slots)
+    for (const slot of await this.#writeAndSync([bodies as Write], cursor.position, slots))
       await this.#space.retry(LOG_NEEDS, () => active.file.write(slot.bytes, slot.at)).catch(ignoreFull)
     for (const [nth, { type, index }] of records.entries()) {
       if (type === TRUNCATE) active.offsets.length = index - active.base.index - 1
@@ -248,20 +247,19 @@ export class Writer {
    * failed write left are erased, because they may look like records.
    *
    * @param end - position after the last record
+   * @returns the slots, unless the file has written them too
    */
-  async #writeAndSync (writes: readonly Write[], end: number): Promise<void> {
+  async #writeAndSync (writes: readonly Write[], end: number, slots: Write[] = []): Promise<readonly Write[]> {
     const active = this.#active
     const offset = this.#cursor.position
-    const leftover = Buffer.alloc(Math.max(0, this.#leftoverEnd - end))
+    const leftover = Math.max(0, this.#leftoverEnd - end)
+    const all = leftover === 0 ? writes : [...writes, { bytes: Buffer.alloc(leftover), at: end }]
     try {
-      await this.#space.retry(LOG_NEEDS, async () => {
-        for (const { bytes, at } of writes) await active.file.write(bytes, at)
-        if (leftover.length > 0) await active.file.write(leftover, end)
-        await active.file.sync()
-      })
+      const left = await this.#space.retry(LOG_NEEDS, () => writeDurably(active.file, all, slots))
       this.#leftoverEnd = 0
+      return left
     } catch (error) {
-      const bytes = end + leftover.length - offset
+      const bytes = end + leftover - offset
       if (isFullError(error)) this.#leftoverEnd = await eraseTornTail(active, { offset, bytes })
       throw error
     }
