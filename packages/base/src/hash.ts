@@ -20,6 +20,7 @@ export function fingerprint (value: unknown): Fingerprint {
 const NOTHING: Readonly<Fingerprint> = { high: 0xdeadbeef, low: 0x41c6ce57 }
 const SPACE = 0x20
 const QUOTE = 0x22
+const ZERO = 0x30
 const BACKSLASH = 0x5c
 
 function finished ({ high, low }: Readonly<Fingerprint>): Fingerprint {
@@ -39,8 +40,17 @@ function readText (lanes: Fingerprint, text: string): void {
   lanes.low = low
 }
 
+/** A whole number from 0 as in JSON. Every write hashes ten of them, and making their texts would cost more. */
+function readDigits (lanes: Fingerprint, whole: number): void {
+  const last = whole % 10
+  if (whole >= 10) readDigits(lanes, (whole - last) / 10)
+  lanes.high = Math.imul(lanes.high ^ (ZERO + last), 2654435761)
+  lanes.low = Math.imul(lanes.low ^ (ZERO + last), 1597334677)
+}
+
 function readValue (lanes: Fingerprint, value: unknown): void {
   if (typeof value === 'string') return readQuoted(lanes, value)
+  if (Number.isSafeInteger(value) && (value as number) >= 0) return readDigits(lanes, value as number)
   if (value === null || typeof value !== 'object') return readText(lanes, canonical(value))
   let begin = Array.isArray(value) ? '[' : '{'
   if (Array.isArray(value)) {

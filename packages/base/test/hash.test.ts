@@ -44,8 +44,8 @@ t.test('the fingerprint is the same in all releases, which compare it', async t 
 })
 
 t.test('a value has the fingerprint of its canonical JSON', async t => {
-  fc.assert(fc.property(fc.jsonValue(), fc.string({ unit: 'binary' }), (value, text) => {
-    for (const one of [value, text, { [text]: value, a: [text, undefined], b: undefined }, [[], {}, -0, 1e21]]) {
+  fc.assert(fc.property(fc.jsonValue(), fc.string({ unit: 'binary' }), fc.maxSafeInteger(), (value, text, whole) => {
+    for (const one of [value, text, whole, { [text]: value, a: [text, undefined], b: undefined }, [[], {}, -0, 1e21]]) {
       const written = canonical(one)
       t.same(JSON.parse(written), JSON.parse(JSON.stringify(one)), written)
       t.same(fingerprint(one), ofText(written), written)

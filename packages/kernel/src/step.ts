@@ -48,18 +48,23 @@ type Part = (kernel: Kernel, effects: Effects) => void
 export function step (kernel: Kernel, input: Input): readonly Effect[] {
   if (kernel.quarantine !== null) return stepQuarantine(kernel, kernel.quarantine, input)
   if (kernel.phase === 'fenced' && !ANSWERED_WHEN_FENCED.has(input.type)) return []
-  const effects = input.type === 'tick'
-    ? tick(kernel, input)
-    : run(kernel, [(_, effects) => dispatch(kernel, input, effects)])
-  return kernel.phase === 'fenced' ? effects : [...effects, ...run(kernel, [updateMode, serveHeldRequests])]
+  const done: Effect[] = []
+  if (input.type === 'tick') tick(kernel, input, done)
+  else run(kernel, [(_, effects) => dispatch(kernel, input, effects)], done)
+  if (kernel.phase !== 'fenced') run(kernel, LAST_PARTS, done)
+  return done
 }
 
+const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests]
+
 /** Run parts one after another. What Raft decides in one is carried out before the next begins. */
-const run = (kernel: Kernel, parts: readonly Part[]): readonly Effect[] => parts.flatMap(part => {
-  const effects: Effects = []
-  part(kernel, effects)
-  return carryOut(kernel, effects)
-})
+function run (kernel: Kernel, parts: readonly Part[], done: Effect[]): void {
+  for (const part of parts) {
+    const effects: Effects = []
+    part(kernel, effects)
+    carryOut(kernel, effects, done)
+  }
+}
 
 /** A fenced node ignores everything else, but it refuses requests instead of leaving them without an answer. */
 const ANSWERED_WHEN_FENCED: ReadonlySet<Input['type']> = new Set(['request', 'join-asked'])
@@ -108,16 +113,16 @@ function dispatch (kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effe
 /** More missed ticks than this mean that the process was stalled; every timer is a little late. */
 const STALLED_TICKS = 5
 
-function tick (kernel: Kernel, { now, missed = 0 }: Input & { type: 'tick' }): readonly Effect[] {
+function tick (kernel: Kernel, { now, missed = 0 }: Input & { type: 'tick' }, done: Effect[]): void {
   kernel.tick = ticks(kernel.tick + 1)
   kernel.now = now
   joinWatchTick(kernel, missed)
-  return run(kernel, [lineageTick, (_, effects) => {
+  run(kernel, [lineageTick, (_, effects) => {
     if (kernel.mode === 'raft') stepRaft(kernel, { type: 'tick', missed, awake: isReconcileDue(kernel) }, effects)
   }, (_, effects) => {
     if (missed >= STALLED_TICKS) stepFailureDetector(kernel, { type: 'stalled', ticks: missed }, effects)
     stepFailureDetector(kernel, { type: 'tick' }, effects)
-  }, ...TICK_PARTS])
+  }, ...TICK_PARTS], done)
 }
 
 const TICK_PARTS: readonly Part[] = [

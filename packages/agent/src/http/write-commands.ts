@@ -135,22 +135,34 @@ export async function requestAnswer<Type extends Answer['type']> (
   request: Request,
   type: Type
 ): Promise<Answer & { readonly type: Type }> {
-  const { promise: fenced, reject } = Promise.withResolvers<never>()
-  const stopped = (): void => rejectIfFenced(call, reject)
-  call.stopping.addEventListener('abort', stopped)
-  // The signal lives as long as the server, so each call must remove its listener.
-  const answer = await Promise.race([call.node.request(request, call.deadlineMs), fenced])
-    .finally(() => call.stopping.removeEventListener('abort', stopped))
+  const waiting = waitingAt(call)
+  const answer = await new Promise<Answer>((resolve, reject) => {
+    waiting.add(reject)
+    call.node.request(request, call.deadlineMs).then(found => {
+      waiting.delete(reject)
+      resolve(found)
+    }, reject)
+  })
   if (answer.type === 'refused') throw new HivemindError(answer.error)
   invariant(answer.type === type, `a request of type ${request.type} is answered with ${type}, not ${answer.type}`)
   return answer as Answer & { readonly type: Type }
 }
 
-/** A node that was fenced never answers; one that only stops still does. */
-function rejectIfFenced ({ node }: NodeRequest, reject: (error: Error) => void): void {
-  const { phase, name } = node.view()
-  if (phase === 'fenced')
-    reject(new HivemindError(errorOf('HIVE_UNKNOWN_OUTCOME', `${name} was fenced before the answer came`)))
+/** The calls of a server that wait for its node. They share one listener: adding one looks at all that are there. */
+const WAITING = new WeakMap<AbortSignal, Set<(error: Error) => void>>()
+
+/** A node that was fenced never answers, so its calls are rejected when the server stops. Any other still answers. */
+function waitingAt ({ node, stopping }: NodeRequest): Set<(error: Error) => void> {
+  const known = WAITING.get(stopping)
+  if (known !== undefined) return known
+  const waiting = new Set<(error: Error) => void>()
+  WAITING.set(stopping, waiting)
+  stopping.addEventListener('abort', () => {
+    const { phase, name } = node.view()
+    for (const reject of phase === 'fenced' ? waiting : [])
+      reject(new HivemindError(errorOf('HIVE_UNKNOWN_OUTCOME', `${name} was fenced before the answer came`)))
+  })
+  return waiting
 }
 
 /** Wait until this node has applied everything that was committed before the call (Raft thesis 6.4). */

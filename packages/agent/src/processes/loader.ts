@@ -27,7 +27,7 @@ export class ProcessLoader {
 
   /** Run processes as the log requires, from now on. */
   start (): void {
-    this.#needs.runtime.appliedIndex.subscribe(() => this.#reconcile())
+    this.#needs.runtime.appliedIndex.onStateChanged(() => this.#reconcile())
     this.#reconcile()
   }
 

@@ -2,7 +2,7 @@
  * Loads the role supervisor when the first role is enabled or described, so that other nodes do not spend memory on it.
  */
 import { factsOf, type Publication, type StoredContents } from '@hivemind/feed'
-import { isDegraded, isRoleBlocked, type Kernel } from '@hivemind/kernel'
+import { type Answer, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -81,7 +81,7 @@ export class RoleLoader {
       degraded: () => isDegraded(kernel),
       ...secretCalls(secrets.ask),
       isBlocked: role => isRoleBlocked(kernel, role),
-      request: async (request, deadlineMs) => await runtime.request(request, deadlineMs),
+      request: async (request, deadlineMs) => await this.#request(runtime, request, deadlineMs),
       topics: topic => kernel.topics.get(topic)?.stored ?? NO_CONTENTS,
       publishFacts: facts => runtime.feed({ type: 'publish', facts }),
       hostFacts: member => {
@@ -106,7 +106,7 @@ export class RoleLoader {
     this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory)
     this.#ownFacts = topic => kernel.topics.get(topic)?.own ?? null
     this.#subscribe = listener => {
-      runtime.appliedIndex.subscribe(listener)
+      runtime.appliedIndex.onStateChanged(listener)
       runtime.onChanged(onTopics(kernel, listener))
     }
   }
@@ -120,6 +120,14 @@ export class RoleLoader {
       this.#subscribe(() => this.#reconcile())
       this.#reconcile()
     })
+  }
+
+  /** Events do not wake roles. So a role that waits for a read index, which may be that of an event, is told here. */
+  async #request (runtime: RoleLoaderNeeds['runtime'], request: Request, deadlineMs: number): Promise<Answer> {
+    const answer = await runtime.request(request, deadlineMs)
+    if (answer.type === 'read-index')
+      void runtime.appliedIndex.waitFor(answer.index, deadlineMs).then(() => this.#reconcile())
+    return answer
   }
 
   #reconcile (): void {

@@ -48,7 +48,7 @@ export class SecretService {
     })
     this.peers = { calls, leader, voters: () => control().voters }
     this.ask = connectVoters(this.#secrets, { self, control, calls, leader, audit: this.audit })
-    runtime.appliedIndex.subscribe(() => {
+    runtime.appliedIndex.onStateChanged(() => {
       this.#secrets.keys.reconcile()
       this.#secrets.rotation.reconcile()
     })

@@ -3,17 +3,26 @@ import { type Index, index } from '@hivemind/base'
 
 export class AppliedIndex {
   readonly #listeners = new Set<(index: Index) => void>()
+  readonly #stateListeners = new Set<() => void>()
   #value: Index
 
   constructor (applied: Index) { this.#value = applied }
 
   get value (): Index { return this.#value }
 
-  /** The value never decreases, although a snapshot may be reported after the entries that follow it. */
-  advance (applied: Index): void {
+  /**
+   * The value never decreases, although a snapshot may be reported after the entries that follow it.
+   *
+   * @param onlyEvents - whether the new entries are events, which leave the state as it was
+   */
+  advance (applied: Index, onlyEvents = false): void {
     this.#value = index(Math.max(this.#value, applied))
     for (const listener of [...this.#listeners]) listener(this.#value)
+    if (!onlyEvents) for (const listener of this.#stateListeners) listener()
   }
+
+  /** Call a function, for the life of the agent, after entries that may have changed the state. */
+  onStateChanged (listener: () => void): void { this.#stateListeners.add(listener) }
 
   subscribe (listener: (index: Index) => void): () => void {
     this.#listeners.add(listener)

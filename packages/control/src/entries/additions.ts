@@ -61,7 +61,7 @@ const NAMES_SHOWN = 5
 
 /** Leader: the error for an entry that some member would not understand. */
 export function checkUnderstood (control: Members, entry: Content, additions = ADDITIONS): ErrorDetails | null {
-  const [first] = heldBack(control, additions.filter(({ isIn }) => isIn(entry) || isIn(writtenByRole(entry))))
+  const [first] = heldBack(control, additionsIn(entry, additions))
   if (first === undefined) return null
   const { name, since, behind } = first
   const more = behind.length > NAMES_SHOWN ? ` and ${behind.length - NAMES_SHOWN} more` : ''
@@ -69,16 +69,19 @@ export function checkUnderstood (control: Members, entry: Content, additions = A
   return errorOf('HIVE_UPGRADE_PENDING', `${name} needs release ${since} on every node, and an older one runs on ${names}`)
 }
 
-/** What a role writes is inside another entry. */
-const writtenByRole = ({ type, body }: Content): Content =>
-  type === 'role-wrote' ? (body as { readonly fact: Content }).fact : { type, body }
+/**
+ * What a role writes is inside another entry. Events, which most entries are, contain nothing that a node must know.
+ */
+function additionsIn (entry: Content, additions: readonly Addition[]): readonly Addition[] {
+  if (entry.type === 'event-appended') return []
+  const written = entry.type === 'role-wrote' ? (entry.body as { readonly fact: Content }).fact : entry
+  return additions.filter(({ isIn }) => isIn(entry) || isIn(written))
+}
 
 /** An entry was applied: remember the releases that every member needs from now on, also those that join later. */
 export function recordAdditions (control: Control, entry: Content, index: Index): void {
-  for (const { name, since, isIn } of ADDITIONS) {
-    if (control.releases.has(since) || !(isIn(entry) || isIn(writtenByRole(entry)))) continue
-    put(control, 'releases', since, { id: since, addition: name, index })
-  }
+  for (const { name, since } of additionsIn(entry, ADDITIONS))
+    if (!control.releases.has(since)) put(control, 'releases', since, { id: since, addition: name, index })
 }
 
 /** Whether the log has something that a release does not understand, so that it cannot join any more. */

@@ -25,15 +25,15 @@ const LEADERS_MAX = 64
 /**
  * Carry out the decisions among some effects, and what Raft decides meanwhile.
  *
- * @returns the effects for the runtime; what follows from a decision takes its place
+ * @param done - earlier effects for the runtime
+ * @returns `done` with the further ones; what follows from a decision takes its place
  */
-export function carryOut (kernel: Kernel, effects: Effects): readonly Effect[] {
-  const done: Effect[] = []
+export function carryOut (kernel: Kernel, effects: Effects, done: Effect[] = []): readonly Effect[] {
   for (const effect of effects) {
     if (effect.type !== 'raft-decision') { done.push(effect); continue }
     const next: Effects = []
     perform(kernel, effect.decision, next)
-    done.push(...carryOut(kernel, next))
+    carryOut(kernel, next, done)
   }
   return done
 }
