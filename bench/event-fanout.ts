@@ -53,7 +53,7 @@ const withEtcd = hasPeer(values.peer, 'etcd')
 const count = Number(values.subscribers)
 const clusters: Cluster[] = []
 try {
-  clusters.push(await startMonitored(3, ''))
+  clusters.push(await startMonitored())
   if (withEtcd) clusters.push(await startEtcd('etcd', []))
   const results = clusters.map(cluster => ({ cluster, runs: [] as Run[] }))
   for (let run = 0; run < Number(values.runs); run++)

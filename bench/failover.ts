@@ -1,6 +1,6 @@
 /**
  * Time without acknowledged writes after the leader is killed (SIGKILL), or stops responding (SIGSTOP). Limits for the
- * median: 150 ms after a kill, 500 ms for a leader that stops responding.
+ * median, of all runs and of the last five: 150 ms after a kill, 350 ms for a leader that stops responding.
  *
  * Starts three voters with default settings and, with `--peer etcd`, three etcd servers (Debian package `etcd-server`).
  * A client writes to every member every 12 ms; the result is the longest time between two acknowledgements.
@@ -14,14 +14,23 @@ import { hasPeer } from './measure/processes.ts'
 import { type Quantiles, quantilesOf } from './measure/quantiles.ts'
 import { Writer } from './measure/writer.ts'
 
-const P50_MS_MAX = { killed: 150, stopped: 500 } as const
+const P50_MS_MAX = { killed: 150, stopped: 350 } as const
 type Fault = keyof typeof P50_MS_MAX
 
 /** Time of undisturbed writes before each fault, and after the recovery. */
 const STABLE_MS = 400
 const RECOVERY_MS_MAX = 20_000
 
-interface Row extends Quantiles { readonly cluster: string, readonly fault: Fault }
+/** Earlier failures must not slow down later ones. */
+const LAST_RUNS = 5
+
+interface Row extends Quantiles {
+  readonly cluster: string
+  readonly fault: Fault
+  /** Median of the last runs, and the very last one. */
+  readonly lastP50Ms: number
+  readonly lastMs: number
+}
 
 const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
@@ -61,7 +70,10 @@ async function measure (clusters: readonly Cluster[], runs: number): Promise<rea
     const times = new Map<Cluster, number[]>(clusters.map(cluster => [cluster, []]))
     for (let run = 0; run < runs; run++)
       for (const [cluster, taken] of times) taken.push(await failLeader(cluster, fault))
-    for (const [{ name }, taken] of times) rows.push({ cluster: name, fault, ...quantilesOf(taken) })
+    for (const [{ name }, taken] of times) {
+      const last = { lastP50Ms: quantilesOf(taken.slice(-LAST_RUNS)).p50Ms, lastMs: taken.at(-1) ?? Number.NaN }
+      rows.push({ cluster: name, fault, ...last, ...quantilesOf(taken) })
+    }
   }
   return rows
 }
@@ -79,12 +91,15 @@ try {
   clusters.push(await startHivemind())
   if (withEtcd) clusters.push(await startEtcd('etcd', []))
   const rows = await measure(clusters, Number(values.runs))
-  const isMet = rows.every(({ cluster, fault, p50Ms }) => cluster !== 'hivemind' || p50Ms <= P50_MS_MAX[fault])
+  const isMet = rows.every(({ cluster, fault, p50Ms, lastP50Ms }) =>
+    cluster !== 'hivemind' || Math.max(p50Ms, lastP50Ms) <= P50_MS_MAX[fault])
   if (!isMet) process.exitCode = 1
   console.log(values.json ? JSON.stringify(rows) : [
-    '| cluster | leader | runs | p50 ms | p99 ms | max ms |', '|---|---|---|---|---|---|',
-    ...rows.map(({ cluster, fault, count, p50Ms, p99Ms, maxMs }) =>
-      `| ${cluster} | ${fault} | ${count} | ${[p50Ms, p99Ms, maxMs].map(ms => ms.toFixed(0)).join(' | ')} |`),
+    '| cluster | leader | runs | p50 ms | p99 ms | max ms | p50 of the last five | last |', '|---|---|---|---|---|---|---|---|',
+    ...rows.map(({ cluster, fault, count, p50Ms, p99Ms, maxMs, lastP50Ms, lastMs }) => {
+      const times = [p50Ms, p99Ms, maxMs, lastP50Ms, lastMs].map(ms => ms.toFixed(0))
+      return `| ${cluster} | ${fault} | ${count} | ${times.join(' | ')} |`
+    }),
     `limits for p50: ${P50_MS_MAX.killed} ms killed, ${P50_MS_MAX.stopped} ms stopped; ${isMet ? 'met' : 'not met'}`,
     loadAverageText()
   ].join('\n'))

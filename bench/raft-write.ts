@@ -1,11 +1,12 @@
 /**
- * Acknowledged writes of 256 bytes, with 1, 64 and 1,000 in flight. Limit: with 64 in flight, at least 1.3 times etcd's
+ * Acknowledged writes of 256 bytes, with 1, 64 and 256 in flight. Limit: with 64 in flight, at least 1.3 times etcd's
  * rate.
  *
  * Starts three voters with default settings and, with `--peer etcd`, three etcd servers with default durability (Debian
- * package `etcd-server`) on the same file system. `--loads 1,64`, `--runs 5`, `--seconds 3`, `--voters 3`,
- * `--profile DIRECTORY`, `--json`.
+ * package `etcd-server`) on the same file system. `--before COMMIT` builds and measures an earlier release too; limit:
+ * at least its rate under each load. `--roles` enables all shipped roles on all voters, as root, and has no limit.
+ * `--loads 1,64`, `--runs 5`, `--seconds 3`, `--voters 3`, `--profile DIRECTORY`, `--json`.
  */
 import { runComparison } from './measure/comparison-bench.ts'
 
-await runComparison({ types: ['write'], loads: '1,64,1000', minRatio: 1.3 })
+await runComparison({ types: ['write'], loads: '1,64,256', minRatio: 1.3 })

@@ -47,7 +47,7 @@ const { values } = parseArgs({
   }
 })
 const [resources, events] = [Number(values.resources), Number(values.events)]
-const cluster = await startMonitored(3, '')
+const cluster = await startMonitored()
 try {
   const client = connect({ addr: `unix://${cluster.addressOf(await cluster.waitForLeader()).address}` })
   await repeat(resources, number => client.call('resource-create', {

@@ -1,12 +1,13 @@
 /**
  * `npm run bench [-- NAME... [--FLAG...]]`: runs the named benchmarks, or all, and prints their results. `--help`
- * describes them.
+ * describes them, and `--quick` runs the headline ones beside their peers.
  *
  * Starts each one as its own process, so that none warms up another. Flags are passed on to each.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { checkQuickRuns, QUICK_RUNS } from '../bench/measure/quick-runs.ts'
 import { buildPackages } from './testing/build.ts'
 
 const root = join(import.meta.dirname, '..')
@@ -23,15 +24,23 @@ const aboutOf = (name: string): string =>
 
 if (flags.includes('--help')) {
   console.log('usage: npm run bench -- [NAME...] [--peer etcd|serf|knot] [--json] [--FLAG...]')
+  console.log(`       npm run bench -- --quick, in ten minutes:\n${QUICK_RUNS.map(run => `         ${run}`).join('\n')}`)
   for (const name of names) console.log(`\n${name.slice(0, -'.ts'.length)}\n${aboutOf(name)}`)
   process.exit(names.length === 0 ? 1 : 0)
 }
-if (names.length > 0) buildPackages(root)
+const isQuick = flags.includes('--quick')
+/** Each is a name and flags. */
+const runs = isQuick
+  ? QUICK_RUNS.map(run => run.split(' ')).filter(([name]) => names.includes(`${name}.ts`))
+    .map(run => [...run, ...flags.filter(flag => flag !== '--quick')])
+  : names.map(name => [name.slice(0, -'.ts'.length), ...flags])
+if (isQuick) checkQuickRuns()
+if (runs.length > 0) buildPackages(root)
 else console.log(`bench/ has no benchmark named ${words.join(' ')}`)
-const failed = names.filter(name => {
-  console.log(`\n${name}`)
-  const program = ['--conditions=hivemind-src', join('bench', name), ...flags]
+const failed = runs.filter(([name, ...given]) => {
+  console.log(`\n${[name, ...given].join(' ')}`)
+  const program = ['--conditions=hivemind-src', join('bench', `${name}.ts`), ...given]
   return spawnSync(process.execPath, program, { cwd: root, stdio: 'inherit' }).status !== 0
 })
-if (failed.length > 0) console.log(`\nfailed: ${failed.join(', ')}`)
-process.exitCode = failed.length > 0 || names.length === 0 ? 1 : 0
+if (failed.length > 0) console.log(`\nfailed: ${failed.map(run => run.join(' ')).join(', ')}`)
+process.exitCode = failed.length > 0 || runs.length === 0 ? 1 : 0

@@ -1,8 +1,8 @@
 /** A voter `a` and a member `b` with all shipped roles, and a client for each way to call them. */
-import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import { expectOk, Fleet, until } from './fleet.ts'
+import { localSettings } from './local-settings.ts'
 import { freePort } from './ports.ts'
 
 export type NodeName = 'a' | 'b'
@@ -16,16 +16,6 @@ export interface TestCaller {
   readonly isRoot: boolean
   readonly client: Client
 }
-
-/** Settings of roles whose defaults would use ports or directories of this machine. */
-const settingsOf = (role: string, port: number, directory: string): Record<string, never> => ({
-  dns: { zone: 'hive.internal', listen: `127.0.0.1:${port}` },
-  fleet: { providers: { local: { directory: join(directory, 'machines') } } },
-  hypervisor: { port: 0 },
-  nginx: { port, address: '127.0.0.1' },
-  'package-server': { port, address: '127.0.0.1' },
-  'ssh-proxy': { port, address: '127.0.0.1', targets: ['127.0.0.1:1'] }
-} as Record<string, object>)[role] as Record<string, never> ?? {}
 
 export class PermissionCluster {
   readonly fleet = new Fleet()
@@ -75,7 +65,7 @@ export class PermissionCluster {
   async enable (node: NodeName, roles: readonly ShippedRole[] = SHIPPED_ROLES): Promise<void> {
     const client = this.as('root on a')
     for (const { name } of roles) {
-      const config = settingsOf(name, await freePort(), this.fleet.directory)
+      const config = localSettings(name, await freePort(), this.fleet.directory)
       const body = { source: { type: 'package', at: name } as const, members: [node], config }
       await client.call('role-enable', { body }, { deadlineMs: 120_000 })
     }

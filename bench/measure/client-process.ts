@@ -14,13 +14,13 @@ export interface LoadRequest {
 
 export type LoadReply = { readonly result: LoadResult } | { readonly error: string }
 
+async function run ({ member, type, inFlight, warmMs, ms, first }: LoadRequest): Promise<LoadResult> {
+  const { start, close } = await createClient(member, type, first)
+  return await runLoad(start, inFlight, warmMs, ms).finally(close)
+}
+
 process.on('message', (message: unknown) => {
-  const { member, type, inFlight, warmMs, ms, first } = message as LoadRequest
-  const { start, close } = createClient(member, type, first)
-  runLoad(start, inFlight, warmMs, ms).then(
-    (result): LoadReply => ({ result }), (error: unknown): LoadReply => ({ error: String(error) })
-  ).then(reply => {
-    close()
-    process.send?.(reply)
-  }, () => process.exit(1))
+  void run(message as LoadRequest)
+    .then((result): LoadReply => ({ result }), (error: unknown): LoadReply => ({ error: String(error) }))
+    .then(reply => process.send?.(reply))
 })

@@ -1,15 +1,20 @@
 /** Clusters to measure, ours or etcd's: their members, processes and leader. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PATHS } from '@hivemind/api'
 import { type Agent, Fleet, until } from '../../test/fleet.ts'
+import { oldRelease } from '../../test/old-release.ts'
 import { MONITOR_MODULE } from './event-loop-monitor.ts'
 import type { MemberAddress } from './operations.ts'
+import { enableShippedRoles, stopWithRoles } from './shipped-roles.ts'
 import type { Target } from './writer.ts'
 
 const NOT_BUNDLED = fileURLToPath(new URL('../../packages/agent/dist/main.js', import.meta.url))
+
+/** Name of the cluster in which all shipped roles are enabled. */
+export const WITH_ROLES = 'hivemind with roles'
 
 /** Long, since agents may be starved. */
 const STATUS_DEADLINE = { deadlineMs: 30_000 }
@@ -30,38 +35,63 @@ export interface Cluster {
   stop (): Promise<void>
 }
 
+export interface MonitoredOptions {
+  readonly voters?: number
+  /** Directory for CPU profiles. */
+  readonly profiles?: string | undefined
+  /** Commit of an earlier release, whose agents and client are measured instead of today's. */
+  readonly release?: string
+  readonly withRoles?: boolean
+}
+
 /**
  * Start voters with an event loop monitor.
  *
  * They run in the session of the caller, like those of etcd, since Linux divides a busy CPU between sessions first.
- *
- * @param profiles - directory for CPU profiles; none when empty
  */
-export async function startMonitored (voters: number, profiles: string): Promise<Cluster> {
+export async function startMonitored (options: MonitoredOptions = {}): Promise<Cluster> {
+  const { voters = 3, profiles, release, withRoles = false } = options
+  const old = release === undefined ? undefined : oldRelease(release)
+  if (old === null) throw new Error(`the history of this checkout has no commit ${release}`)
   const monitorDirectory = mkdtempSync(join(tmpdir(), 'monitor-'))
-  const fleet = new Fleet()
-  const options = {
-    detached: false,
-    env: {
-      NODE_OPTIONS: `--import=${MONITOR_MODULE}`, HIVEMIND_MONITOR: monitorDirectory,
-      ...(profiles === '' ? {} : { HIVEMIND_PROFILE: profiles })
-    },
-    ...(profiles === '' ? {} : { program: NOT_BUNDLED }) // So that profiles show the packages.
-  }
+  const fleet = new Fleet({}, () => old === undefined ? {} : { hivemind: old.hivemind })
   const agents = await fleet.voters(voters)
+  const { program, env } = commandOf(fleet.agent('a').pid)
+  const launch = {
+    detached: false,
+    env: { ...env, NODE_OPTIONS: `--import=${MONITOR_MODULE}`, HIVEMIND_MONITOR: monitorDirectory },
+    program
+  }
+  if (profiles !== undefined) {
+    launch.program = NOT_BUNDLED // So that profiles show the packages.
+    Object.assign(launch.env, { HIVEMIND_PROFILE: profiles })
+  }
   for (const { name } of agents) {
     await fleet.kill(name)
-    await fleet.start(name, options)
+    await fleet.start(name, launch)
   }
+  if (withRoles) await enableShippedRoles(fleet)
+  const cluster = clusterOf(fleet, agents)
   return {
-    ...clusterOf(fleet, agents),
+    ...cluster,
+    name: release ?? (withRoles ? WITH_ROLES : cluster.name),
     monitorDirectory,
-    start: name => fleet.start(name, options),
+    addressOf: name => ({ ...cluster.addressOf(name), ...(old === undefined ? {} : { checkout: old.root }) }),
+    start: name => fleet.start(name, launch),
     async stop () {
+      if (withRoles) await stopWithRoles(fleet)
       await fleet.stop()
       rmSync(monitorDirectory, { recursive: true, force: true })
     }
   }
+}
+
+/** The program and the environment that the command line has chosen for an agent. They differ between releases. */
+function commandOf (pid: number): { readonly program: string, readonly env: NodeJS.ProcessEnv } {
+  const read = (file: string): string[] => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0')
+  const words = read('cmdline')
+  const env = Object.fromEntries(read('environ').filter(Boolean).map(pair => pair.split(/=(.*)/s, 2)))
+  return { program: words[words.indexOf('run') - 1] ?? '', env }
 }
 
 /**

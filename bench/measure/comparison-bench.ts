@@ -19,38 +19,45 @@ export interface ComparisonBench {
 
 const OPTIONS = {
   peer: { type: 'string' },
+  before: { type: 'string' },
+  roles: { type: 'boolean', default: false },
   runs: { type: 'string', default: '5' },
   loads: { type: 'string' },
   seconds: { type: 'string', default: '3' },
   voters: { type: 'string', default: '3' },
   json: { type: 'boolean', default: false },
-  profile: { type: 'string', default: '' }
+  profile: { type: 'string' }
 } as const
 const WARM_MS = 1_000
 const LIMITED_LOAD = 64
+/** Required throughput under each load, as a ratio to the release of `--before`. */
+const BEFORE_RATIO_MIN = 1
 
-/** Run the bench. The exit code is 1 when a ratio is below the limit. */
+interface Limit { readonly text: string, readonly isMet: boolean }
+
+/** Run the bench. The exit code is 1 when a ratio is below its limit. */
 export async function runComparison ({ types, loads: defaultLoads, minRatio }: ComparisonBench): Promise<void> {
   const { values } = parseArgs({ options: OPTIONS })
-  const { voters, profile, loads = defaultLoads, runs, seconds } = values
+  const { before, profile, loads = defaultLoads, runs, seconds } = values
+  const voters = Number(values.voters)
   const withEtcd = hasPeer(values.peer, 'etcd')
   const clusters: Cluster[] = []
   try {
-    clusters.push(await startMonitored(Number(voters), profile))
-    if (withEtcd) clusters.push(await startEtcd('etcd', [], Number(voters)))
+    clusters.push(await startMonitored({ voters, profiles: profile, withRoles: values.roles }))
+    if (before !== undefined) clusters.push(await startMonitored({ voters, release: before }))
+    if (withEtcd) clusters.push(await startEtcd('etcd', [], voters))
     const rows = await compare(clusters, {
       types, loads: loads.split(',').map(Number), runs: Number(runs), warmMs: WARM_MS, ms: Number(seconds) * 1_000
     })
-    const limits = rows.filter(({ inFlight }) => inFlight === LIMITED_LOAD).flatMap(row => {
-      const peer = peerOf(rows, row)
-      return peer === undefined ? [] : [{ type: row.type, isMet: row.perSecond >= minRatio * peer.perSecond }]
-    })
+    const limits = rows.filter(({ cluster }) => cluster === 'hivemind').flatMap(row => [
+      ...row.inFlight === LIMITED_LOAD ? limitOf(row, rowOf(rows, row, 'etcd'), minRatio) : [],
+      ...limitOf(row, rowOf(rows, row, before), BEFORE_RATIO_MIN)
+    ])
     if (limits.some(({ isMet }) => !isMet)) process.exitCode = 1
     console.log(values.json ? JSON.stringify(rows) : [
       table(rows),
-      ...limits.map(({ type, isMet }) =>
-        `limit: ${type}s with ${LIMITED_LOAD} in flight at least ${minRatio} x etcd; ${isMet ? 'met' : 'not met'}`),
-      ...profileLines(profile),
+      ...limits.map(({ text, isMet }) => `limit: ${text}; ${isMet ? 'met' : 'not met'}`),
+      ...profile === undefined ? [] : profileLines(profile),
       loadAverageText()
     ].join('\n'))
   } finally {
@@ -58,11 +65,16 @@ export async function runComparison ({ types, loads: defaultLoads, minRatio }: C
   }
 }
 
-/** The peer's row for the same operation and load; undefined for rows of the peer itself. */
-const peerOf = (rows: readonly Row[], { cluster, type, inFlight }: Row): Row | undefined =>
-  cluster !== 'hivemind'
-    ? undefined
-    : rows.find(row => row.cluster !== cluster && row.type === type && row.inFlight === inFlight)
+/** The row of a cluster for the same operation and load. */
+const rowOf = (rows: readonly Row[], { type, inFlight }: Row, cluster: string | undefined): Row | undefined =>
+  rows.find(row => row.cluster === cluster && row.type === type && row.inFlight === inFlight)
+
+function limitOf ({ type, inFlight, perSecond }: Row, other: Row | undefined, minRatio: number): readonly Limit[] {
+  if (other === undefined) return []
+  const ratio = perSecond / other.perSecond
+  const text = `${type}s with ${inFlight} in flight at least ${minRatio} x ${other.cluster}: ${ratio.toFixed(2)}`
+  return [{ text, isMet: ratio >= minRatio }]
+}
 
 const HEAD = [
   'operation', 'in flight', 'cluster', 'per second', 'ratio', 'p50 ms', 'ratio', 'p99 ms', 'ratio',
@@ -71,12 +83,16 @@ const HEAD = [
 
 function table (rows: readonly Row[]): string {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
-  return [line(HEAD), line(HEAD.map(() => '---')), ...rows.map(row => line(cells(row, peerOf(rows, row))))].join('\n')
+  return [
+    line(HEAD),
+    line(HEAD.map(() => '---')),
+    ...rows.map(row => line(cells(row, rowOf(rows, row, 'etcd'))))
+  ].join('\n')
 }
 
 function cells (row: Row, peer: Row | undefined): readonly string[] {
   const ratio = (value: 'perSecond' | 'p50Ms' | 'p99Ms'): string =>
-    peer === undefined ? '' : (row[value] / peer[value]).toFixed(2)
+    peer === undefined || peer === row ? '' : (row[value] / peer[value]).toFixed(2)
   return [
     row.type, String(row.inFlight), row.cluster, row.perSecond.toFixed(0), ratio('perSecond'),
     row.p50Ms.toFixed(2), ratio('p50Ms'), row.p99Ms.toFixed(2), ratio('p99Ms'),
@@ -87,7 +103,6 @@ function cells (row: Row, peer: Row | undefined): readonly string[] {
 
 /** Share of CPU time by package, a line for each saved profile. */
 function profileLines (directory: string): readonly string[] {
-  if (directory === '') return []
   return readdirSync(directory).filter(name => name.endsWith('.cpuprofile')).toSorted().map(name => {
     const shares = timeByPackage(join(directory, name)).map(([part, share]) => `${part} ${(share * 100).toFixed(1)} %`)
     return `${name}: ${shares.join(', ')}`

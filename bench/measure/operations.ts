@@ -1,5 +1,6 @@
 /** Clients that send single operations to a member: ours through the public API, etcd's through `grpc.ts`. */
-import { connect } from '@hivemind/api'
+import { join } from 'node:path'
+import { type Client, connect } from '@hivemind/api'
 import { parseHostPort } from '@hivemind/base'
 import { Grpc } from './grpc.ts'
 
@@ -9,6 +10,8 @@ export interface MemberAddress {
   readonly product: 'hivemind' | 'etcd'
   /** Path of a unix socket, or `host:port`. */
   readonly address: string
+  /** Checkout of the earlier release that the member runs; its client is used too. */
+  readonly checkout?: string
 }
 
 /** Start one operation. `done` is called once, with whether it succeeded. */
@@ -29,7 +32,7 @@ export async function writeValues (member: MemberAddress): Promise<number> {
 
 /** Write entries, a thousand at a time. @throws {Error} when a write fails */
 export async function writeMany (member: MemberAddress, count: number): Promise<void> {
-  const { start, close } = createClient(member, 'write')
+  const { start, close } = await createClient(member, 'write')
   let left = count
   const worker = async (): Promise<void> => {
     while (left-- > 0) if (!await new Promise<boolean>(start)) throw new Error('a write failed')
@@ -47,12 +50,15 @@ async function writeEntries (address: string): Promise<number> {
 }
 
 /** @param first - index of the first entry to read, from `writeValues` */
-export function createClient ({ product, address }: MemberAddress, type: OperationType, first = 1): OperationClient {
-  return product === 'etcd' ? etcdClient(address, type) : hivemindClient(address, type, first)
+export async function createClient (member: MemberAddress, type: OperationType, first = 1): Promise<OperationClient> {
+  const { product, address, checkout } = member
+  if (product === 'etcd') return etcdClient(address, type)
+  const api: { readonly connect: typeof connect } =
+    checkout === undefined ? { connect } : await import(join(checkout, 'packages/api/src/index.ts'))
+  return hivemindClient(api.connect({ addr: `unix://${address}` }), type, first)
 }
 
-function hivemindClient (address: string, type: OperationType, first: number): OperationClient {
-  const client = connect({ addr: `unix://${address}` })
+function hivemindClient (client: Client, type: OperationType, first: number): OperationClient {
   const payload = 'x'.repeat(VALUE_BYTES - 2) // JSON adds two quotes.
   const consistency = type === 'read' ? 'linearizable' : 'stale'
   let count = 0

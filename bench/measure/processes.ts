@@ -68,6 +68,11 @@ export const SERVER_PATH = `${process.env['PATH']}:/usr/sbin`
 export const isInstalled = (program: string): boolean =>
   spawnSync('which', [program], { env: { ...process.env, PATH: SERVER_PATH } }).status === 0
 
+/** @throws {Error} when a program is not installed, with its Debian package */
+export function requireProgram (program: string, debian: string): void {
+  if (!isInstalled(program)) throw new Error(`${program} is not installed; on Debian: apt-get install ${debian}`)
+}
+
 /** Products for `--peer`, with their program and Debian package. */
 const PEERS = {
   etcd: { program: 'etcd', debian: 'etcd-server' },
@@ -88,7 +93,7 @@ export function parsePeer<Peer extends keyof typeof PEERS> (
   const peer = supported.find(one => one === option)
   if (peer === undefined) throw new Error(`--peer is ${option}, expected ${supported.join(' or ')}`)
   const { program, debian } = PEERS[peer]
-  if (!isInstalled(program)) throw new Error(`${program} is not installed; on Debian: apt-get install ${debian}`)
+  requireProgram(program, debian)
   return peer
 }
 
