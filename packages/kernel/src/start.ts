@@ -160,7 +160,7 @@ function newKernel (options: KernelOptions, control: Control): Kernel {
     // Its own random numbers, so that it does not change those of the others.
     feed: startFeed({ self, topic: HOST_FACTS, boot, seed: prng(seed ^ 0x66656564), tools: tools.feed }),
     ...noTopics(),
-    refusedFrames: {},
+    refusedFrames: {}, forgedAt: new Map(),
     highestLineage: 0,
     suspended: null,
     lineageTrustedAt: ticks(0),
@@ -239,7 +239,6 @@ const emptyPeers = (startIndex: Index) => ({
   upstream: { leader: null, commit: toIndex(0), degraded: false },
   pull: null,
   nextPullId: 1,
-  forgedAt: new Map(),
   nextPullAt: ticks(0),
   backoffUntil: new Map(),
   rejectedBy: new Set<NodeId>(),
