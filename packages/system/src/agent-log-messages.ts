@@ -45,5 +45,6 @@ export const KNOWN_MESSAGES: readonly string[] = [
   'too far behind; fetching the log or a snapshot',
   'a later start of this node has published facts', 'a member that is not a voter reports that this node must stop',
   'cannot compare an archived log; trying again at the next start', 'refuted a suspicion of this node',
+  'a relay sent a log that no voter signed; nothing of it is used',
   'peer is alive', 'peer is suspect', 'peer is unreachable', 'peer stops'
 ]
