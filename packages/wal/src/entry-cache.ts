@@ -5,7 +5,7 @@
  * is read. Truncating the log must truncate the cache too.
  */
 import { shortHash } from './chain.ts'
-import { CHAIN_BYTES } from './format.ts'
+import { CHAIN_BYTES, copyChain } from './format.ts'
 import type { ChainedEntries, LogEntry, StoredEntry } from './types.ts'
 
 const ENTRIES_MAX = 4_096
@@ -48,7 +48,7 @@ export class EntryCache {
       const slot = entry.index % ENTRIES_MAX
       this.#entries[slot] = entry
       this.#stored[slot] = undefined
-      chains.copy(this.#chains, slot * CHAIN_BYTES, nth * CHAIN_BYTES, (nth + 1) * CHAIN_BYTES)
+      copyChain(this.#chains, slot * CHAIN_BYTES, chains, nth * CHAIN_BYTES)
       this.#bytes += entry.payload.length
       this.#last = entry.index
     }
