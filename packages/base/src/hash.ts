@@ -17,11 +17,53 @@ export function fingerprint (value: unknown): Fingerprint {
   return finished(lanes)
 }
 
+/** The first items of a list, read once for the many lists that begin with them. */
+export function listStart (first: readonly [unknown, ...unknown[]]): Readonly<Fingerprint> {
+  const lanes = { ...NOTHING }
+  readText(lanes, canonical(first).slice(0, -1))
+  return lanes
+}
+
+/**
+ * The same as `fingerprint` of a list that goes on with whole numbers from 0, and perhaps a text. Each write hashes
+ * four such lists on every node.
+ */
+export function fingerprintAfter (start: Readonly<Fingerprint>, counts: readonly number[], text?: string): Fingerprint {
+  const lanes = { high: start.high, low: start.low }
+  for (const count of counts) {
+    readUnit(lanes, COMMA)
+    readDigits(lanes, count)
+  }
+  if (text !== undefined) {
+    readUnit(lanes, COMMA)
+    readQuoted(lanes, text)
+  }
+  readUnit(lanes, BRACKET)
+  return finished(lanes)
+}
+
+function readDigits (lanes: Fingerprint, count: number): void {
+  let scale = 1
+  while (scale * 10 <= count) scale *= 10
+  for (let left = count; scale >= 1; scale /= 10) {
+    const digit = Math.floor(left / scale)
+    readUnit(lanes, ZERO + digit)
+    left -= digit * scale
+  }
+}
+
+function readUnit (lanes: Fingerprint, unit: number): void {
+  lanes.high = Math.imul(lanes.high ^ unit, 2654435761)
+  lanes.low = Math.imul(lanes.low ^ unit, 1597334677)
+}
+
 const NOTHING: Readonly<Fingerprint> = { high: 0xdeadbeef, low: 0x41c6ce57 }
 const SPACE = 0x20
 const QUOTE = 0x22
+const COMMA = 0x2c
 const ZERO = 0x30
 const BACKSLASH = 0x5c
+const BRACKET = 0x5d
 
 function finished ({ high, low }: Readonly<Fingerprint>): Fingerprint {
   high = Math.imul(high ^ (high >>> 16), 2246822507) ^ Math.imul(low ^ (low >>> 13), 3266489909)
@@ -40,17 +82,8 @@ function readText (lanes: Fingerprint, text: string): void {
   lanes.low = low
 }
 
-/** A whole number from 0 as in JSON. Every write hashes ten of them, and making their texts would cost more. */
-function readDigits (lanes: Fingerprint, whole: number): void {
-  const last = whole % 10
-  if (whole >= 10) readDigits(lanes, (whole - last) / 10)
-  lanes.high = Math.imul(lanes.high ^ (ZERO + last), 2654435761)
-  lanes.low = Math.imul(lanes.low ^ (ZERO + last), 1597334677)
-}
-
 function readValue (lanes: Fingerprint, value: unknown): void {
   if (typeof value === 'string') return readQuoted(lanes, value)
-  if (Number.isSafeInteger(value) && (value as number) >= 0) return readDigits(lanes, value as number)
   if (value === null || typeof value !== 'object') return readText(lanes, canonical(value))
   let begin = Array.isArray(value) ? '[' : '{'
   if (Array.isArray(value)) {

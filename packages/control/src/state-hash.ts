@@ -6,7 +6,9 @@
  * `children`, `spellings`, `changedResources`, `definitionBytes`, `answerCount`, and the order and last index of
  * sessions.
  */
-import { exclude, type Fingerprint, fingerprint, include, noFingerprint } from '@hivemind/base'
+import {
+  exclude, type Fingerprint, fingerprint, fingerprintAfter, include, listStart, noFingerprint
+} from '@hivemind/base'
 import { recordChange } from './registry/change-journal.ts'
 import { addChild, removeChild } from './registry/child-index.ts'
 import { addSpelling, removeSpelling } from './registry/key-spelling.ts'
@@ -76,9 +78,13 @@ export function addEpoch (control: Control, row: EpochChange): void {
   setFields(control, { epoch: row.epoch })
 }
 
-const answerRow = ({ name }: Session, sequence: number, { index, term, epoch, code }: SessionAnswer): Fingerprint =>
-  fingerprint(['answer', name, sequence, index, term, epoch, code])
-const floorRow = ({ name, floor }: Session): Fingerprint => fingerprint(['floor', name, floor])
+/** All rows of a session begin with their type and its name. */
+export const rowStartsOf = (name: string): Session['rowStarts'] =>
+  ({ answer: listStart(['answer', name]), floor: listStart(['floor', name]) })
+
+const answerRow = (session: Session, sequence: number, { index, term, epoch, code }: SessionAnswer): Fingerprint =>
+  fingerprintAfter(session.rowStarts.answer, [sequence, index, term, epoch], code)
+const floorRow = ({ rowStarts, floor }: Session): Fingerprint => fingerprintAfter(rowStarts.floor, [floor])
 
 export function includeAnswer (control: Control, session: Session, sequence: number, answer: SessionAnswer): void {
   include(control.hash, answerRow(session, sequence, answer))

@@ -218,6 +218,8 @@ export interface Session {
   /** Answers up to this sequence number have expired. */
   floor: number
   readonly answers: Answers
+  /** Derived from the name, for the hash of the state. */
+  readonly rowStarts: Readonly<Record<'answer' | 'floor', Readonly<Fingerprint>>>
 }
 
 export interface Control {

@@ -20,6 +20,9 @@ const WRITES_MAX = 3
 /** Places in the shared numbers. A position and a length for each write follow. */
 const CELL = { asked: 0, answered: 1, fd: 2, count: 3, done: 4, errno: 5, writes: 6 } as const
 
+/** For a failure without a number of its own, as Node reports it. */
+const EIO = -5
+
 interface Shared { readonly cells: Int32Array, readonly bytes: Uint8Array }
 
 class CommitThread {
@@ -60,7 +63,7 @@ class CommitThread {
     while (Atomics.load(cells, CELL.answered) === before) await Atomics.waitAsync(cells, CELL.answered, before).value
     worker.unref()
     this.#isInUse = false
-    if (cells[CELL.done] === 0) throw systemError(cells[CELL.errno] as number)
+    if (cells[CELL.done] === 0) throw systemError(cells[CELL.errno] || EIO)
     return cells[CELL.done] === cells[CELL.count]
   }
 
@@ -82,9 +85,20 @@ class CommitThread {
     try {
       const worker = new Worker(program, { eval: true, workerData: shared, execArgv: [], env: {} })
       const thread = { ...shared, worker, isOnline: false }
-      worker.on('error', () => {}).once('message', () => { thread.isOnline = true }).unref()
+      worker.on('error', () => {}).once('message', () => { thread.isOnline = true })
+      worker.once('exit', () => this.#ended(worker, cells)).unref()
       this.#thread = thread
     } catch {} // The process may have no more threads.
+  }
+
+  /** The commit of a thread that died fails, since nobody knows what the disk has. */
+  #ended (worker: Worker, cells: Int32Array): void {
+    if (this.#thread?.worker === worker) this.#thread = null
+    if (cells[CELL.answered] === cells[CELL.asked]) return
+    cells[CELL.done] = 0
+    cells[CELL.errno] = 0
+    Atomics.add(cells, CELL.answered, 1)
+    Atomics.notify(cells, CELL.answered)
   }
 
   /** End the thread; later, if it is at work. */
@@ -122,7 +136,7 @@ function serve ({ cells, bytes }: Shared, cell: typeof CELL): void {
         offset += length
       }
     } catch (error) {
-      cells[cell.errno] = (error as NodeJS.ErrnoException).errno ?? -5 // EIO
+      cells[cell.errno] = (error as NodeJS.ErrnoException).errno ?? 0
     }
     cells[cell.done] = done
     Atomics.add(cells, cell.answered, 1)

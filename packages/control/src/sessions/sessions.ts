@@ -22,7 +22,7 @@ import { type ErrorDetails, LIMITS } from '@hivemind/base'
 import type { Draft } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Control, Session } from '../state.ts'
-import { excludeAnswer, excludeFloor, includeAnswer, includeFloor } from '../state-hash.ts'
+import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf } from '../state-hash.ts'
 import {
   addAnswer, answersOf, countOf, eachAnswer, findAnswer, lowestIndex, lowestSequence, type SessionAnswer, takeLowest
 } from './answers.ts'
@@ -68,7 +68,7 @@ export function rememberAnswer (control: Control, name: string, sequence: number
 
 function openSession (control: Control, name: string): Session {
   const session: Session =
-    { name, lastIndex: control.appliedIndex, floor: 0, answers: answersOf([]) }
+    { name, lastIndex: control.appliedIndex, floor: 0, answers: answersOf([]), rowStarts: rowStartsOf(name) }
   includeFloor(control, session)
   return session
 }

@@ -17,7 +17,7 @@ import type {
   Control, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, Member, NeededRelease, Resource, Role, Session,
   Setting, Token, Tombstone
 } from '../state.ts'
-import { recomputeHash, TABLES } from '../state-hash.ts'
+import { recomputeHash, TABLES, rowStartsOf } from '../state-hash.ts'
 import type { LedgerRow, Task } from '../tasks/state.ts'
 import { pendingTasks } from '../tasks/tasks.ts'
 import { findDamage } from './shape.ts'
@@ -144,7 +144,7 @@ function restore (snapshot: ControlSnapshot): Control {
   control.definitionBytes = definitionBytes(control.resources.values())
   control.epochs.push(...snapshot.epochs)
   for (const { name, lastIndex, floor, answers } of snapshot.sessions) {
-    const session = { name, lastIndex, floor, answers: answersOf(answers) }
+    const session = { name, lastIndex, floor, answers: answersOf(answers), rowStarts: rowStartsOf(name) }
     control.sessions.set(name, session)
     control.answerCount += countOf(session.answers)
   }
