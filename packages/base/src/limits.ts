@@ -42,6 +42,8 @@ export const LIMITS = {
   logTrailingEntries: 2_000,
   /** Applied entries between two snapshots; more for a large state. */
   snapshotEveryEntries: 10_000,
+  /** Ticks between two snapshots at least, unless four times as many entries have come. */
+  snapshotPauseTicks: 150,
   /** Client sessions, and answers in each: how far back exactly-once semantics reach. */
   sessionsMax: 10_000,
   sessionAnswersMax: 4_096,

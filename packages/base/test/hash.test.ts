@@ -2,7 +2,15 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  canonical, exclude, type Fingerprint, fingerprint, fingerprintAfter, fingerprintText, include, listStart, noFingerprint
+  canonical,
+  exclude,
+  type Fingerprint,
+  fingerprint,
+  fingerprintAfter,
+  fingerprintText,
+  include,
+  listStart,
+  noFingerprint
 } from '../src/hash.ts'
 
 /** The published algorithm of cyrb53 for a text. */

@@ -204,7 +204,7 @@ const emptyRequests = () => ({
   nextRaftId: 1,
   transfers: [],
   snapshotting: false,
-  lastAppliedAt: ticks(0),
+  lastAppliedAt: ticks(0), snapshotPauseUntil: ticks(0),
   sequence: 0,
   stopping: null,
   joinRetryAt: new Map(),

@@ -248,6 +248,7 @@ export interface Kernel {
   snapshotIndex: Index
   snapshotting: boolean
   lastAppliedAt: Ticks
+  snapshotPauseUntil: Ticks
   nextJoinId: number
   /** The last entry that was known to be committed when this process started. */
   readonly startIndex: Index

@@ -5,7 +5,7 @@
  * is read. Truncating the log must truncate the cache too.
  */
 import { shortHash } from './chain.ts'
-import { CHAIN_BYTES, copyChain } from './format.ts'
+import { CHAIN_BYTES } from './format.ts'
 import type { ChainedEntries, LogEntry, StoredEntry } from './types.ts'
 
 const ENTRIES_MAX = 4_096
@@ -48,7 +48,8 @@ export class EntryCache {
       const slot = entry.index % ENTRIES_MAX
       this.#entries[slot] = entry
       this.#stored[slot] = undefined
-      copyChain(this.#chains, slot * CHAIN_BYTES, chains, nth * CHAIN_BYTES)
+      // All hashes up to the end of the ring at once.
+      if (nth === 0 || slot === 0) chains.copy(this.#chains, slot * CHAIN_BYTES, nth * CHAIN_BYTES)
       this.#bytes += entry.payload.length
       this.#last = entry.index
     }

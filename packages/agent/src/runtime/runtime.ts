@@ -242,8 +242,7 @@ export class Runtime {
 
   #applied (rows: readonly AppliedRow[]): void {
     this.indexes.add(rows)
-    const onlyEvents = rows.every(({ envelope }) => envelope?.type === 'event-appended')
-    for (const { entry } of rows.slice(-1)) this.appliedIndex.advance(entry.index, onlyEvents)
+    this.appliedIndex.add(rows)
   }
 
   /** A snapshot from a peer replaced the applied state. Earlier entries become durable first. */

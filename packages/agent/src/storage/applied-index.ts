@@ -1,5 +1,6 @@
 /** The applied index of this node, and the readers that wait for it to advance. */
 import { type Index, index } from '@hivemind/base'
+import type { AppliedRow } from '@hivemind/kernel'
 
 export class AppliedIndex {
   readonly #listeners = new Set<(index: Index) => void>()
@@ -19,6 +20,11 @@ export class AppliedIndex {
     this.#value = index(Math.max(this.#value, applied))
     for (const listener of [...this.#listeners]) listener(this.#value)
     if (!onlyEvents) for (const listener of this.#stateListeners) listener()
+  }
+
+  add (rows: readonly AppliedRow[]): void {
+    const last = rows.at(-1)
+    if (last !== undefined) this.advance(last.entry.index, rows.every(row => row.envelope?.type === 'event-appended'))
   }
 
   /** Call a function, for the life of the agent, after entries that may have changed the state. */

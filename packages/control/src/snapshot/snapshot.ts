@@ -17,7 +17,7 @@ import type {
   Control, EpochChange, Failure, Grant, JoinRequest, KeyClaim, Kind, Member, NeededRelease, Resource, Role, Session,
   Setting, Token, Tombstone
 } from '../state.ts'
-import { recomputeHash, TABLES, rowStartsOf } from '../state-hash.ts'
+import { recomputeHash, rowStartsOf, TABLES } from '../state-hash.ts'
 import type { LedgerRow, Task } from '../tasks/state.ts'
 import { pendingTasks } from '../tasks/tasks.ts'
 import { findDamage } from './shape.ts'

@@ -4,7 +4,7 @@
  * Pure. Under load a snapshot costs throughput, so they are rare, and rarer the larger the state is. After a second
  * without entries it costs nothing, and fewer new entries are enough.
  */
-import { fingerprint, LIMITS, type NodeId } from '@hivemind/base'
+import { fingerprint, LIMITS, type NodeId, ticks } from '@hivemind/base'
 import { exportState, recordCount } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
 import type { Kernel } from '../state.ts'
@@ -45,11 +45,14 @@ const snapshotInterval = ({ control }: Kernel): number =>
 function isSnapshotDue (kernel: Kernel): boolean {
   const interval = snapshotInterval(kernel)
   const missing = entriesSinceSnapshot(kernel)
+  if (kernel.tick < kernel.snapshotPauseUntil) return missing >= INTERVALS_MAX * interval
   if (missing >= interval) return true
   const past = (kernel.control.appliedIndex + Math.floor(intervalOffset(kernel.self) * interval)) % interval
   return past < missing && missing >= interval / MINIMUM_SHARE
 }
 
+/** At full speed an interval takes less than a second. So many may pass, since their entries stay in memory. */
+const INTERVALS_MAX = 4
 /** A smaller part of an interval is not worth a snapshot. */
 const MINIMUM_SHARE = 4
 
@@ -60,5 +63,6 @@ function takeSnapshot (kernel: Kernel, effects: Effects): void {
   if (kernel.snapshotting) return
   const { appliedIndex: index, appliedTerm: term } = kernel.control
   kernel.snapshotting = true
+  kernel.snapshotPauseUntil = ticks(kernel.tick + LIMITS.snapshotPauseTicks)
   effects.push({ type: 'take-snapshot', lane: 'log', index, term, snapshot: exportState(kernel.control) })
 }

@@ -33,6 +33,7 @@ export function drawWorkload (chance: RandomSource): Workload {
 function drawLimits (chance: RandomSource): Limits {
   if (percent(chance, 40)) return {}
   const limits = {
+    snapshotPauseTicks: 0,
     snapshotEveryEntries: between(chance, 10, 40), logTrailingEntries: between(chance, 0, 10),
     appendEntriesMax: pick(chance, [LIMITS.appendEntriesMax, between(chance, 1, 5)]),
     sessionAnswersMax: pick(chance, [LIMITS.sessionAnswersMax, between(chance, 3, 8)])
