@@ -95,7 +95,7 @@ export class Agent {
     const needs = {
       kernel, runtime: this.#runtime, dataDirectory: directory.path, tickMs: settings.tickMs, log, calls
     }
-    const search = new PeerSearch({ ...needs, net: this.#runtime.net })
+    const search = new PeerSearch({ ...needs, directory, net: this.#runtime.net })
     const reachability = new ReachabilityCheck({ kernel, net: this.#runtime.net })
     this.#addresses = new AddressMonitor({ ...needs, settings, directory, search, reachability }, addresses)
     this.#secrets = new SecretService({ ...needs, directory, calls })

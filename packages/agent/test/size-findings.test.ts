@@ -13,7 +13,7 @@ t.test('one member beyond the supported size is a warning', async t => {
   t.same(clusterFindings(control), [])
   add()
   t.match(clusterFindings(control), [
-    { type: 'cluster-size', severity: 'warning', cause: `${LIMITS.membersSupported + 1} members` }
+    { type: 'cluster-size', severity: 'warning', cause: `${LIMITS.membersSupported + 1} members`, remedy: /4096 conn/ }
   ])
 })
 

@@ -9,7 +9,7 @@ export type { QuarantineReason } from './membership/quarantine.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
-export { degradedReason, isDegraded } from './replication/known-leader.ts'
+export { degradedReason, isCaughtUp, isDegraded } from './replication/known-leader.ts'
 export { forgingRelays, nextHop } from './replication/log-relay.ts'
 export {
   planRecovery,

@@ -241,7 +241,7 @@ export interface Kernel {
   readonly backoffUntil: Map<NodeId, Ticks>
   /** When a relay last sent what no voter signed (replication/log-relay.ts). */
   readonly forgedAt: Map<NodeId, Ticks>
-  /** Voters that refused to send entries because their history differs, since the last one that sent some. */
+  /** Members that refused to send entries because their history differs, since the last one that sent some. */
   readonly rejectedBy: Set<NodeId>
   /** The last upstream that fell silent: when, and after which timeout. */
   lastSilence: { readonly from: NodeId, readonly at: Ticks, readonly timeoutTicks: Ticks } | null
@@ -267,7 +267,7 @@ export interface Kernel {
   nextLeaderQueryAt: Ticks
   /** What other members said about the voters after entries that this node lacks (membership/raft-peers.ts). */
   readonly voterReports: Map<NodeId, VoterReport>
-  /** Members that an operator named when this node knew no leader: it believes them like voters. */
+  /** Members that an operator named when this node knew no leader: it believes them like voters until it has one. */
   readonly vouchedPeers: Set<NodeId>
   /** Members that this node did not believe, as the log of the agent says. */
   readonly doubtedPeers: Set<NodeId>

@@ -24,6 +24,7 @@ import type { AskMessage, SwimFrameMessage } from './message.ts'
 import { advance, idleTicks } from './next-deadline.ts'
 import { isInRaftLog } from './replication/applied-configuration.ts'
 import { stepRaft, switchTrace } from './replication/consensus.ts'
+import { endDoubts } from './replication/known-leader.ts'
 import {
   answerLeaderQuery, handleHelloReply, handleLeaderReply, handleVouched, helloTick, leaderQueryTick
 } from './replication/leader-discovery.ts'
@@ -177,6 +178,7 @@ function handleRaftMessage (
   if (isFetching(kernel) && IGNORED_DURING_FETCH.has(message.type)) return
   stepRaft(kernel, { type: 'message', from, message, ...ownHash !== undefined && { ownHash } }, effects)
   recordAcknowledged(kernel, from, message)
+  endDoubts(kernel)
   // The learner may have caught up: the leader may now make it a voter.
   if (message.type === 'append-reply' && leaderOf(kernel.raft) === kernel.self && isLearner(kernel.raft, from))
     kernel.reconcileSoon = true

@@ -5,7 +5,10 @@
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'
 import { forgingRelays, nextHop, stamp } from '../src/index.ts'
-import { Cluster, type Node } from './cluster.ts'
+import { memberAddresses } from '../src/membership/eviction.ts'
+import { fetchSnapshot } from '../src/replication/log-follower.ts'
+import { signersFor } from '../src/replication/log-relay.ts'
+import { Cluster, errorLike, type Node } from './cluster.ts'
 import { clusterDisk, copyOf, recoverDisk } from './disk.ts'
 import { draft, planOf } from './drafts.ts'
 
@@ -169,6 +172,8 @@ t.test('members follow a recovered member once an operator has vouched for it on
 
 t.test('a joining node believes the voters of its approval, not those of the history that it replays', async t => {
   const cluster = newCluster('0.1.1')
+  for (const id of ['b', 'c', 'a']) install(cluster, id, '0.1.2')
+  run(cluster, 400)
   write(cluster, 'voter-unwanted', { member: 'c' })
   const { entries } = cluster.at('c').disk
   const beforeDemotion = entries.slice(0, entries.findLastIndex(({ term }) => term === 1) + 1)
@@ -181,4 +186,86 @@ t.test('a joining node believes the voters of its approval, not those of the his
   t.same(n.kernel.control.voters, VOTERS)
   cutOff(cluster, 'n', ['a', 'b'])
   t.same([n.kernel.pull?.from, signersOf(n)], ['c', ['a', 'b']])
+})
+
+t.test('a node joins through a plain member while a voter cannot sign', async t => {
+  const cluster = newCluster('0.1.1')
+  for (const id of [...VOTERS, 'm', 's']) cluster.setLink(['n', id], false)
+  const n = cluster.newcomer(nodeId('n'), planOf('n', { via: 'r', version: '0.1.2' }))
+  run(cluster, 40)
+  const request = [...cluster.at('a').kernel.control.requests.values()].at(-1)?.id
+  write(cluster, 'join-approved', { request, by: 'operator' })
+  t.equal(signersFor(n.kernel, nodeId('r')), null)
+})
+
+t.test('a node that joins again does not believe the voters of the time of its first join', async t => {
+  const cluster = newCluster()
+  const entries = [...cluster.at('a').disk.entries]
+  write(cluster, 'voter-unwanted', { member: 'c' })
+  const m = cluster.newcomer(nodeId('m'), planOf('m', { via: 'a', version: '0.1.2' }))
+  m.manual = true
+  run(cluster, 40)
+  cluster.give(m, { type: 'pulled', pull: m.kernel.pull?.id ?? 0, entries })
+  t.same([m.kernel.control.members.has(m.id), m.kernel.control.voters], [true, VOTERS])
+  t.same(signersFor(m.kernel, nodeId('c')), ['a', 'b'])
+})
+
+t.test('a member that claims a recovery is asked after the voters', async t => {
+  const cluster = newCluster()
+  const m = cluster.at('m')
+  const framed = { protocol: 'ask', message: { type: 'where' } } as const
+  for (const from of ['s', 'c'].map(nodeId))
+    cluster.give(m, { type: 'frame', from, stamp: { ...stamp(m.kernel), lineage: 1 }, framed })
+  const order = (): string => memberAddresses(m.kernel).map(address => address[0]).join('')
+  t.equal(order(), 'cabsr')
+  cluster.give(m, { type: 'vouched', peer: nodeId('r') })
+  t.equal(order(), 'rcabs')
+})
+
+t.test('one relay cannot tell a voter that its log differs, and two can', async t => {
+  const cluster = newCluster()
+  const b = cluster.at('b')
+  const phaseAfterErrorOf = (from: string): string => {
+    fetchSnapshot(b.kernel, nodeId(from), index(99), [])
+    cluster.give(b, { type: 'pull-ended', pull: b.kernel.pull?.id ?? 0, error: errorLike('HIVE_PULL_DIVERGED', '') })
+    return b.kernel.phase
+  }
+  t.same(['r', 'r', 's'].map(phaseAfterErrorOf), ['member', 'member', 'fenced'])
+})
+
+for (const id of ['m', 'b']) {
+  t.test(`${id} forgets an operator's word and a single report once it hears a leader`, async t => {
+    const cluster = newCluster()
+    const node = cluster.at(id)
+    const evict = (from: string): void => {
+      const reply = { type: 'refused', request: '', error: errorLike('HIVE_MEMBER_CUT', '') } as const
+      cluster.give(node, { type: 'join-answered', id: 1, from: nodeId(from), reply })
+    }
+    evict('s')
+    cluster.give(node, { type: 'vouched', peer: nodeId('r') })
+    run(cluster, 60)
+    t.equal(node.kernel.evictionNotice, null)
+    evict('r')
+    t.same([node.kernel.phase, signersFor(node.kernel, nodeId('r'))?.includes(nodeId('a'))], ['member', true])
+  })
+}
+
+t.test('a member that missed the replacement of all voters doubts the new one until an operator vouches', async t => {
+  const cluster = new Cluster(() => {})
+  const disk = clusterDisk([nodeId('a')], ['m', 'r'].map(nodeId), cluster.now, '0.1.2')
+  for (const id of ['a', 'm', 'r']) cluster.begin(nodeId(id), copyOf(disk), null)
+  cluster.connectPeers()
+  cluster.elect(cluster.at('a'))
+  run(cluster, 20)
+  cluster.crash(cluster.at('m'))
+  write(cluster, 'voter-wanted', { member: 'r' })
+  write(cluster, 'voter-unwanted', { member: 'a' })
+  run(cluster, 200)
+  cluster.crash(cluster.at('a'))
+  const m = cluster.restart(cluster.at('m'))
+  run(cluster, 900)
+  t.same([...m.kernel.doubtedPeers], ['r'])
+  cluster.give(m, { type: 'vouched', peer: nodeId('r') })
+  run(cluster, 400)
+  t.same([m.kernel.control.voters, m.kernel.doubtedPeers.size, m.kernel.vouchedPeers.size], [['r'], 0, 0])
 })

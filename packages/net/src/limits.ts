@@ -92,18 +92,18 @@ export const NET_LIMITS = {
   broadcastsOfOrigin: { perSecond: 20, burst: 100 },
   /** The largest receive window of a stream. It limits bulk transfers to 20 MB/s at a round trip of 100 ms. */
   windowBytes: 2 * 1024 * 1024,
-  /** Bulk streams per connection. A relay has one for each member that follows the log through it. */
-  pullsMax: 16,
+  /**
+   * Bulk streams per connection. A relay has one for each member that follows the log through it. With the calls they
+   * leave a quarter of the streams to other protocols.
+   */
+  pullsMax: 8,
   /** Calls of a peer in progress per connection. The other half of its streams is for everything else. */
   callsMax: 16,
   /** Inbound streams per connection of each other protocol: one, and one that replaces it. */
   streamsPerProtocolMax: 2,
   streamsMax: 32,
-  /**
-   * Enough for a voter of the largest cluster that the log accepts: at this limit libp2p would close connections of
-   * members without an error. Strangers, handshakes and each peer have limits of their own.
-   */
-  connectionsMax: LIMITS.connectionsPerMember * LIMITS.membersMax,
+  /** Beyond this libp2p closes connections without an error, also those of members. */
+  connectionsMax: LIMITS.connectionsMax,
   /** Both ends dial at once, bulk transfers have their own connection, a restart overlaps. More is hostile. */
   connectionsPerPeerMax: 8,
   /** New connections per second from one address: many nodes may share a NAT or a test host. */

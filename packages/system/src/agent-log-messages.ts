@@ -46,5 +46,8 @@ export const KNOWN_MESSAGES: readonly string[] = [
   'a later start of this node has published facts', 'a member that is not a voter reports that this node must stop',
   'cannot compare an archived log; trying again at the next start', 'refuted a suspicion of this node',
   'a relay sent a log that no voter signed; nothing of it is used',
+  'no leader is known, and a member that does not vote in the log of this node is not believed alone',
+  'this node gave up entries that the cluster\'s log lacks',
+  'the cluster was recovered without this node and has another log now', 'the cluster is in epoch',
   'peer is alive', 'peer is suspect', 'peer is unreachable', 'peer stops'
 ]

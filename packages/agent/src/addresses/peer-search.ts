@@ -3,19 +3,22 @@
  *
  * It tries the addresses in `start.peers` of agent.json: those that the node joined through, which may be host names,
  * and those that an operator has added with `agent start --peer`, also while the agent runs. The operator vouches for
- * the latter (`start.vouched`).
+ * the latter (`start.vouched`), until the node has caught up with a leader.
  */
-import { HivemindError, type NodeId } from '@hivemind/base'
-import { clusterStatus, type Input, type Kernel } from '@hivemind/kernel'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
+import { clusterStatus, type Input, isCaughtUp, type Kernel } from '@hivemind/kernel'
 import type { Net } from '@hivemind/net'
 import type { Logger } from '../logging.ts'
 import { readSettings } from '../settings.ts'
+import type { DataDirectory } from '../storage/data-directory.ts'
 
 interface PeerSearchNeeds {
   readonly kernel: Kernel
   readonly net: Pick<Net, 'self' | 'connect' | 'peers'>
   readonly runtime: { readonly feed: (input: Input) => void }
-  readonly dataDirectory: string
+  readonly directory: Pick<DataDirectory, 'path' | 'writeFile'>
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
@@ -29,17 +32,30 @@ export class PeerSearch {
 
   /** Try all addresses once, unless there is a leader or the last try still runs. */
   async run (): Promise<void> {
-    const { kernel, dataDirectory, log } = this.#needs
+    const { kernel, directory, log } = this.#needs
+    if (isCaughtUp(kernel)) return this.#endVouching()
     if (this.#isBusy || kernel.phase !== 'member' || clusterStatus(kernel).leader !== null) return
     this.#isBusy = true
     try {
-      const { peers = [], vouched = [] } = readSettings(dataDirectory).start
+      const { peers = [], vouched = [] } = readSettings(directory.path).start
       await Promise.all(peers.map(address => this.#try(address, vouched.includes(address))))
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       log.warn({ code: error.code }, error.message)
     } finally {
       this.#isBusy = false
+    }
+  }
+
+  #endVouching (): void {
+    const { directory } = this.#needs
+    try {
+      const settings = parseJson(decodeText(readFileSync(join(directory.path, 'agent.json')))) as { start: object }
+      if (!('vouched' in settings.start)) return
+      delete settings.start.vouched
+      directory.writeFile('agent.json', `${JSON.stringify(settings, null, 2)}\n`)
+    } catch {
+      // An operator is editing the file, or the disk is full. The next run tries again.
     }
   }
 

@@ -32,7 +32,8 @@ function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [{
     role: '', type: 'cluster-size', object: 'cluster', severity: 'warning', afterMs: 0,
     cause: `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
-    remedy: 'Remove members that are gone for good (hivemind node remove), or split the cluster. It keeps working: ' +
+    remedy: 'Remove members that are gone for good (hivemind node remove), or split the cluster. It keeps working ' +
+      `until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} for each member: ` +
       'watch the memory and the processor time of the voters'
   }]
 }

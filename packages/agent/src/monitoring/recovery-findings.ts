@@ -11,7 +11,7 @@ import type { Finding } from './finding.ts'
 export const DROPPED_FILE = 'dropped.ndjson'
 export const COMPARED_FILE = 'dropped.count'
 
-/** Nodes that do not follow the recovered cluster: this one, or connected ones if this one leads or votes. */
+/** Nodes that do not follow the present voters: this one, or connected ones if this one leads or votes. */
 export function oldLogFindings (kernel: Kernel): readonly Finding[] {
   const { control, otherLineages, evictionNotice, open, self } = kernel
   const finding = (stuck: NodeId, recovered: NodeId, cause: string): Finding => {
@@ -28,9 +28,23 @@ export function oldLogFindings (kernel: Kernel): readonly Finding[] {
     return peers
       .filter(([, lineage]) => lineage < control.lineage)
       .map(([id]) => finding(id, self, ', and does not follow'))
-  const from = peers.find(([, lineage]) => lineage > control.lineage)?.[0] ?? evictionNotice?.from
-  if (from === undefined || !isDegraded(kernel)) return []
+  if (!isDegraded(kernel)) return []
+  const reporter = evictionNotice?.code === 'HIVE_EPOCH_STALE' ? evictionNotice.from : undefined
+  const from = peers.find(([, lineage]) => lineage > control.lineage)?.[0] ?? reporter
+  if (from === undefined) return unknownVoterFindings(kernel)
   return [finding(self, from, `, says ${control.members.get(from)?.name ?? from}, which is no voter in that log`)]
+}
+
+/** The voters may all have been replaced while this node was away, and only one member says so. */
+function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name }: Kernel): readonly Finding[] {
+  const id = [...doubtedPeers].find(id => open.has(id) && !vouchedPeers.has(id))
+  const member = id === undefined ? undefined : control.members.get(id)
+  return member === undefined ? [] : [{
+    role: '', type: 'unknown-voters', object: `node/${name}`, severity: 'warning',
+    cause: `${member.name} reports other voters than ${name} knows, and is not believed alone`,
+    remedy: `If you changed the voters while ${name} was away, run there: hivemind agent start --peer ` +
+      (member.addresses[0] ?? 'ADDRESS')
+  }]
 }
 
 interface ArchiveNeeds {

@@ -35,6 +35,8 @@ export interface LogServerNeeds {
   readonly clusterStatus: () => ClusterStatus
   readonly applied: () => Index
   readonly history: () => Pick<Control, 'lineage' | 'epochs'>
+  /** @returns what to call when the snapshot is sent; null if the peer is receiving too many */
+  readonly reserveSnapshot: () => (() => void) | null
   /** Resolves when an entry after `after` is applied, when the signal aborts, or after `ms`. */
   readonly waitForEntries: (after: Index, ms: number, signal: AbortSignal) => Promise<void>
 }
@@ -44,7 +46,14 @@ export async function serveLog (needs: LogServerNeeds, message: PullMessage, str
   const send = (frame: PullFrame): Promise<void> => stream.write(encodePullFrame(frame))
   const refused = await validateRequest(needs, message)
   if (refused !== null) return send(refused)
-  let at = await sendStart(needs, message, send)
+  const release = isSnapshotDue(needs, message) ? needs.reserveSnapshot() : undefined
+  if (release === null)
+    return send({
+      type: 'refused',
+      code: 'HIVE_PULL_ORDER',
+      message: 'too many snapshots are on their way to this peer'
+    })
+  let at = await sendStart(needs, message, release !== undefined, send).finally(release)
   const through = message.through === 0 ? toIndex(Number.MAX_SAFE_INTEGER) : message.through
   while (!stream.signal.aborted) {
     at = await sendEntries(needs, at, through, stream)
@@ -108,16 +117,19 @@ function forkError (
   return { type: 'refused', code: 'HIVE_PULL_DIVERGED', message }
 }
 
+const isSnapshotDue = ({ wal, applied }: LogServerNeeds, { after, wantState }: PullMessage): boolean =>
+  after + 1 < wal.first() || (wantState && applied() - after >= SNAPSHOT_MIN_ENTRIES)
+
 /** Send the start frame, and a snapshot when it helps. @returns index after which entries follow */
 async function sendStart (
   needs: LogServerNeeds,
-  { after, chain, wantState }: PullMessage,
+  { after, chain }: PullMessage,
+  withSnapshot: boolean,
   send: (frame: PullFrame) => Promise<void>
 ): Promise<Index> {
   const { wal } = needs
   const gap = after + 1 < wal.first()
-  const isFarBehind = needs.applied() - after >= SNAPSHOT_MIN_ENTRIES
-  const state = (wantState && isFarBehind) || gap ? await needs.db.loadSnapshot() : null
+  const state = withSnapshot ? await needs.db.loadSnapshot() : null
   const isUseful =
     state !== null &&
     state.index <= needs.applied() &&

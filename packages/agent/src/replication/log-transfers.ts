@@ -4,7 +4,7 @@ import { type NodeId, index as toIndex } from '@hivemind/base'
 import type { Db } from '@hivemind/db'
 import type { ClusterStatus, Effect, RelayedPull } from '@hivemind/kernel'
 import type { BulkWriter, Identity, Net } from '@hivemind/net'
-import { decodePull, encodePull } from '@hivemind/wire'
+import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
 import type { Logger } from '../logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
 import { EntryFrames } from './entry-frames.ts'
@@ -14,6 +14,9 @@ import { signingWriter } from './signed-frames.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */
 const SIGNED_PAUSE_MS = 100
+
+/** Snapshots on their way to one peer. Each is in memory until the peer has read it. */
+const SNAPSHOTS_PER_PEER_MAX = 4
 
 export interface LogTransfersNeeds extends Omit<LogClientNeeds, 'net'> {
   readonly net: () => Net
@@ -34,6 +37,8 @@ export class LogTransfers {
   #cancelled = 0
   readonly #streams = new Set<BulkWriter>()
   readonly #frames: EntryFrames
+  /** The receiver of each snapshot that is being sent. */
+  readonly #snapshotReceivers: NodeId[] = []
 
   constructor (needs: LogTransfersNeeds) {
     this.#needs = needs
@@ -70,23 +75,35 @@ export class LogTransfers {
     log.debug({ from, after, through }, 'a peer follows the log through this node')
     this.#streams.add(stream)
     try {
-      if (relayed === undefined) return await serveLog(this.#server(0), message, stream)
+      if (relayed === undefined) return await serveLog(this.#server(from), message, stream)
       const next = nextHop(from, relayed)
-      if (next === null) return await refuseRelay(this.#server(0), message, stream)
+      if (next === null) return await refuseRelay(this.#server(from), message, stream)
       if (next === identity.id)
-        return await serveLog(this.#server(SIGNED_PAUSE_MS), message, signingWriter(identity, message, stream))
+        return await serveLog(this.#server(from, SIGNED_PAUSE_MS), message, signingWriter(identity, message, stream))
       const request = encodePull({ ...message, relayed: { ...relayed, hops: relayed.hops + 1 } })
-      for await (const answer of this.#needs.net().pull(next, request, stream.signal)) await stream.write(answer)
+      for await (const answer of this.#needs.net().pull(next, request, stream.signal)) {
+        // A refusal without a signature counts as this node's own word, so it passes on none.
+        if (decodePullFrame(answer).type === 'refused') return await refuseRelay(this.#server(from), message, stream)
+        await stream.write(answer)
+      }
     } finally {
       this.#streams.delete(stream)
     }
   }
 
+  #reserveSnapshot (peer: NodeId): ReturnType<LogServerNeeds['reserveSnapshot']> {
+    const receivers = this.#snapshotReceivers
+    if (receivers.filter(id => id === peer).length >= SNAPSHOTS_PER_PEER_MAX) return null
+    receivers.push(peer)
+    return () => { receivers.splice(receivers.indexOf(peer), 1) }
+  }
+
   /** @param pauseMs - before it looks for new entries */
-  #server (pauseMs: number): LogServerNeeds {
+  #server (peer: NodeId, pauseMs = 0): LogServerNeeds {
     const { wal, db, clusterStatus, history, appliedIndex } = this.#needs
     return {
       wal, db, clusterStatus, history, frames: this.#frames, applied: () => appliedIndex.value,
+      reserveSnapshot: () => this.#reserveSnapshot(peer),
       waitForEntries: async (after, ms, signal) => {
         if (pauseMs > 0) await delay(pauseMs, undefined, { signal })
         await appliedIndex.waitFor(toIndex(after + 1), Math.max(0, ms - pauseMs), signal)

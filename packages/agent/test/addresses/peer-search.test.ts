@@ -5,6 +5,8 @@ import { nodeId } from '@hivemind/base'
 import type { Kernel } from '@hivemind/kernel'
 import t from 'tap'
 import { PeerSearch } from '../../src/addresses/peer-search.ts'
+import { readSettings } from '../../src/settings.ts'
+import { DataDirectory } from '../../src/storage/data-directory.ts'
 
 t.test('an agent believes the members at addresses that an operator named, but not others', async t => {
   const dataDirectory = t.testdir()
@@ -13,15 +15,22 @@ t.test('an agent believes the members at addresses that an operator named, but n
   }
   writeFileSync(join(dataDirectory, 'agent.json'), JSON.stringify({ name: 'b', start }))
   const fed: unknown[] = []
+  const upstream = { leader: null as string | null, commit: 5 }
+  const control = { cluster: null, members: new Map(), voters: ['a'], outgoing: [], appliedIndex: 4 }
   const search = new PeerSearch({
-    dataDirectory,
-    kernel: {
-      phase: 'member', mode: 'follow', upstream: { leader: null }, control: { cluster: null, members: new Map() }
-    } as unknown as Kernel,
+    directory: new DataDirectory(dataDirectory),
+    kernel: { phase: 'member', mode: 'follow', upstream, control } as unknown as Kernel,
     net: { self: nodeId('b'), connect: async address => nodeId(`node at ${address}`), peers: () => [] },
     runtime: { feed: input => { fed.push(input) } },
     log: { info: () => {}, warn: () => {} }
   })
   await search.run()
   t.same(fed, [{ type: 'vouched', peer: 'node at 10.0.0.7:7400' }])
+  upstream.leader = 'a'
+  await search.run()
+  t.same(readSettings(dataDirectory).start.vouched, ['10.0.0.7:7400'], 'also while it catches up')
+  control.appliedIndex = 5
+  await search.run()
+  const { vouched, peers } = readSettings(dataDirectory).start
+  t.same([vouched, peers?.length], [undefined, 2], 'and no longer')
 })

@@ -22,7 +22,7 @@ async function * frames (
   const bearing = () => ({ cluster, leader: null, epoch: epoch(1), degraded: true }) as ClusterStatus
   const stream = streamed(gone.signal, stream => serveLog({
     wal, db, clusterStatus: bearing, frames: new EntryFrames(wal), applied: () => waiters.value,
-    history: () => history,
+    history: () => history, reserveSnapshot: () => () => {},
     waitForEntries: async (after, ms, signal) => { await waiters.waitFor(index(after + 1), ms, signal) }
   }, message, stream))
   for await (const bytes of stream) yield decodePullFrame(bytes)

@@ -1,11 +1,12 @@
-/** A transfer that was cancelled before it could start never starts. The test counts requests on the network. */
-import { index } from '@hivemind/base'
+/** The transfers of a node: cancelled ones never start, and what it relays or serves to others is bounded. */
+import { index, nodeId } from '@hivemind/base'
 import type { Effect } from '@hivemind/kernel'
+import { decodePullFrame, encodePull, encodePullFrame } from '@hivemind/wire'
 import t from 'tap'
 import { LogTransfers, type LogTransfersNeeds } from '../../src/replication/log-transfers.ts'
 import { LogLane } from '../../src/storage/log-lane.ts'
 import { newWal, type Test } from '../fixtures/disk.ts'
-import { SOURCE, stampNow } from '../fixtures/log-transfer.ts'
+import { CLUSTER, NO_CHAIN, SOURCE, stampNow } from '../fixtures/log-transfer.ts'
 
 const pull = (id: number): Effect & { type: 'pull' } => ({
   type: 'pull',
@@ -51,4 +52,40 @@ t.test('the next transfer starts', async t => {
   await ask
   await pulls.stop()
   t.same(asked, [SOURCE])
+})
+
+const request = { stamp: stampNow, after: index(0), chain: NO_CHAIN, wantState: true, through: index(1) }
+
+async function newServer (t: Test, more: object): Promise<LogTransfers> {
+  const needs = {
+    wal: await newWal(t), log: { debug: () => {} }, identity: { id: 'self' }, appliedIndex: { value: 5_000 },
+    clusterStatus: () => ({ cluster: { id: CLUSTER } }), history: () => ({ lineage: 0, epochs: [] }), ...more
+  }
+  return new LogTransfers(needs as unknown as LogTransfersNeeds)
+}
+
+async function answers (server: LogTransfers, from: string, frame: Uint8Array): Promise<readonly unknown[]> {
+  const frames: unknown[] = []
+  const write = async (bytes: Uint8Array): Promise<void> => { frames.push(decodePullFrame(bytes)) }
+  await server.serve(nodeId(from), frame, { signal: new AbortController().signal, write })
+  return frames
+}
+
+t.test('a relay does not repeat the refusal of the next one as its own', async t => {
+  const net = { pull: () => [encodePullFrame({ type: 'refused', code: 'HIVE_PULL_DIVERGED', message: 'a lie' })] }
+  const relay = await newServer(t, { net: () => net, nextHop: () => SOURCE })
+  const relayed = { nonce: new Uint8Array(16), signers: [SOURCE], hops: 0 }
+  const frames = await answers(relay, 'v', encodePull({ ...request, relayed }))
+  t.match([frames.length, frames[0]], [1, { type: 'refused', code: 'HIVE_PULL_NO_VOTER' }])
+})
+
+t.test('a peer gets four snapshots at once', async t => {
+  const { promise: loading, reject } = Promise.withResolvers<never>()
+  const server = await newServer(t, { db: { loadSnapshot: () => loading } })
+  const ask = (from: string): Promise<readonly unknown[]> => answers(server, from, encodePull(request))
+  const served = ['v', 'v', 'v', 'v', 'w'].map(from => t.rejects(ask(from), /loaded/))
+  t.match(await ask('v'), [{ type: 'refused', message: /too many snapshots/ }])
+  reject(new Error('loaded'))
+  await Promise.all(served)
+  await t.rejects(ask('v'), /loaded/, 'and more when those have ended')
 })

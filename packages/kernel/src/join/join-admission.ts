@@ -17,6 +17,7 @@ import { removalError } from '../membership/eviction.ts'
 import type { Digest, JoinReply, JoinRequestMessage, PeerAddress, PreflightMessage, Request } from '../message.ts'
 import { appliedVoters } from '../replication/applied-configuration.ts'
 import { stepRaft } from '../replication/consensus.ts'
+import { needsSignatures } from '../replication/log-relay.ts'
 import { answerRequester } from '../requests/answers.ts'
 import { proposeAsLeader, proposeChained } from '../requests/proposals.ts'
 import type { HeldJoin, Kernel, LeaderRequest } from '../state.ts'
@@ -186,7 +187,8 @@ function latestRequest (kernel: Kernel, from: NodeId): JoinRequest | undefined {
 function approvalReply (kernel: Kernel, member: Member): JoinReply {
   const { control } = kernel
   const peers: PeerAddress[] = []
-  for (const id of new Set<NodeId>([kernel.self, ...control.voters])) {
+  const twice = needsSignatures(kernel) ? [kernel.self] : [] // See `approvalNeedsSignatures`.
+  for (const id of [...new Set<NodeId>([kernel.self, ...control.voters]), ...twice]) {
     const known = control.members.get(id)
     if (known !== undefined) peers.push({ id, name: known.name, addresses: known.addresses })
   }

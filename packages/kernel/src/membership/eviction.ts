@@ -89,12 +89,15 @@ function rejoinAddresses (kernel: Kernel): readonly string[] {
 export const isRecovered = ({ otherLineages, control }: Kernel, id: NodeId): boolean =>
   (otherLineages.get(id) ?? 0) > control.lineage
 
-/** Addresses of the other members: first those that continue after a recovery, then the voters. */
+/**
+ * Addresses of the other members, for a node that joins again and believes the first that answers: those that an
+ * operator vouches for, then the voters. Any member can claim a recovery, so that only orders each group.
+ */
 export function memberAddresses (kernel: Kernel): readonly string[] {
   const { control } = kernel
-  const votes = ({ id }: Peer): number =>
-    isRecovered(kernel, id) || kernel.vouchedPeers.has(id) ? 0 : control.voters.includes(id) ? 1 : 2
-  const peers = [...admittedPeers(kernel)].sort((one, other) => votes(one) - votes(other))
+  const rank = ({ id }: Peer): number =>
+    kernel.vouchedPeers.has(id) ? 0 : (control.voters.includes(id) ? 1 : 3) + (isRecovered(kernel, id) ? 0 : 1)
+  const peers = [...admittedPeers(kernel)].sort((one, other) => rank(one) - rank(other))
   return peers.flatMap(({ addresses }) => addresses).slice(0, REJOIN_ADDRESSES_MAX)
 }
 

@@ -17,12 +17,19 @@ export const stamp = (kernel: Kernel): Stamp => ({
   epoch: kernel.control.epoch
 })
 
+/**
+ * Whether a joining node has not reached the state in which it was approved. For one that joins again, that is long
+ * after the entry that made it a member.
+ */
+export const isBeforeApproval = ({ joining, control }: Kernel): boolean =>
+  control.appliedIndex < (joining?.digest?.state?.index ?? joining?.digest?.index ?? 0)
+
 export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
   if (kernel.control.members.has(id)) return true
   if (kernel.control.tombstones.has(id)) return false
   if (kernel.knownPeers?.peers.some(peer => peer.id === id)) return true
   const digest = kernel.joining?.digest
-  return digest != null && kernel.control.appliedIndex < digest.index && digest.peers.some(peer => peer.id === id)
+  return digest != null && isBeforeApproval(kernel) && digest.peers.some(peer => peer.id === id)
 }
 
 /**

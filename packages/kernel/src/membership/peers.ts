@@ -10,6 +10,7 @@ import type { Kernel } from '../state.ts'
 import { updateFailureAges } from './failure-age.ts'
 import { updateProbeSet } from './failure-detector.ts'
 import { updateFeedMembers, updateTopics } from './feeds.ts'
+import { isBeforeApproval } from './peer-authorization.ts'
 
 /**
  * All other members in the log; before this node has the log, the peers in its approval. While a damaged log is
@@ -22,8 +23,7 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
   const observers = new Set(rings.places.has(kernel.self) ? observersOf(rings, kernel.self) : [])
   const peers = new Map<NodeId, Peer>()
   for (const peer of kernel.joining?.digest?.peers ?? []) peers.set(peer.id, { ...peer, keep: true })
-  if (kernel.control.members.size > 0 && kernel.control.appliedIndex >= (kernel.joining?.digest?.index ?? 0))
-    peers.clear()
+  if (kernel.control.members.size > 0 && !isBeforeApproval(kernel)) peers.clear()
   for (const peer of kernel.knownPeers?.peers ?? [])
     if (!kernel.control.tombstones.has(peer.id)) peers.set(peer.id, { ...peer, keep: true })
   for (const member of kernel.control.members.values()) {

@@ -9,7 +9,7 @@ import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { fence } from '../membership/eviction.ts'
-import type { Kernel } from '../state.ts'
+import type { ActivePull, Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
 
 /** The leader has another history than this node. */
@@ -20,16 +20,23 @@ export function stopOnDivergence (kernel: Kernel, from: NodeId, index: Index, ef
   fence(kernel, errorOf('HIVE_LOG_DIVERGED', why), effects)
 }
 
-/** An upstream member did not send entries because its history differs from this node's. */
+/**
+ * An upstream member did not send entries because its history differs from this node's. A relay may lie, so a voter
+ * stops only when a second member says the same.
+ */
 export function checkRejectedHistory (
-  kernel: Kernel, from: NodeId, { code, message }: ErrorDetails, effects: Effects
+  kernel: Kernel, { from, signers }: ActivePull, { code, message }: ErrorDetails, effects: Effects
 ): void {
   const { control, mode, rejectedBy } = kernel
   if (code !== 'HIVE_PULL_DIVERGED') return
-  if (mode === 'raft') return stopOnDivergence(kernel, from, control.appliedIndex, effects)
+  rejectedBy.add(from)
+  if (mode === 'raft') {
+    if (signers === null || rejectedBy.size > 1) stopOnDivergence(kernel, from, control.appliedIndex, effects)
+    return
+  }
   const voters = appliedVoters(control)
-  if (voters.includes(from)) rejectedBy.add(from)
-  if (rejectedBy.size * 2 <= voters.length) return
-  const why = `the history of "${kernel.name}" differs from that of ${rejectedBy.size} of ${voters.length} voters: ${message}`
+  const rejections = voters.filter(id => rejectedBy.has(id)).length
+  if (rejections * 2 <= voters.length) return
+  const why = `the history of "${kernel.name}" differs from that of ${rejections} of ${voters.length} voters: ${message}`
   fence(kernel, errorOf('HIVE_LOG_DIVERGED', why), effects)
 }

@@ -1,7 +1,7 @@
 /** The leader that this node knows, and whether the cluster is degraded because there is none. Pure. */
 
 import { type NodeId, TIMES } from '@hivemind/base'
-import { leaderOf } from '@hivemind/raft'
+import { leaderOf, status as raftStatus } from '@hivemind/raft'
 import type { Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
 
@@ -13,6 +13,31 @@ export function currentLeader (kernel: Kernel): NodeId | null {
 /** Whether there was no proof of a leader with a quorum for too long. */
 export const isDegraded = (kernel: Kernel): boolean =>
   kernel.phase === 'member' && kernel.tick - kernel.leaderSeenAt > TIMES.degradedTicks
+
+/** Whether this node has caught up with a leader that its own log names as a voter. */
+export function isCaughtUp (kernel: Kernel): boolean {
+  const { control, mode, raft, upstream } = kernel
+  const leader = currentLeader(kernel)
+  if (leader === null || kernel.phase !== 'member' || isDegraded(kernel)) return false
+  const hasLog =
+    mode === 'raft' ? control.appliedTerm === raftStatus(raft).term : control.appliedIndex >= upstream.commit
+  return hasLog && appliedVoters(control).includes(leader)
+}
+
+/**
+ * A leader was heard. Once this node has caught up, it forgets what single members claimed, and for whom an operator
+ * vouched: none of that says anything about the next time without a leader.
+ *
+ * @returns whether it forgot something
+ */
+export function endDoubts (kernel: Kernel): boolean {
+  const { evictionNotice, doubtedPeers, vouchedPeers } = kernel
+  if ((evictionNotice === null && doubtedPeers.size + vouchedPeers.size === 0) || !isCaughtUp(kernel)) return false
+  kernel.evictionNotice = null
+  doubtedPeers.clear()
+  vouchedPeers.clear()
+  return true
+}
 
 /** Why nothing can be changed now, with the voters that this node does not reach. */
 export function degradedReason (kernel: Kernel): string {

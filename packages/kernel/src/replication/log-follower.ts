@@ -18,7 +18,7 @@ import { forwardPending } from '../requests/request-forwarding.ts'
 import type { ActivePull, Kernel } from '../state.ts'
 import { applyEntries } from './applied-entries.ts'
 import { checkRejectedHistory } from './divergence.ts'
-import { isDegraded } from './known-leader.ts'
+import { endDoubts, isDegraded } from './known-leader.ts'
 import { isOutdatedPull, leaveRelay, signersFor } from './log-relay.ts'
 import { advanceRaft, restartRaft, rewriteTail } from './raft-log.ts'
 import {
@@ -186,7 +186,7 @@ export function handlePullEnd (kernel: Kernel, id: number, error: ErrorDetails |
   if (error !== null) {
     backOff(kernel, pull.from)
     fenceIfSuperseded(kernel, pull.from, error, effects)
-    checkRejectedHistory(kernel, pull.from, error, effects)
+    checkRejectedHistory(kernel, pull, error, effects)
     effects.push(
       note(error.code === 'HIVE_PULL_NO_VOTER' ? 'debug' : 'warn', 'log replication was interrupted', {
         from: pull.from,
@@ -242,6 +242,7 @@ export function handleUpstreamStatus (
     if (before !== leader) forwardPending(kernel, leader, effects)
     // Keep the age that was reported: two members that follow each other would keep an old leader alive otherwise.
     kernel.leaderSeenAt = leaderSeenAt
+    if (endDoubts(kernel)) stopOutdatedPull(kernel, effects)
   }
   const leaderless = degraded || (leader === null && isDegraded(kernel))
   if (leaderless && commit <= kernel.control.appliedIndex) tryOtherUpstream(kernel, effects)

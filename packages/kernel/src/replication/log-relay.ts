@@ -7,9 +7,10 @@
  * verifies. All follows from this node's own state: nothing that a relay says about itself has an effect.
  */
 import { type ErrorDetails, isOlder, LIMITS, type NodeId, ticks } from '@hivemind/base'
+import { limitsMembers } from '@hivemind/control'
 import { leaderOf } from '@hivemind/raft'
 import { type Effects, note } from '../effect.ts'
-import { countRefusedFrame } from '../membership/peer-authorization.ts'
+import { countRefusedFrame, isBeforeApproval } from '../membership/peer-authorization.ts'
 import { isRaftPeer, queryPeer, queryVoters, raftPeers } from '../membership/raft-peers.ts'
 import type { RelayedPull } from '../message.ts'
 import type { ActivePull, Kernel } from '../state.ts'
@@ -31,8 +32,18 @@ const isOldRelease = ({ control }: Kernel, id: NodeId): boolean =>
   isOlder(control.members.get(id)?.version ?? SIGNING_RELEASE, SIGNING_RELEASE)
 
 /** A joining node before its approval: the voters and settings of its state are those of long ago. */
-const isReplaying = ({ phase, joining, control }: Kernel): boolean =>
-  phase === 'joining' && control.appliedIndex < (joining?.digest?.index ?? 0)
+const isReplaying = (kernel: Kernel): boolean => kernel.phase === 'joining' && isBeforeApproval(kernel)
+
+/** Whether the log of a relay needs a signature: all voters can sign, and members may not write everything anyway. */
+export const needsSignatures = (kernel: Kernel): boolean =>
+  limitsMembers(kernel.control) && !appliedVoters(kernel.control).some(voter => isOldRelease(kernel, voter))
+
+/**
+ * An approval says so by naming its signer twice. A new field would not do: members of 0.1.1 drop it when they pass
+ * the approval on or verify it, which breaks the signature.
+ */
+const approvalNeedsSignatures = ({ joining }: Kernel): boolean =>
+  (joining?.digest?.peers.filter(({ id }) => id === joining.signer).length ?? 0) > 1
 
 const approvingVoters = ({ phase, joining }: Kernel): readonly NodeId[] =>
   phase === 'joining' ? joining?.digest?.voters ?? [] : []
@@ -40,8 +51,7 @@ const approvingVoters = ({ phase, joining }: Kernel): readonly NodeId[] =>
 /** Whether a node's own log counts. While a voter cannot sign, that of every member does. */
 const isLogBelieved = (kernel: Kernel, id: NodeId): boolean =>
   approvingVoters(kernel).includes(id) ||
-  (!isReplaying(kernel) &&
-    (isRaftPeer(kernel, id) || appliedVoters(kernel.control).some(voter => isOldRelease(kernel, voter))))
+  (isReplaying(kernel) ? !approvalNeedsSignatures(kernel) : isRaftPeer(kernel, id) || !needsSignatures(kernel))
 
 /** The nodes of which one must sign what a member sends; null if the member is believed itself. */
 export function signersFor (kernel: Kernel, from: NodeId): readonly NodeId[] | null {

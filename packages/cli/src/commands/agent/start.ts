@@ -31,9 +31,9 @@ export const agentStart = defineCommand({
     peer: {
       kind: 'text', value: 'ADDR', repeats: ',',
       about: 'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
-        'moved or were replaced. You vouch for these members: without a leader, this node believes what they say ' +
-        'about the cluster. Also for a running agent. One that ended with HIVE_EPOCH_STALE archives its log, and ' +
-        'joins again through them.'
+        'moved or were replaced. You vouch for these members: until it has caught up with a leader, this node ' +
+        'believes what they say about the cluster. Also for a running agent. One that ended with HIVE_EPOCH_STALE ' +
+        'archives its log, and joins again through them.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent answers.' }
   },
