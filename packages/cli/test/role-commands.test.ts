@@ -156,6 +156,19 @@ t.test('a command of the team comes before an alias of ours', async t => {
   t.match((await withAgent(t, answers, ['user', 'delete'])).asked.at(-1), { params: { name: 'ldap', ask: 'drop' } })
 })
 
+t.test('a command of one word asks no role of the team', async t => {
+  for (const word of ['problems', 'inventory']) {
+    const { asked, err } = await withAgent(t, {
+      'role-list': () => ({ items: [ldap] }),
+      'member-list': () => ({ items: [] }),
+      'problem-list': () => ({ items: [], complete: true }),
+      'command-list': () => ({ problem: problem({ code: 'HIVE_ROLE_ELSEWHERE', detail: 'it works on no node' }) })
+    }, [word])
+    t.notMatch(err, 'may be a command')
+    t.notMatch(JSON.stringify(asked), '"role":"ldap"')
+  }
+})
+
 t.test('while the commands of a team are unknown, a new word of ours changes nothing', async t => {
   const answers: Answers = {
     ...answered, 'role-list': () => ({ items: [role('fleet'), ldap] }),

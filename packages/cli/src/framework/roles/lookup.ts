@@ -34,7 +34,8 @@ export async function findRoleCommand (
   const shipped = matchIn(ours, word, second?.word)
   const known = await withEnabledRoles(location, io, async (enabled, client) => {
     const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
-    const isSettled = isOurs ||
+    // The commands of a team have two words, so none can be meant by one of ours that is a single word.
+    const isSettled = isOurs || (shipped !== undefined && second === undefined) ||
       (OLD_WORDS.has(word) && isExact && enabled.shipped.includes(shipped.role ?? '') && !enabled.team.includes(word))
     const isEnough = ({ commands, silent }: TeamCommands): boolean => second === undefined ||
       matchIn(commands, word, second.word) !== undefined || !silent.some(({ role }) => role === word)
