@@ -223,6 +223,7 @@ t.test('an agent stops and starts by command, and doctor reports its state', asy
   t.match(stopped.stdout, /failing +process +the agent is not running[\s\S]*hivemind agent start/)
   t.match((await fleet.run('d', ['agent', 'start'])).stdout, /agent d started/)
   t.match((await fleet.run('d', ['agent', 'start'])).stdout, /already running/)
+  t.match((await fleet.run('d', ['agent', 'start', '--peer', d.address])).stdout, `you vouched for ${d.address}`)
   await fleet.run('d', ['agent', 'stop'])
   const running = startCommand(['agent', 'run', '--data-dir', d.dataDir])
   await until('the agent to answer', () => d.client.status({ deadlineMs: 1_000 }))

@@ -49,5 +49,6 @@ export const KNOWN_MESSAGES: readonly string[] = [
   'no leader is known, and a member that does not vote in the log of this node is not believed alone',
   'this node gave up entries that the cluster\'s log lacks',
   'the cluster was recovered without this node and has another log now', 'the cluster is in epoch',
+  'reconcile failed and is retried:',
   'peer is alive', 'peer is suspect', 'peer is unreachable', 'peer stops'
 ]

@@ -13,7 +13,7 @@ export interface DesiredState {
   readonly version: number
   /** A process that was started under a lower version than this is restarted; 0 for none. */
   readonly restarted: number
-  /** Exits in a row after which it is not started again. */
+  /** Restarts in a row; after one more exit it is not started again. */
   readonly restarts: number
   readonly stop: StopPolicy
   /** Whether it has a health check. Without one it is online after running for a moment. */

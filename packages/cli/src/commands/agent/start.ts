@@ -20,8 +20,8 @@ export const agentStart = defineCommand({
   name: 'agent start',
   about: 'Start the agent in the background.',
   details: 'The agent logs to agent.log in the data directory, and keeps three older files of 16 MiB. If it is ' +
-    'already running, nothing happens. With --listen or --advertise, it gets new addresses and announces them to ' +
-    'the other nodes.',
+    'already running, only --peer has an effect. With --listen or --advertise, it gets new addresses and announces ' +
+    'them to the other nodes.',
   examples: ['hivemind agent start --data-dir ./b', 'hivemind agent start --listen 10.0.0.9:7400',
     'hivemind agent start --peer 10.0.0.7:7400,10.0.0.8:7400'],
   operands: [],
@@ -50,10 +50,13 @@ export const agentStart = defineCommand({
     if (archive !== null)
       context.progress.hint(`${name} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
     const pid = running ?? (await startAndWait(context, dataDir, wait))
+    const told = peer === undefined || running === null
+      ? ''
+      : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it asks there now`
     context.output.show({
       kind: 'AgentStarted',
       item: { name, pid, dataDir, already: running !== null },
-      text: () => `agent ${name} ${running === null ? 'started' : 'is already running'}, pid ${pid}`
+      text: () => `agent ${name} ${running === null ? 'started' : 'is already running'}, pid ${pid}${told}`
     })
     return EXIT.ok
   }
