@@ -104,3 +104,13 @@ t.test('doctor does not advise to start voters that are up', async t => {
   t.match(out, /reaches all voters, so wait a few seconds for the election/)
   t.notMatch(out, /Start the voters/)
 })
+
+t.test('doctor asks for no approval of a node that has one', async t => {
+  const joining = {
+    step: 'catch-up', peer: 'd', clusterName: 'prod', request: 'J-1', appliedIndex: 0, targetIndex: 59, refusal: null
+  } as const
+  const quorum = { voters: 0, needed: 1, reachable: 0, tolerates: 0 }
+  const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })
+  t.match(out, 'It is approved')
+  t.notMatch(out, /Approve it|reaches all voters|Add voters/)
+})

@@ -6,10 +6,11 @@ export { isRoleBlocked } from './join/readiness.ts'
 export { type FailureAge, failureAges } from './membership/failure-age.ts'
 export { frameError, stamp } from './membership/peer-authorization.ts'
 export type { QuarantineReason } from './membership/quarantine.ts'
+export { dissentingMember, returnedNodes } from './membership/split-cluster.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
-export { degradedReason, isCaughtUp, isDegraded } from './replication/known-leader.ts'
+export { degradedReason, isCaughtUp, isDegraded, unreachedLeader } from './replication/known-leader.ts'
 export { forgingRelays, nextHop } from './replication/log-relay.ts'
 export {
   planRecovery,

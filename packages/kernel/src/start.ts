@@ -160,7 +160,7 @@ function newKernel (options: KernelOptions, control: Control): Kernel {
     // Its own random numbers, so that it does not change those of the others.
     feed: startFeed({ self, topic: HOST_FACTS, boot, seed: prng(seed ^ 0x66656564), tools: tools.feed }),
     ...noTopics(),
-    refusedFrames: {}, forgedAt: new Map(),
+    refusedFrames: {}, forgedAt: new Map(), returnedAt: new Map(),
     highestLineage: 0,
     suspended: null,
     lineageTrustedAt: ticks(0),
@@ -271,6 +271,7 @@ const newJoinState = (plan: JoinPlan): Kernel['joining'] => ({
   clusterName: '',
   digest: null,
   signer: null,
+  relay: null,
   stateVerified: false,
   sources: new Set(),
   stateHashes: new Map(),

@@ -105,6 +105,7 @@ export interface JoinState {
   clusterName: string
   digest: Digest | null
   signer: NodeId | null
+  relay: { readonly peer: Digest['peers'][number], readonly usedFrom: Ticks } | null
   /** Whether our state has the hash that the signer's has. Until then: our sources, and our latest hashes by index. */
   stateVerified: boolean
   readonly sources: Set<NodeId>
@@ -259,7 +260,9 @@ export interface Kernel {
   /** The epoch of the state with which the process started. */
   startEpoch: Epoch
   /** The first non-voter that reported our removal; a second member must confirm it (membership/eviction.ts). */
-  evictionNotice: { readonly from: NodeId, readonly code: string } | null
+  evictionNotice: { readonly from: NodeId, readonly code: string, readonly at: Ticks } | null
+  /** When a node that a recovery removed last greeted this one. */
+  readonly returnedAt: Map<NodeId, Ticks>
   /** Nodes of other clusters that contacted us, so that each is logged once. */
   readonly foreignNodes: Set<NodeId>
   nextHelloAt: Ticks

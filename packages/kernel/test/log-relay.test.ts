@@ -4,11 +4,11 @@
  */
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'
-import { forgingRelays, nextHop, stamp } from '../src/index.ts'
+import { forgingRelays, nextHop, stamp, unreachedLeader } from '../src/index.ts'
 import { memberAddresses } from '../src/membership/eviction.ts'
 import { fetchSnapshot } from '../src/replication/log-follower.ts'
 import { signersFor } from '../src/replication/log-relay.ts'
-import { Cluster, errorLike, type Node } from './cluster.ts'
+import { Cluster, errorLike, type Node, type Observer } from './cluster.ts'
 import { clusterDisk, copyOf, recoverDisk } from './disk.ts'
 import { draft, planOf } from './drafts.ts'
 
@@ -17,8 +17,8 @@ const MEMBERS = ['m', 'r', 's']
 
 function run (cluster: Cluster, ticks: number): void { for (; ticks > 0; ticks--) cluster.tickAll() }
 
-function newCluster (version = '0.1.2'): Cluster {
-  const cluster = new Cluster(() => {})
+function newCluster (version = '0.1.2', observe: Observer = () => {}): Cluster {
+  const cluster = new Cluster(observe)
   const disk = clusterDisk(VOTERS.map(nodeId), MEMBERS.map(nodeId), cluster.now, version)
   for (const id of [...VOTERS, ...MEMBERS]) cluster.begin(nodeId(id), copyOf(disk), null)
   cluster.connectPeers()
@@ -196,6 +196,24 @@ t.test('a node joins through a plain member while a voter cannot sign', async t 
   const request = [...cluster.at('a').kernel.control.requests.values()].at(-1)?.id
   write(cluster, 'join-approved', { request, by: 'operator' })
   t.equal(signersFor(n.kernel, nodeId('r')), null)
+})
+
+t.test('a node that reaches no voter joins through a relay, and is told why it cannot write', async t => {
+  const errors: unknown[] = []
+  const cluster = newCluster('0.1.2', (node, effect) => {
+    if (node.id === 'n' && effect.type === 'answer') errors.push(effect.answer)
+  })
+  for (const id of VOTERS) cluster.setLink(['n', id], false)
+  const n = cluster.newcomer(nodeId('n'), planOf('n', { via: 'r', version: '0.1.2' }))
+  run(cluster, 40)
+  const request = [...cluster.at('a').kernel.control.requests.values()].at(-1)?.id
+  write(cluster, 'join-approved', { request, by: 'operator' })
+  run(cluster, 200)
+  t.same([n.kernel.phase, signersOf(n), unreachedLeader(n.kernel)], ['member', VOTERS, 'a'])
+  const drafts = [draft('event-appended', { event: 'x', payload: null }, {}, 0)]
+  cluster.give(n, { type: 'request', id: 1, deadlineTicks: 10, request: { type: 'propose', drafts } })
+  run(cluster, 20)
+  t.match(errors, [{ error: { message: 'n does not reach the leader a', hint: 'Repair the network' } }])
 })
 
 t.test('a node that joins again does not believe the voters of the time of its first join', async t => {

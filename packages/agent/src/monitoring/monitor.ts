@@ -21,8 +21,8 @@ import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
-import { nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
-import { DroppedEntries, oldLogFindings } from './recovery-findings.ts'
+import { cutOffFindings, nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
+import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
 
@@ -164,6 +164,7 @@ export class Monitor {
       const { diskFull } = node().agentStatus()
       const findings = [
         ...nodeFindings(kernel.name, diskFull, https()), ...processFindings(kernel), ...relayFindings(kernel),
+        ...cutOffFindings(kernel), ...splitFindings(kernel),
         ...this.knowsAll ? openFileFindings(kernel.name, kernel.control.members.size, this.#limits) : [],
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]

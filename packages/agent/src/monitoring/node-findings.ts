@@ -2,7 +2,7 @@
 import { LIMITS } from '@hivemind/base'
 import { childrenOf, PROCESS } from '@hivemind/control'
 import { factsOf } from '@hivemind/feed'
-import { forgingRelays, type Kernel } from '@hivemind/kernel'
+import { forgingRelays, type Kernel, unreachedLeader } from '@hivemind/kernel'
 import type { HttpsView } from '../http/https/port.ts'
 import { readStatus } from '../processes/process-status.ts'
 import type { Finding } from './finding.ts'
@@ -42,6 +42,18 @@ export function relayFindings (kernel: Kernel): readonly Finding[] {
     role: '', type: 'log-forged', object: `node/${kernel.name}`, severity: 'critical', afterMs: 0,
     cause: `${kernel.name} got a log from ${relays} that no voter signed, and did not use it`,
     remedy: 'One of these nodes, or a relay behind it, runs a changed program. Find it, then: hivemind node remove NAME'
+  }]
+}
+
+/** This node gets the log through another one, and cannot send requests to the leader. */
+export function cutOffFindings (kernel: Kernel): readonly Finding[] {
+  const { name, pull, control, phase } = kernel
+  const leader = unreachedLeader(kernel)
+  return leader === null || pull === null || phase !== 'member' ? [] : [{
+    role: '', type: 'relayed', object: `node/${name}`, severity: 'warning',
+    cause: `${name} does not reach the leader ${leader}, and gets the log through ` +
+      `${control.members.get(pull.from)?.name ?? pull.from}: it cannot write`,
+    remedy: `Repair the network between ${name} and the voters. Until then, make changes on another node`
   }]
 }
 

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { NodeId } from '@hivemind/base'
-import { isDegraded, type Kernel } from '@hivemind/kernel'
+import { dissentingMember, isDegraded, type Kernel, returnedNodes } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 import type { Logger } from '../logging.ts'
 import type { Finding } from './finding.ts'
@@ -44,6 +44,28 @@ function unknownVoterFindings ({ control, doubtedPeers, vouchedPeers, open, name
     cause: `${member.name} reports other voters than ${name} knows, and is not believed alone`,
     remedy: `If you changed the voters while ${name} was away, run there: hivemind agent start --peer ` +
       (member.addresses[0] ?? 'ADDRESS')
+  }]
+}
+
+/** Voters that a recovery gave up run beside the recovered cluster: this node is one of them, or they greet it. */
+export function splitFindings (kernel: Kernel): readonly Finding[] {
+  const { name, control } = kernel
+  const about = { role: '', type: 'split-cluster', object: `node/${name}`, severity: 'critical' } as const
+  const dissenter = dissentingMember(kernel)
+  if (dissenter !== null) {
+    const other = control.members.get(dissenter)?.name ?? dissenter
+    return [{
+      ...about, afterMs: 0,
+      cause: `${other} says that the cluster went on without ${name}, and is not believed alone; what is written here ` +
+        'may be lost',
+      remedy: `Run hivemind epoch show on ${other}. If it was recovered, stop the agent of ${name}: hivemind agent stop`
+    }]
+  }
+  const returned = returnedNodes(kernel).join(', ')
+  return returned === '' ? [] : [{
+    ...about,
+    cause: `nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ${returned}`,
+    remedy: `On ${returned}: hivemind agent stop. Keep the data directories if you need what was written there`
   }]
 }
 

@@ -22,12 +22,15 @@ const POLL_TICKS = 10
 const RETRY_TICKS = 25
 /** Rounds over all addresses before it gives up: about five seconds if all peers refuse at once. */
 const ROUNDS_MAX = 10
+/** After the approval the voters have this long to connect, before the member that was asked may relay: 2 s. */
+const RELAY_TICKS = 100
 
 
 export function joinTick (kernel: Kernel, effects: Effects): void {
   const { joining } = kernel
   if (joining?.step === 'requires') return readinessTick(kernel, joining, effects)
   if (kernel.phase !== 'joining' || joining === null) return
+  if (kernel.tick === joining.relay?.usedFrom) updatePeers(kernel, effects)
   if (joining.digest !== null && !needsNewerDigest(kernel, joining)) return completeCatchUp(kernel, joining, effects)
   sendJoinRequest(kernel, joining, effects)
 }
@@ -162,6 +165,9 @@ function acceptApproval (
   if (isFirst) {
     const { clusterName: cluster, index, voters } = digest
     effects.push(note('info', 'approved; catching up', { cluster, index, voters: voters.map(nodeId) }))
+    const address = joining.addresses[joining.at] ?? ''
+    const peer = { id: from, name: address, addresses: [address] }
+    if (!digest.voters.includes(from)) joining.relay = { peer, usedFrom: ticks(kernel.tick + RELAY_TICKS) }
     updatePeers(kernel, effects)
   }
   checkDigest(kernel, joining, digest, effects)

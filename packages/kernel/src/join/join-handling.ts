@@ -50,6 +50,7 @@ function answerHello (kernel: Kernel, from: NodeId, hello: HelloMessage): JoinRe
   const cluster = control.cluster
   if (cluster === null || hello.cluster !== cluster.id) return refused(wrongClusterError(kernel, hello.cluster))
   const gone = removalError(kernel, from)
+  if (gone !== null && hello.lineage < control.lineage) kernel.returnedAt.set(from, kernel.tick)
   if (gone !== null) return refused(gone)
   const counted = includesNode(appliedConfiguration(control), from)
   // A voter learns the new epoch from the log. Any other node that starts with an old epoch is fenced.

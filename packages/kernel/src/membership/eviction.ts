@@ -22,8 +22,10 @@ import { admittedPeers } from './peers.ts'
 export function isEvictionTrusted (kernel: Kernel, from: NodeId, code: string, effects: Effects): boolean {
   const { control, evictionNotice } = kernel
   if (appliedVoters(control).includes(from) || kernel.vouchedPeers.has(from)) return true
-  if (evictionNotice?.code === code) return evictionNotice.from !== from
-  kernel.evictionNotice = { from, code }
+  const isRepeated = evictionNotice?.code === code
+  if (isRepeated && evictionNotice.from !== from) return true
+  kernel.evictionNotice = { from, code, at: kernel.tick }
+  if (isRepeated) return false
   const name = control.members.get(from)?.name
   const message = 'a member that is not a voter reports that this node must stop; waiting for a second one'
   effects.push(note('warn', message, { from, name, code }))

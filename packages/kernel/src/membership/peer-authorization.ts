@@ -4,7 +4,7 @@
  * Pure.
  */
 import type { NodeId } from '@hivemind/base'
-import type { Framed, Stamp } from '../message.ts'
+import type { Framed, PeerAddress, Stamp } from '../message.ts'
 import type { Kernel } from '../state.ts'
 
 export const stamp = (kernel: Kernel): Stamp => ({
@@ -24,10 +24,16 @@ export const stamp = (kernel: Kernel): Stamp => ({
 export const isBeforeApproval = ({ joining, control }: Kernel): boolean =>
   control.appliedIndex < (joining?.digest?.state?.index ?? joining?.digest?.index ?? 0)
 
+/** The member through which a node joins, once that may relay the log. The approval names only voters. */
+export function joinRelay ({ phase, joining, tick }: Kernel): PeerAddress | null {
+  const relay = phase === 'joining' ? joining?.relay : null
+  return relay != null && tick >= relay.usedFrom ? relay.peer : null
+}
+
 export function isAdmitted (kernel: Kernel, id: NodeId): boolean {
   if (kernel.control.members.has(id)) return true
   if (kernel.control.tombstones.has(id)) return false
-  if (kernel.knownPeers?.peers.some(peer => peer.id === id)) return true
+  if (kernel.knownPeers?.peers.some(peer => peer.id === id) || joinRelay(kernel)?.id === id) return true
   const digest = kernel.joining?.digest
   return digest != null && isBeforeApproval(kernel) && digest.peers.some(peer => peer.id === id)
 }

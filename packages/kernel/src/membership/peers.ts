@@ -10,7 +10,7 @@ import type { Kernel } from '../state.ts'
 import { updateFailureAges } from './failure-age.ts'
 import { updateProbeSet } from './failure-detector.ts'
 import { updateFeedMembers, updateTopics } from './feeds.ts'
-import { isBeforeApproval } from './peer-authorization.ts'
+import { isBeforeApproval, joinRelay } from './peer-authorization.ts'
 
 /**
  * All other members in the log; before this node has the log, the peers in its approval. While a damaged log is
@@ -35,6 +35,9 @@ export function admittedPeers (kernel: Kernel): readonly Peer[] {
     const votes = controlPlane.has(id)
     peers.set(id, { id, name, addresses: addressesOf(kernel, member), votes, keep, kept, watched })
   }
+  const relay = joinRelay(kernel)
+  if (relay !== null && !kernel.control.tombstones.has(relay.id))
+    peers.set(relay.id, { ...peers.get(relay.id), ...relay, keep: true })
   for (const [id, { name }] of kernel.leavingPeers) peers.set(id, { id, name, addresses: [], keep: false })
   peers.delete(kernel.self)
   return [...peers.values()]

@@ -2,12 +2,20 @@
 
 import { type NodeId, TIMES } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'
+import { dissentingMember } from '../membership/split-cluster.ts'
 import type { Kernel } from '../state.ts'
 import { appliedVoters } from './applied-configuration.ts'
 
 /** The leader to send requests to; null when none is known. */
 export function currentLeader (kernel: Kernel): NodeId | null {
   return kernel.mode === 'follow' && kernel.upstream.degraded ? null : knownLeader(kernel)
+}
+
+/** The name of a leader that this node only hears of through others: it cannot send it requests. */
+export function unreachedLeader (kernel: Kernel): string | null {
+  const leader = currentLeader(kernel)
+  if (kernel.mode !== 'follow' || leader === null || kernel.open.has(leader) || isDegraded(kernel)) return null
+  return kernel.control.members.get(leader)?.name ?? leader
 }
 
 /** Whether there was no proof of a leader with a quorum for too long. */
@@ -33,7 +41,7 @@ export function isCaughtUp (kernel: Kernel): boolean {
 export function endDoubts (kernel: Kernel): boolean {
   const { evictionNotice, doubtedPeers, vouchedPeers } = kernel
   if ((evictionNotice === null && doubtedPeers.size + vouchedPeers.size === 0) || !isCaughtUp(kernel)) return false
-  kernel.evictionNotice = null
+  if (dissentingMember(kernel) === null) kernel.evictionNotice = null
   doubtedPeers.clear()
   vouchedPeers.clear()
   return true

@@ -15,6 +15,7 @@ import { admittedPeers } from '../membership/peers.ts'
 import {
   isRaftPeer, isReportBelieved, noteDoubt, queryVoters, recordVoterReport, type VoterReport
 } from '../membership/raft-peers.ts'
+import { dissentingMember, isOutOfTouch } from '../membership/split-cluster.ts'
 import type { AskMessage, JoinReply } from '../message.ts'
 import type { Kernel } from '../state.ts'
 import { appliedVoters, isNamedAfter } from './applied-configuration.ts'
@@ -26,6 +27,10 @@ import { switchToFollow } from './replication-mode.ts'
 const HELLO_TICKS = 10
 /** Between two greetings of disconnected voters, and of any member while no leader is known. */
 const RECONNECT_TICKS = 250
+/** A voter greets so many other members at a time. */
+const GREETED_MEMBERS_MAX = 8
+/** While all voters are connected, only the leader does so, in every twelfth round: once a minute. */
+const LEADER_ROUNDS = 12
 
 /**
  * A node without a leader for this long may have been removed: the members keep its connections open for a while but
@@ -35,7 +40,7 @@ const LEADERLESS_TICKS = 150
 
 /** Greet a member: until one has answered, whenever none is connected, and now and then while no leader is known. */
 export function helloTick (kernel: Kernel, effects: Effects): void {
-  helloDisconnectedVoters(kernel, effects)
+  helloMissingPeers(kernel, effects)
   if (kernel.phase !== 'member' || kernel.tick < kernel.nextHelloAt) return
   const leaderAddress = addressOfUnaskedLeader(kernel)
   if (leaderAddress !== undefined) {
@@ -75,16 +80,23 @@ export function ticksToHello (kernel: Kernel): number {
 const rank = (voters: readonly NodeId[], { id }: Peer): number => voters.includes(id) ? 0 : 1
 
 /**
- * A voter greets disconnected voters, at its start and now and then. If they were recovered without this node, they
- * ignore all its frames, and only the answer to a greeting tells it that it must stop.
+ * A voter greets the peers that it misses, at its start and now and then: all voters, and some other members. If
+ * they were recovered without this node, they ignore all its frames, and only the answer to a greeting tells it that it
+ * must stop. That holds with a leader too (membership/split-cluster.ts).
  */
-function helloDisconnectedVoters (kernel: Kernel, effects: Effects): void {
-  if (kernel.phase !== 'member' || kernel.mode !== 'raft' || kernel.tick % RECONNECT_TICKS !== 1) return
-  for (const { id, addresses } of admittedPeers(kernel)) {
-    const address = addresses[0]
-    if (address === undefined || kernel.open.has(id) || !kernel.control.voters.includes(id)) continue
-    sendHello(kernel, address, effects)
-  }
+function helloMissingPeers (kernel: Kernel, effects: Effects): void {
+  const { phase, mode, tick, open, control: { voters } } = kernel
+  if (phase !== 'member' || mode !== 'raft' || tick % RECONNECT_TICKS !== 1) return
+  const peers = admittedPeers(kernel)
+  const dissenter = dissentingMember(kernel)
+  const missed = peers.filter(({ id }) => voters.includes(id) ? !open.has(id) : id === dissenter)
+  const round = Math.floor(tick / RECONNECT_TICKS)
+  const isDue = missed.length > 0 || round === 0 || (kernel.leadsFrom > 0 && round % LEADER_ROUNDS === 0)
+  const members = isDue ? peers.filter(({ id }) => !voters.includes(id) && isOutOfTouch(kernel, id)) : []
+  const first = members.length > GREETED_MEMBERS_MAX ? draw(kernel, members.length) : 0
+  const some = [...members.slice(first), ...members.slice(0, first)].slice(0, GREETED_MEMBERS_MAX)
+  for (const { addresses: [address] } of new Set([...missed, ...some]))
+    if (address !== undefined) sendHello(kernel, address, effects)
 }
 
 /**

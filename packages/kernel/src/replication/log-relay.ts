@@ -93,7 +93,8 @@ export function leaveRelay (kernel: Kernel, from: NodeId, error: ErrorDetails | 
     return
   }
   backoffUntil.set(from, ticks(tick + FORGER_BACKOFF_TICKS))
-  if (isOldRelease(kernel, from)) return // It knows no signatures, and sent its own log.
+  // An old release knows no signatures, and sends its own log. A joining node may not know the release yet.
+  if (isOldRelease(kernel, from) || !kernel.control.members.has(from)) return
   kernel.forgedAt.set(from, tick)
   countRefusedFrame(kernel, 'forged-log')
   const name = kernel.control.members.get(from)?.name

@@ -9,7 +9,7 @@ import type { Draft } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import type { Answer, AskMessage, Request } from '../message.ts'
-import { currentLeader, degradedReason, isDegraded } from '../replication/known-leader.ts'
+import { currentLeader, degradedReason, isDegraded, unreachedLeader } from '../replication/known-leader.ts'
 import type { Kernel, PendingRequest, Requester } from '../state.ts'
 import { withActors } from './actors.ts'
 import { answerLocally, answerRequester, changedOnFailure, endRequest } from './answers.ts'
@@ -177,6 +177,9 @@ function expiryError (kernel: Kernel, pending: PendingRequest, degraded: boolean
   const changed = changedOnFailure(pending)
   if (degraded) return errorOf('HIVE_DEGRADED', degradedReason(kernel), { changed })
   if (kernel.tick < deadlineAt) return null
-  if (!sent) return errorOf('HIVE_DEGRADED', 'no leader was found before the deadline', { changed })
-  return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
+  if (sent) return errorOf('HIVE_TIMEOUT', 'the leader did not answer before the deadline', { changed })
+  const leader = unreachedLeader(kernel)
+  if (leader === null) return errorOf('HIVE_DEGRADED', 'no leader was found before the deadline', { changed })
+  const hint = `Repair the network between ${kernel.name} and the voters, or run the command on another node.`
+  return errorOf('HIVE_DEGRADED', `${kernel.name} does not reach the leader ${leader}`, { changed, hint })
 }

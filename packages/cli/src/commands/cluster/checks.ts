@@ -7,6 +7,7 @@ import { lastError, readSettings, runningPid } from '../../agent/data-directory.
 import { hasNoQuorum } from '../../output/health.ts'
 import { formatDuration } from '../../output/units.ts'
 import { VERSION } from '../../version.ts'
+import { joinRemedy, quorumRemedy } from './remedies.ts'
 
 export type Verdict = 'ok' | 'warning' | 'failing'
 export interface Check {
@@ -168,7 +169,7 @@ function quorumChecks (status: Status, meta: Meta): Row[] {
       status.phase === 'member' ? 'ok' : isJoining ? 'warning' : 'failing',
       `phase ${status.phase}`,
       isJoining
-        ? 'Approve it on another node: hivemind join-request list.'
+        ? joinRemedy(status)
         : 'It was refused or removed, or belongs to an old epoch. Join again with an empty data directory.'
     ],
     [
@@ -186,21 +187,10 @@ function quorumChecks (status: Status, meta: Meta): Row[] {
   ]
 }
 
-/** What to do about the voters. Without a quorum, no command can add or remove one. */
-function quorumRemedy ({ quorum: { reachable, needed, voters } }: Status): string {
-  if (reachable < needed) {
-    return 'See which voters this agent does not reach: hivemind cp peers. Start them, or repair the network if they ' +
-      'are up. If their disks are lost for good: hivemind recover plan.'
-  }
-  if (reachable < voters)
-    return 'Start the voters that are down: hivemind cp peers. Replace one that is lost: hivemind cp replace OLD NEW.'
-  return 'This agent reaches all voters, so wait a few seconds for the election, and run doctor again.'
-}
-
 /** Voters, nodes, roles and pending joins. */
 function memberChecks (status: Status): Row[] {
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
-  const isComplete = quorum.reachable === quorum.voters
+  const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
   const rows: Row[] = [
     [
       'quorum',
