@@ -135,34 +135,43 @@ export async function requestAnswer<Type extends Answer['type']> (
   request: Request,
   type: Type
 ): Promise<Answer & { readonly type: Type }> {
-  const waiting = waitingAt(call)
   const answer = await new Promise<Answer>((resolve, reject) => {
-    waiting.add(reject)
-    call.node.request(request, call.deadlineMs).then(found => {
-      waiting.delete(reject)
-      resolve(found)
-    }, reject)
+    const answered = call.node.request(request, call.deadlineMs)
+    const end = rejectIfFenced(call, reject)
+    void answered.then(resolve, reject).then(end)
   })
   if (answer.type === 'refused') throw new HivemindError(answer.error)
   invariant(answer.type === type, `a request of type ${request.type} is answered with ${type}, not ${answer.type}`)
   return answer as Answer & { readonly type: Type }
 }
 
-/** The calls of a server that wait for its node. They share one listener: adding one looks at all that are there. */
-const WAITING = new WeakMap<AbortSignal, Set<(error: Error) => void>>()
+interface Waiting { readonly rejects: Set<(error: Error) => void>, readonly onStop: () => void }
 
-/** A node that was fenced never answers, so its calls are rejected when the server stops. Any other still answers. */
-function waitingAt ({ node, stopping }: NodeRequest): Set<(error: Error) => void> {
-  const known = WAITING.get(stopping)
-  if (known !== undefined) return known
-  const waiting = new Set<(error: Error) => void>()
-  WAITING.set(stopping, waiting)
-  stopping.addEventListener('abort', () => {
+/** The calls of a server that wait for its node. They share one listener: adding one looks at all that are there. */
+const WAITING = new WeakMap<AbortSignal, Waiting>()
+
+/**
+ * A node that was fenced never answers, so a call is rejected when the server stops. Any other node still answers.
+ *
+ * @returns what to call when the answer has come
+ */
+function rejectIfFenced ({ node, stopping }: NodeRequest, reject: (error: Error) => void): () => void {
+  if (!WAITING.has(stopping)) WAITING.set(stopping, noneWaiting(node))
+  const { rejects, onStop } = WAITING.get(stopping) as Waiting
+  if (rejects.add(reject).size === 1) stopping.addEventListener('abort', onStop)
+  return () => {
+    if (rejects.delete(reject) && rejects.size === 0) stopping.removeEventListener('abort', onStop)
+  }
+}
+
+function noneWaiting (node: NodeRequest['node']): Waiting {
+  const rejects: Waiting['rejects'] = new Set()
+  const onStop = (): void => {
     const { phase, name } = node.view()
-    for (const reject of phase === 'fenced' ? waiting : [])
+    for (const reject of phase === 'fenced' ? rejects : [])
       reject(new HivemindError(errorOf('HIVE_UNKNOWN_OUTCOME', `${name} was fenced before the answer came`)))
-  })
-  return waiting
+  }
+  return { rejects, onStop }
 }
 
 /** Wait until this node has applied everything that was committed before the call (Raft thesis 6.4). */
