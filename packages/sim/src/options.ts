@@ -73,7 +73,7 @@ export function parseOptions (words: readonly string[]): Options {
     wanted === undefined ? name === 'raft' || name === 'kernel' : name === wanted
   )
   if (simulations.length === 0 && wanted !== 'swim' && wanted !== 'size')
-    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, swim or size`)
+    throw new Error(`unknown simulation ${wanted}, expected raft, kernel, tasks, restores, moves, joins, forgeries, swim or size`)
   if (seed !== undefined && (values.seeds ?? values.from) !== undefined) {
     throw new Error('--seed runs a single seed and cannot be combined with --seeds or --from')
   }

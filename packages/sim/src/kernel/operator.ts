@@ -137,6 +137,10 @@ export function operatorAnswered (sim: KernelSimulation, id: number, answer: Ans
   if (result === undefined) return // The whole request was refused: retry it.
   const done = operator.commands.shift()
   invariant(done !== undefined, 'a command is kept until it is answered')
+  // The member does not vote, and may not write this: try another one.
+  if (result.type === 'refused' && result.error.code === 'HIVE_WRITE_DENIED')
+    return void operator.commands.unshift({ ...done, tries: 0 })
+  if (result.type === 'refused') note(sim, `the operator's ${done.type} is refused: ${result.error.message}`)
   tally(
     sim,
     result.type === 'applied' ? `operator commands applied: ${done.type}` : `operator commands refused: ${done.type}`
