@@ -12,6 +12,7 @@ const known = (simulation: SimulationName) => (seed: number, showed: string): Kn
 const [raft, kernel, tasks, moves] = [known('raft'), known('kernel'), known('tasks'), known('moves')]
 
 export const REGRESSIONS: readonly Known[] = [
+  known('joins')(4600004, 'a plain member refuses a command of the operator, who tries another member'),
   raft(7, 'a truncation that reaches the disk late removes no committed entry'),
   raft(4413, 'the disk of a source is damaged just after a fetch began to read history from it'),
   raft(4474, 'a node that returns with a later term causes an election'),

@@ -4,7 +4,7 @@
  * Lines of one event loop turn are written together, without a sync: they survive the process, not the host. When the
  * file cannot be written, tracing stops and the agent continues.
  */
-import { closeSync, fstatSync, openSync, renameSync, statfsSync, writeSync } from 'node:fs'
+import { closeSync, fstatSync, ftruncateSync, openSync, readSync, renameSync, statfsSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { formatSize, HivemindError } from '@hivemind/base'
 import type { TraceRow } from '@hivemind/raft'
@@ -14,6 +14,10 @@ import { errorOf } from '../errors.ts'
 const BYTES_MAX = 64 * 1024 * 1024
 /** The free space is checked after so many bytes. */
 const CHECK_BYTES = 1024 * 1024
+
+/** How each line begins, and more bytes than one has. */
+const LINE_START = '{"time":'
+const LINE_BYTES_MAX = 64 * 1024
 
 export interface TraceOptions {
   readonly path: string
@@ -49,7 +53,7 @@ export class TraceFile {
     try {
       this.#checkSpace()
       this.#file = openSync(path, 'a', 0o600)
-      this.#bytes = fstatSync(this.#file).size
+      this.#bytes = dropTornLine(path, this.#file)
     } catch (cause) {
       throw new HivemindError(errorOf('HIVE_AGENT_TRACE', `cannot open ${path}: ${(cause as Error).message}`), {
         cause
@@ -108,4 +112,17 @@ export class TraceFile {
     if (bavail * bsize < this.#freeBytesMin)
       throw new Error(`the disk has ${formatSize(bavail * bsize)} free; a trace needs ${formatSize(this.#freeBytesMin)}`)
   }
+}
+
+/** SIGKILL can end a write within a line, which the next line would continue. @returns the size of the file */
+function dropTornLine (path: string, file: number): number {
+  const { size } = fstatSync(file)
+  if (size === 0) return 0
+  const tail = Buffer.alloc(Math.min(size, LINE_BYTES_MAX))
+  const reader = openSync(path, 'r')
+  try { readSync(reader, tail, 0, tail.length, size - tail.length) } finally { closeSync(reader) }
+  const torn = tail.subarray(tail.lastIndexOf('\n') + 1)
+  if (!LINE_START.startsWith(torn.toString('utf8', 0, LINE_START.length))) return size // It is not ours.
+  ftruncateSync(file, size - torn.length)
+  return size - torn.length
 }

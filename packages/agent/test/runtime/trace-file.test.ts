@@ -79,3 +79,14 @@ t.test('a trace does not begin on a disk with too little free space', async t =>
   t.throws(() => new TraceFile({ path, freeBytesMin: 2 ** 52, onFailure: neverFails }),
     { code: 'HIVE_AGENT_TRACE', message: /the disk has .* free; a trace needs/ })
 })
+
+t.test('a line that a killed agent left incomplete is dropped, and any other text stays', async t => {
+  const whole = '{"time":1}\n'
+  const cases = { torn: `${whole}{"time":2,"vot`, short: `${whole}{"ti`, whole, other: 'my notes' }
+  const directory = t.testdir(cases)
+  const kept = Object.keys(cases).map(name => {
+    new TraceFile({ path: join(directory, name), onFailure: t.threw }).close()
+    return readFileSync(join(directory, name), 'utf8')
+  })
+  t.same(kept, [whole, whole, whole, 'my notes'])
+})
