@@ -239,7 +239,7 @@ const MEMBERS: readonly Mutant[] = [
   {
     id: 'kernel-welcomes-who-went', rows: ['RF20', 'C1'], file: 'join/join-handling.ts',
     bug: 'a removed node is welcomed when it greets a member',
-    text: '  const gone = removalError(kernel, from)\n  if (gone !== null) return refused(gone)\n  const counted',
+    text: '  if (gone !== null) return refused(gone)\n  const counted',
     becomes: '  const counted'
   },
   {
