@@ -8,9 +8,9 @@ const BASELINE = '7b01a1e'
 export const QUICK_RUNS: readonly string[] = [
   `raft-write --peer etcd --before ${BASELINE} --runs 7 --seconds 1`,
   'raft-write --peer etcd --roles --runs 3 --seconds 1',
-  'raft-read --peer etcd --runs 3 --seconds 1',
+  'raft-read --peer etcd --runs 1 --seconds 2',
   'failover --peer etcd',
-  'membership --peer serf --members 10 --runs 3 --settle 5 --pause 1000',
+  'membership --peer serf --members 10 --runs 2 --settle 5 --pause 1000',
   'dns --peer knot --only load --rounds 3',
   'startup --peer serf'
 ]
