@@ -73,13 +73,13 @@ function parseCall<Name extends RouteName> (
   name: Name, service: Service, given: Parts & Pick<Call<Name>, 'caller' | 'deadlineMs' | 'request' | 'reply'>
 ): Call<Name> {
   const route = requestOf(name)
-  const { params, query, body } = {
+  const checked = {
     params: parsePart('path', route.params, given.params),
     query: parsePart('query', route.query, given.query),
     body: parsePart('body', route.body, given.body ?? {})
   } as Pick<Call<Name>, 'params' | 'query' | 'body'>
   const { caller, deadlineMs, request, reply } = given
-  return { ...service, params, query, body, caller, deadlineMs, request, reply }
+  return { ...service, ...checked, caller, deadlineMs, request, reply }
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST with the first problems and their paths */
