@@ -3,7 +3,8 @@
 import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
 import { aboutWord, commandNames, firstWords, loadAll } from './catalogue.ts'
 import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
-import { aboutOption, EXIT_CODES, roleNote } from './help.ts'
+import { EXIT_CODES, roleNote } from './help.ts'
+import { aboutOption } from './help-layout.ts'
 import { globalOptions } from './options.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */

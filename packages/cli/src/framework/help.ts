@@ -2,9 +2,10 @@
 import { EXIT } from '@hivemind/base'
 import { enableCommandOf, permissionText } from '@hivemind/catalogue'
 import { aboutWord, loadAll } from './catalogue.ts'
-import { type AnyCommand, type OptionRow, type OptionTable, usageOf } from './command.ts'
+import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
 import type { Found } from './command-lookup.ts'
 import type { CommandIo } from './context.ts'
+import { columns, optionRows, WIDTH, wrap } from './help-layout.ts'
 import { globalOptions } from './options.ts'
 import { allTeamCommands, type Location } from './roles/team-commands.ts'
 
@@ -24,47 +25,6 @@ export const EXIT_CODES: Readonly<Record<number, string>> = {
   [EXIT.configuration]: 'Agent: invalid configuration. Do not restart it.',
   [EXIT.fenced]: 'Agent: fenced, because it was removed or belongs to an old epoch. Do not restart it.',
   [EXIT.interrupted]: 'Interrupted by Ctrl-C.'
-}
-
-/** What an option does, with its choices unless the text names them. */
-export function aboutOption ({ about, choices = [], repeats }: OptionRow): string {
-  const listed = choices.every(choice => about.includes(choice)) ? '' : ` One of: ${choices.join(', ')}.`
-  return `${about}${listed}${repeats === undefined ? '' : ' May be repeated.'}`
-}
-
-/** `-o, --output FORM` and what it does, one row each. */
-export function optionRows (table: OptionTable): Array<readonly [flag: string, about: string]> {
-  return Object.entries(table).map(([name, row]) => {
-    const short = row.short === undefined ? '    ' : `-${row.short}, `
-    const value = row.kind === 'flag' ? '' : ` ${row.value ?? 'VALUE'}`
-    const byDefault = row.default === undefined ? '' : ` [default: ${row.default}]`
-    return [`${short}--${name}${value}`, aboutOption(row) + byDefault]
-  })
-}
-
-const WIDTH = 96
-
-/** Two columns: names and their descriptions. */
-export function columns (rows: ReadonlyArray<readonly [string, string]>): string {
-  const left = Math.min(26, Math.max(...rows.map(([name]) => name.length))) + 2
-  return rows.map(([name, about]) => {
-    const lines = wrap(about, WIDTH - left - 2)
-    const first = name.length > left - 2 ? `  ${name}\n  ${' '.repeat(left)}` : `  ${name.padEnd(left)}`
-    return `${first}${lines.join(`\n  ${' '.repeat(left)}`)}`
-  }).join('\n')
-}
-
-/** Break a text into lines of at most `width` characters. */
-export function wrap (text: string, width: number): string[] {
-  const lines: string[] = []
-  let line = ''
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line)
-      line = word
-    } else line = line === '' ? word : `${line} ${word}`
-  }
-  return [...lines, line]
 }
 
 /** Help of one command. */

@@ -1,5 +1,5 @@
 /** Help of `hivemind-lite`. */
-import { columns, optionRows } from '../framework/help.ts'
+import { columns, optionRows } from '../framework/help-layout.ts'
 import { LITE_COMMANDS, liteOptions } from './commands.ts'
 
 export const liteHelp = (): string => [

@@ -1,5 +1,7 @@
 /** Clients that send requests to the balancers at a given rate, whether earlier ones are answered or not. */
-import { Agent, request } from 'node:http'
+
+// An import of node:http would load its WebSocket client at the start of every command, which takes 20 ms.
+const { Agent, request } = process.getBuiltinModule('node:http')
 
 export interface RequestFigures {
   readonly sent: number
