@@ -7,8 +7,8 @@ import { runProgram } from './program.js'
 const PACKAGES = `
   ansible-core btrfs-progs busybox-static conmon curl debootstrap dnsmasq-base e2fsprogs faketime fish genisoimage iproute2
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
-  openssh-client openssh-server openssl pebble prometheus qemu-system-x86 qemu-utils runc strace systemd-container
-  unbound xfsprogs zsh
+  openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
+  systemd-container unbound xfsprogs zsh
 `.trim().split(/\s+/)
 
 /** Guests boot any kernel in /boot. Containers have none. */

@@ -15,7 +15,8 @@ const time = z.iso.datetime()
 
 /** What users set on a route. */
 export const routeSettings = {
-  to: z.array(line).min(1).max(64).describe('Where requests go: service:NAME, a URL, or files:/DIR.'),
+  to: z.array(line).min(1).max(64)
+    .describe('Where requests go: service:NAME, a URL, unix:/SOCKET, redirect:URL, or files:/DIR.'),
   sticky: z.enum(['none', 'cookie', 'address'])
     .describe('Send requests of a client to the same instance, by a cookie or by address.').default('none'),
   slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
@@ -38,7 +39,21 @@ export const routeSettings = {
     .describe('With a certificate, send clients to HTTPS, or serve HTTP as well; off to order none.')
     .default('redirect'),
   tls: z.string().max(253).describe('Encrypt to instances of a service that have a certificate for this name, or ' +
-    '"unchecked" for any certificate; "" for no encryption.').default('')
+    '"unchecked" for any certificate; "" for no encryption.').default(''),
+  // Later fields have no default: the log would add it to every route, and a balancer of 0.1.1 would serve none.
+  protocol: z.enum(['http', 'grpc']).optional().describe('What the instances speak; by default http.'),
+  allow: z.array(z.string().max(64)).max(256).optional()
+    .describe('Only clients from these addresses or networks, such as 10.0.0.0/8; "" for all.'),
+  auth: z.string().max(63).optional()
+    .describe('Ask for a password: the name of a secret with lines of htpasswd, such as nginx.staff; "" for none.'),
+  hsts: z.string().max(80).optional()
+    .describe('Tell browsers to use only HTTPS for a time, such as 365d or "365d includeSubDomains"; "" for not.'),
+  requestHeaders: z.array(line).max(32).optional()
+    .describe('Header that instances get, as "NAME: VALUE"; without a value it is removed.'),
+  responseHeaders: z.array(line).max(32).optional()
+    .describe('Header that clients get, as "NAME: VALUE"; without a value it is removed.'),
+  spread: z.boolean().optional()
+    .describe('Close a few websockets at a time at instances that have too many, so that their clients move.')
 }
 
 export const ROUTE = defineKind('route', {

@@ -5,13 +5,20 @@ import { ADDRESS,
   CERTIFICATE, CONNECTIONS, defineKind, type Kind, logSchemas, MACHINE, PACKAGE, POOL, pickFields, publishFacts, ROUTE,
   readDefinition, readFacts, readRows, USER, WAITS, withoutDefaults} from '../src/index.ts'
 
-t.test('the schemas for the log are equal to those of release 0.1.1', async t => {
-  const released: unknown = JSON.parse(readFileSync(new URL('kinds-0.1.1.json', import.meta.url), 'utf8'))
+t.test('the schemas for the log are those of release 0.1.1, with optional fields that have no default', async t => {
+  const released: Record<string, { properties: object }> =
+    JSON.parse(readFileSync(new URL('kinds-0.1.1.json', import.meta.url), 'utf8'))
   const clouds = ['digitalocean', 'hetzner', 'vultr']
   const provider = z.enum([...clouds, 'local'])
   const narrowed = [POOL, MACHINE].map(({ name, schema }): Kind => defineKind(name, { ...schema.shape, provider }))
   const address = defineKind(ADDRESS.name, { ...ADDRESS.schema.shape, provider: z.enum(['', ...clouds]).default('') })
-  t.strictSame(logSchemas(CERTIFICATE, ROUTE, PACKAGE, USER, address, ...narrowed), released)
+  const kinds = [CERTIFICATE, ROUTE, PACKAGE, USER, address, ...narrowed].map((kind): Kind => {
+    const [before, later] = [true, false].map(isOld => Object.entries(kind.schema.shape)
+      .filter(([name]) => name in (released[kind.name]?.properties ?? {}) === isOld))
+    t.strictSame(z.object(Object.fromEntries(later ?? [])).parse({}), {}, kind.name)
+    return { ...kind, schema: z.object(Object.fromEntries(before ?? [])) }
+  })
+  t.strictSame(logSchemas(...kinds), released)
 })
 
 t.test('a reader gets defaults, and skips other kinds, invalid rows and fields of later releases', async t => {

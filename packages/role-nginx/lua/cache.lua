@@ -46,7 +46,7 @@ end
 function M.choose_name(route, id, ignores_cookies)
   local var = ngx.var
   local purge = last_purge(route, var.hive_path)
-  local name = table.concat({ id, purge, var.scheme, var.host .. var.hive_port, var.request_uri }, ' ')
+  local name = table.concat({ id, purge, var.hive_scheme, var.host .. var.hive_port, var.request_uri }, ' ')
   var.hive_cache_name = name
   if is_anonymous(ignores_cookies) then var.hive_requester = 'anybody' end
   if personal:get(ngx.md5_bin(name)) then var.hive_cache_bypass = 'personal' end

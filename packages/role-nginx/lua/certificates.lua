@@ -118,7 +118,7 @@ function M.secure_origin(port)
     local token, account = uri:sub(#CHALLENGES + 1), find('account|', host)
     if account and token:match('^[%w_-]+$') then ngx.var.hive_challenge = token .. '.' .. account end
   end
-  if ngx.var.scheme == 'https' then return '' end
+  if ngx.var.scheme == 'https' or ngx.var.hive_scheme == 'https' then return '' end
   local id, expires = find('id|', host)
   return id and (expires or 0) > ngx.time() and 'https://' .. host .. port or ''
 end

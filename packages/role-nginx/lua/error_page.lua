@@ -14,7 +14,8 @@ local TEXTS = {
   [500] = 'The server could not handle the request.',
   [502] = 'The server behind this address did not answer correctly.',
   [503] = 'No server is available for this address at the moment.',
-  [504] = 'The server behind this address did not answer in time.'
+  [504] = 'The server behind this address did not answer in time.',
+  [508] = 'The request has come back to a balancer that it has passed before.'
 }
 
 local ESCAPED = { ['&'] = '&amp;', ['<'] = '&lt;', ['>'] = '&gt;' }
@@ -33,7 +34,7 @@ end
 
 --- Called for each error that nginx did not get from an instance.
 function M.answer()
-  if ngx.status == 502 and proxy.was_unavailable() then ngx.status = 503 end
+  if ngx.status == 502 then ngx.status = proxy.status_without_instance() or 502 end
   if ngx.status ~= 500 then ngx.header['Retry-After'] = RETRY_SECONDS end
   answer(TEXTS[ngx.status])
 end
@@ -43,6 +44,13 @@ function M.limited(seconds)
   ngx.status = 429
   ngx.header['Retry-After'] = seconds
   answer(TEXTS[429])
+  return ngx.exit(ngx.HTTP_OK)
+end
+
+--- Ends a request that has been here before.
+function M.looped()
+  ngx.status = 508
+  answer(TEXTS[508])
   return ngx.exit(ngx.HTTP_OK)
 end
 

@@ -33,7 +33,7 @@ end
 
 --- The instance that a client must get; nil when any will do.
 function M.instance(request, instances)
-  local sticky = ngx.var.hive_sticky
+  local sticky = request.plan.sticky
   if sticky == 'address' then return by_address(request, instances) end
   if sticky == 'cookie' then return by_cookie(request, instances) end
 end

@@ -1,13 +1,16 @@
 --- The open requests of each instance, in memory that all workers share.
 --
--- Keys of an instance are its id for the number of open requests, and its id with `|work` for the milliseconds that
--- they are expected to take, `|ended` for how many have ended, and `|slots` for how many it handles at once.
+-- Keys of an instance are its id for its load, and its id with `|ended` for how many requests have ended, and with
+-- `|slots` for how many it handles at once. A load is one number, so that it is changed and read in one step: the open
+-- requests, plus `WORK` times the milliseconds that they are expected to take.
 -- Each worker also keeps its part in `shares`, by its pid, so that others can take it off when it has been killed.
 
 local M = {}
 
-local shared = ngx.shared.hive_open
-local shares = ngx.shared.hive_shares
+local shared = ngx.shared.hive_loads
+local shares = ngx.shared.hive_load_shares
+
+local WORK = 2 ^ 20
 
 --- How far one answer moves the number of slots.
 local STEP = 0.05
@@ -19,37 +22,39 @@ local CLEANING_SECONDS = 10
 --- The worker that cleans now may have missed one that was killed a moment ago.
 local AGAIN_SECONDS = 0.5
 
---- Numbers of this worker by instance: { open, work }.
-local own = {}
+--- The keys of instances that this worker has used lately, by id.
+local keys = {}
 
-local function add(id, open, work)
-  local share = own[id] or { open = 0, work = 0 }
-  share.open, share.work = share.open + open, share.work + work
-  local key = ngx.worker.pid() .. '|' .. id
-  if share.open > 0 then shares:set(key, share.work, 0, share.open) else shares:delete(key) end
-  own[id] = share.open > 0 and share or nil
-  shared:incr(id .. '|work', work, 0)
-  return shared:incr(id, open, 0)
+local function keys_of(id)
+  local known = keys[id]
+  if known then return known end
+  known = { share = ngx.worker.pid() .. '|' .. id, ended = id .. '|ended', slots = id .. '|slots' }
+  keys[id] = known
+  return known
 end
 
 --- How many requests an instance handles at once, as far as they have shown.
 function M.slots(id)
-  return math.floor((shared:get(id .. '|slots') or 1) + 0.5)
+  return math.floor((shared:get(keys_of(id).slots) or 1) + 0.5)
+end
+
+--- @return the open requests, and the milliseconds that they are expected to take
+function M.load(id)
+  local load = math.max(0, shared:get(id) or 0)
+  return load % WORK, math.floor(load / WORK)
 end
 
 function M.open(id)
-  return shared:get(id) or 0
-end
-
-function M.work(id)
-  return shared:get(id .. '|work') or 0
+  return (M.load(id))
 end
 
 --- Adds a request. @param work whole milliseconds, as sums of fractions would drift @return what `remove` needs
 function M.add(id, work)
+  local key, load = keys_of(id), 1 + work * WORK
   -- In this order: if another request ends in between, the instance seems to have fewer slots, not more.
-  local ended = shared:get(id .. '|ended') or 0
-  return { work = work, ended = ended, ahead = add(id, 1, work) - 1 }
+  local ended = shared:get(key.ended) or 0
+  shares:incr(key.share, load, 0)
+  return { load = load, ended = ended, ahead = shared:incr(id, load, 0) % WORK - 1 }
 end
 
 --- Removes a request that has been answered, or has failed.
@@ -57,13 +62,24 @@ end
 -- An instance with one slot answers in the order of requests. So if some that came before this one are still open, it
 -- has a slot for each of them, and one for this.
 function M.remove(id, entry, answered)
-  add(id, -1, -entry.work)
-  local ended = shared:incr(id .. '|ended', 1, 0) - 1
-  if not answered then return end
-  local slots = shared:get(id .. '|slots') or 1
+  local key = keys_of(id)
+  shares:incr(key.share, -entry.load)
+  shared:incr(id, -entry.load)
+  local ended = shared:incr(key.ended, 1, 0) - 1
+  if not answered or entry.ahead == 0 then return end
+  local slots = shared:get(key.slots) or 1
   if entry.ahead + 1 <= slots then return end
   local seen = entry.ahead - (ended - entry.ended) + 1
-  shared:set(id .. '|slots', math.max(1, slots + STEP * ((seen > slots and 1 or 0) - PART_SEEN / (slots + 1))))
+  shared:set(key.slots, math.max(1, slots + STEP * ((seen > slots and 1 or 0) - PART_SEEN / (slots + 1))))
+end
+
+local function forget_idle()
+  for id, key in pairs(keys) do
+    if (shares:get(key.share) or 0) == 0 then
+      shares:delete(key.share)
+      keys[id] = nil
+    end
+  end
 end
 
 --- By its title.
@@ -84,10 +100,8 @@ function take_off_gone()
     local pid, id = key:match('^(%d+)|(.*)$')
     if pid and running[pid] == nil then running[pid] = is_worker(pid) end
     if pid and not running[pid] then
-      local work, open = shares:get(key)
+      shared:incr(id, -(shares:get(key) or 0))
       shares:delete(key)
-      shared:incr(id, -(open or 0), 0)
-      shared:incr(id .. '|work', -(work or 0), 0)
     end
   end
   shares:delete('cleaning')
@@ -97,6 +111,7 @@ end
 function M.start_worker()
   take_off_gone()
   ngx.timer.every(CLEANING_SECONDS, take_off_gone)
+  ngx.timer.every(CLEANING_SECONDS, forget_idle)
 end
 
 return M

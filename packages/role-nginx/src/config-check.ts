@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { type ConfigCheck, portProblem } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
 import { CERTIFICATES, MODULES, NGINX } from './nginx/files.ts'
+import { httpsPortOf } from './tls/listener.ts'
 
 /** Debian's packages without which nginx does not start, with a file of each. */
 const REQUIRED = {
@@ -14,9 +15,16 @@ export const systemPackages = { ...REQUIRED, openssl: 'openssl', 'ca-certificate
 export async function checkConfig (
   config: Config, { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
+  if (config.proxyProtocol && config.trustedProxies.length === 0)
+    return '"proxyProtocol" needs "trustedProxies": the addresses of the proxies that may name a client'
+  if (config.grpcPort === portOf(config) || config.grpcPort === httpsPortOf(config))
+    return '"grpcPort" must differ from "port" and "httpsPort"'
   if (!runsHere) return null
   const missing = Object.values(REQUIRED).find(path => !existsSync(path))
   if (missing !== undefined) return `${missing} is missing`
   const isOurs = present !== null && portOf(present) === portOf(config)
-  return await portProblem(portOf(config), addressOf(config, self.name), isOurs)
+  const { grpcPort } = config
+  const address = addressOf(config, self.name)
+  return await portProblem(portOf(config), address, isOurs) ??
+    (grpcPort === undefined ? null : await portProblem(grpcPort, address, present?.grpcPort === grpcPort))
 }

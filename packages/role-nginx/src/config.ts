@@ -1,8 +1,10 @@
 /** Settings of the role. */
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
+import { isNetwork } from './routes/access.ts'
 
 const address = z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address')
+const network = z.string().refine(isNetwork, 'expected an address, or a network such as 10.0.0.0/8')
 const directory = z.string().regex(/^(\/[A-Za-z0-9._~@+ -]+)+$/, 'expected a path such as /srv')
 
 export const config = z.strictObject({
@@ -11,11 +13,19 @@ export const config = z.strictObject({
   httpsPort: z.int().min(1).max(65_535).optional()
     .describe('Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 ' +
       'otherwise.'),
+  grpcPort: z.int().min(1).max(65_535).optional()
+    .describe('Port for gRPC without encryption; by default gRPC needs HTTPS.'),
   address: z.union([address, z.record(z.string(), address)]).optional()
     .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
       'of a node.'),
   directories: z.array(directory).max(32).default(['/srv', '/var/www'])
     .describe('Directories from which routes may serve files.'),
+  sockets: z.array(directory).max(32).default([])
+    .describe('Unix sockets, or directories of them, to which routes may send requests.'),
+  trustedProxies: z.array(network).max(256).default([])
+    .describe('Addresses or networks of proxies in front, whose word on the client and on HTTPS counts.'),
+  proxyProtocol: z.boolean().default(false)
+    .describe('Whether every connection begins with the PROXY protocol, by which trusted proxies name the client.'),
   accessLogMiB: z.int().min(1).max(102_400).default(100)
     .describe('A larger access log is renamed to `access.log.1`.'),
   cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Largest size of the cache on each node.'),

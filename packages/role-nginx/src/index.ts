@@ -24,8 +24,9 @@ import { ADMITTED, reportAdmitted } from './limits/shared-limits.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
+import { pathProblem } from './routes/local-paths.ts'
 import { readRoute } from './routes/route.ts'
-import { directoryProblem, selectView } from './view.ts'
+import { selectView } from './view.ts'
 
 /** It must keep its path: the agent restarts a program whose command has changed. */
 const LAUNCHER = fileURLToPath(
@@ -55,10 +56,10 @@ export const role = defineRole({
   checkConfig,
   systemPackages,
   select: selectView,
-  checkResource (row, _view, { directories }) {
+  checkResource (row, _view, config) {
     if (row.kind !== ROUTE.name) return null
     const route = readRoute(row)
-    return typeof route === 'string' ? route : directoryProblem(route, directories)
+    return typeof route === 'string' ? route : pathProblem(route, config)
   },
   processes: {
     [PROGRAM]: {

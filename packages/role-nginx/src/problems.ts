@@ -2,6 +2,7 @@
 import type { Problem } from '@hivemind/role'
 import type { Errors } from './monitoring/error-window.ts'
 import type { Route } from './routes/route.ts'
+import { isProxied } from './routes/target.ts'
 import type { Instance, InvalidRoute } from './view.ts'
 
 /** A route that nginx serves. */
@@ -12,6 +13,8 @@ export interface RouteSituation {
   /** Why instances have not passed its test; empty if all have. */
   readonly untested: string
   readonly errors: Errors | null
+  /** Those that have failed again after they were ejected, with the last status. */
+  readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
 }
 
 export interface Situation {
@@ -20,15 +23,20 @@ export interface Situation {
   /** Why HTTPS does not work, and why private buckets do not; empty if they do. */
   readonly https: string
   readonly buckets: string
+  /** Why secrets with users cannot be read, by their names. */
+  readonly auth: ReadonlyMap<string, string>
   /** Balancers that have reported more requests of a client than any limit admits. */
   readonly exaggerating: readonly string[]
 }
 
 /** Fewer errors, or a smaller part of the requests, are everyday life. */
 const ERRORS_MIN = 3
+const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
 
-export const proxyProblems = ({ routes, invalid, https, buckets, exaggerating }: Situation): readonly Problem[] => [
+export const proxyProblems = (
+  { routes, invalid, https, buckets, auth, exaggerating }: Situation
+): readonly Problem[] => [
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(({ name, reason }): Problem => ({
     type: 'route-refused', object: `route/${name}`, severity: 'critical', cause: `the route is left out: ${reason}`,
@@ -36,6 +44,10 @@ export const proxyProblems = ({ routes, invalid, https, buckets, exaggerating }:
   })),
   ...ofRole('https-fails', https, 'Check the setting "httpsPort", and the certificates: hivemind certificate list'),
   ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys'),
+  ...[...auth].map(([name, cause]): Problem => ({
+    type: 'auth-secret', object: `secret/${name}`, severity: 'critical', cause,
+    remedy: `Set the users: hivemind secret set ${name} --roles nginx --file FILE`
+  })),
   ...exaggerating.map((node): Problem => ({
     type: 'false-report', object: `node/${node}`, severity: 'warning',
     cause: `node ${node} reports more requests of a client than any rate limit admits`,
@@ -50,7 +62,7 @@ const ofRole = (type: string, cause: string, remedy: string): readonly Problem[]
 export function routeProblem (situation: RouteSituation): Problem | null {
   const { route } = situation
   const found = route.maintenance !== '' ? null
-    : outage(situation) ?? serverErrors(situation) ?? failedTests(situation)
+    : outage(situation) ?? serverErrors(situation) ?? ejections(situation) ?? failedTests(situation)
   return found === null ? null : { ...found, object: `route/${route.name}` }
 }
 
@@ -60,7 +72,7 @@ type Finding = Omit<Problem, 'object'> | null
 export const outage = (situation: RouteSituation): Finding => noInstance(situation) ?? refusedConnections(situation)
 
 function noInstance ({ route: { name, targets: [target], to }, instances, untested }: RouteSituation): Finding {
-  if (instances.length > 0 || target === undefined || target.type === 'files') return null
+  if (instances.length > 0 || target === undefined || !isProxied(target)) return null
   const isService = target.type === 'service'
   const why = isService ? `no reachable node has a service ${target.service} that passes its check`
     : `no address is known for ${to.join(', ')}`
@@ -97,7 +109,20 @@ function serverErrors ({ errors: counted }: RouteSituation): Finding {
   return {
     type: 'server-errors', severity: isMost ? 'critical' : 'warning',
     cause: `${isMost ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,
-    remedy: 'See the log of the application, and that of nginx: hivemind role logs nginx'
+    remedy: status === LOOP_DETECTED
+      ? 'The route leads back into a balancer that the request has passed. Give it the application as its target.'
+      : 'See the log of the application, and that of nginx: hivemind role logs nginx'
+  }
+}
+
+function ejections ({ ejected: [first, ...others] }: RouteSituation): Finding {
+  if (first === undefined) return null
+  const more = others.length === 0 ? '' : `; ${others.length} more instances are ejected too`
+  return {
+    type: 'instance-ejected', severity: 'warning',
+    cause: `instance ${first.id} on ${first.node} is ejected: it fails far more than the others, last with status ` +
+      `${first.status}${more}`,
+    remedy: `See the log of the application on ${first.node}. It gets requests again when it answers a probe.`
   }
 }
 

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { publishFacts, ROUTE, ROUTES } from '@hivemind/contracts'
 import type { Metric, Problem } from '@hivemind/role'
+import { writeUserFiles } from './auth/user-files.ts'
 import { InstanceTests } from './baselines/instance-tests.ts'
 import { WaitReporter } from './baselines/wait-reporter.ts'
 import { BucketKeySender } from './buckets/bucket-keys.ts'
@@ -53,6 +54,7 @@ export class WebProxy {
   readonly admitted = new AdmittedElsewhere()
   readonly #monitor = new RouteMonitor()
   #bucketProblem = ''
+  #authProblems: ReadonlyMap<string, string> = new Map()
   #hasStarted = false
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
@@ -70,6 +72,7 @@ export class WebProxy {
     }
     await this.send(context)
     this.#test(context)
+    this.#authProblems = await writeUserFiles(context)
     const tls = await this.#https.prepare(context, settings.listen)
     const lookups = this.#servers.refresh(view, false).then(async () => await this.send(context))
     const timer = setInterval(() => void this.send(context).catch(() => {}), SEND_MS)
@@ -115,7 +118,7 @@ export class WebProxy {
       routes: this.#servedRoutes(view)
         .map(route => this.#monitor.situationOf(route, pools, this.tests.problemOf(route, candidates))),
       invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
-      exaggerating: this.admitted.exaggerating
+      auth: this.#authProblems, exaggerating: this.admitted.exaggerating
     }
   }
 

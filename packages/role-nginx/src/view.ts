@@ -10,6 +10,7 @@ import {
   type ServiceInstance
 } from '@hivemind/role'
 import type { Config } from './config.ts'
+import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, matchText } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
@@ -47,7 +48,7 @@ export interface View extends Certificates {
   /** By host and path. */
   readonly routes: readonly Route[]
   readonly invalid: readonly InvalidRoute[]
-  /** Instances of services. */
+  /** Instances of services, and unix sockets. */
   readonly services: Pools
   /** Instances on machines that are being drained: they only finish their requests. */
   readonly draining: Pools
@@ -65,8 +66,8 @@ export interface View extends Certificates {
 
 export type ProxyContext = Context<Config, View>
 
-export function selectView (state: RoleState, { directories }: Pick<Config, 'directories'>): View {
-  const { routes, invalid, unclaimed } = selectRoutes(state, directories)
+export function selectView (state: RoleState, config: LocalPaths): View {
+  const { routes, invalid, unclaimed } = selectRoutes(state, config)
   const running = instancesByService(state)
   const leaving = leavingNodes(state)
   const services: Record<string, readonly Instance[]> = {}
@@ -79,7 +80,8 @@ export function selectView (state: RoleState, { directories }: Pick<Config, 'dir
       const instances = running.get(first.service)?.filter(usesTcp).map(instanceOf) ?? []
       services[poolOf(proxied)] = instances.filter(({ node }) => !leaving.has(node))
       draining[poolOf(proxied)] = instances.filter(({ node }) => leaving.has(node))
-    } else if (first !== undefined) servers[poolOf(proxied)] = proxied.flatMap(serverOf)
+    } else if (first?.type === 'socket') services[poolOf(proxied)] = [socketAt(first.path, state.self.name)]
+    else if (first !== undefined) servers[poolOf(proxied)] = proxied.flatMap(serverOf)
   }
   return {
     routes, invalid, services, servers, draining, scaled: scaledServices(state),
@@ -107,12 +109,15 @@ export function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools):
 
 const usesTcp = ({ protocol }: ServiceInstance): boolean => protocol === 'tcp'
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
-  target.type === 'service' ? [] : [{ host: target.host, port: target.port }]
+  'host' in target ? [{ host: target.host, port: target.port }] : []
 
 export function instanceAt (host: string, port: number, node: string): Instance {
   const address = hostText(host)
   return { id: `${address}:${port}`, address, port, node }
 }
+
+export const socketAt = (path: string, node: string): Instance =>
+  ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
 
 const instanceOf = ({ addresses, port, node }: ServiceInstance): Instance =>
   instanceAt(addresses.find(one => ipFamily(one) === 4) ?? addresses[0] ?? '', port, node)
@@ -136,14 +141,14 @@ function readRow (row: Row): Route | string {
 interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'unclaimed'> {}
 
 /** Of several routes for the same requests, the one that holds their unique key is used. */
-function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, directories: readonly string[]): SelectedRoutes {
+function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: LocalPaths): SelectedRoutes {
   const invalid: InvalidRoute[] = []
   const unclaimed: string[] = []
   const routes = new Map<string, Route>()
   for (const row of resources.filter(({ kind }) => kind === ROUTE.name).sort(byKeyAndName)) {
     const shown = { id: row.id, name: row.name, ...definitionText(row.definition) }
     const route = readRow(row)
-    const problem = typeof route === 'string' ? route : directoryProblem(route, directories)
+    const problem = typeof route === 'string' ? route : pathProblem(route, config)
     if (typeof route === 'string' || problem !== null) {
       invalid.push({ ...shown, reason: problem ?? '' })
       continue
@@ -165,14 +170,4 @@ type Row = RoleState['resources'][number]
 function byKeyAndName (one: Row, other: Row): number {
   const hasKey = ({ keys }: Row): number => keys.some(key => key.startsWith(KEY_PREFIX)) ? 0 : 1
   return hasKey(one) - hasKey(other) || (one.name < other.name ? -1 : 1)
-}
-
-/** Why a route must not serve its directory, by the settings of the role; null when it may. */
-export function directoryProblem ({ targets }: Pick<Route, 'targets'>, directories: readonly string[]): string | null {
-  const [target] = targets
-  if (target?.type !== 'files') return null
-  const { directory } = target
-  if (directories.some(one => directory === one || directory.startsWith(`${one}/`))) return null
-  const allowed = directories.join(', ') || 'none'
-  return `files of ${directory} are not served: the setting "directories" of the role has ${allowed}`
 }

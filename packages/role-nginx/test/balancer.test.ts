@@ -1,44 +1,7 @@
 /** How the balancer chooses: simulated requests in the Lua of nginx, with its shared memory and without waiting. */
-import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { MODULES, NGINX } from '../src/nginx/files.ts'
+import { runLua } from './lua.ts'
 import { skip } from './nginx.ts'
-
-const pathOf = (folder: string): string => `${fileURLToPath(new URL(`${folder}/`, import.meta.url))}?.lua`
-
-/** Runs Lua when nginx reads its configuration. @returns what the code returns */
-function runLua (code: string): unknown {
-  const directory = mkdtempSync(join(tmpdir(), 'hm-lua-'))
-  try {
-    writeFileSync(join(directory, 'nginx.conf'), `load_module ${MODULES}/ndk_http_module.so;
-load_module ${MODULES}/ngx_http_lua_module.so;
-pid nginx.pid; daemon off; master_process off;
-events {}
-http {
-  access_log off;
-  lua_package_path "${pathOf('../lua')};${pathOf('.')};;";
-  lua_shared_dict hive_open 1m;
-  lua_shared_dict hive_shares 1m;
-  lua_shared_dict hive_times 1m;
-  init_by_lua_block {
-    local function run() ${code} end
-    io.stdout:write(require('cjson').encode(run()))
-    io.stdout:flush()
-    os.exit(0)
-  }
-}
-`)
-    const { stdout, stderr } = spawnSync(NGINX, ['-p', '.', '-c', 'nginx.conf', '-e', 'stderr'], {
-      cwd: directory, encoding: 'utf8'
-    })
-    if (stdout === '') throw new Error(stderr)
-    return JSON.parse(stdout)
-  } finally { rmSync(directory, { recursive: true, force: true }) }
-}
 
 interface Ratios { readonly p50: number, readonly p99: number }
 
@@ -60,9 +23,9 @@ const PRELUDE = `
   local function answer(route, id, ms, handling)
     local request, instance = { route = route, tried = {} }, { id = id }
     balancer.started(request, instance)
-    balancer.ended(request, instance, { status = 200, ms = ms, handling = handling })
+    balancer.ended(request, instance, ms, handling)
   end
-  local function cost(route, id) return balancer.cost({ route = route }, { id = id }) end`
+  local function cost(route, id) return (balancer.cost({ route = route }, { id = id })) end`
 
 t.test('an instance without answers is expected to be like the others', { skip }, async t => {
   t.same(runLua(`${PRELUDE}
@@ -82,7 +45,7 @@ t.test('a slow request keeps others away from its instance if that handles one a
     answer('slow', 'a', 500)
     answer('fast', 'a', 10)
     balancer.started({ route = 'slow' }, { id = 'a' })
-    local function cost(slots) return balancer.cost({ route = 'fast', slots = slots }, { id = 'a' }) end
+    local function cost(slots) return (balancer.cost({ route = 'fast', slots = slots }, { id = 'a' })) end
     return { cost(1), cost(8) }`) as readonly [number, number]
   t.ok(one > 500, `${one}`)
   t.ok(eight < 20, `${eight}`)

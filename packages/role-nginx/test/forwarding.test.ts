@@ -13,6 +13,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
   await nginx.start([
     route('shop.test', '/', 'service:web'), route('admin.test', '/', 'service:web', { directives: ['deny all'] }),
     route('cached.test', '/', 'service:web', { cache: '10m', rate: '1000/s', directives: ['proxy_set_header A b'] }),
+    route('user.test', '/', 'service:web', { requestHeaders: ['X-User: ann'] }),
     route('cdn.test', '/', 'service:web', { directives: behindProxy }), route('*', '/', 'service:web')
   ])
   await nginx.putInstances({ 'service:web': [instance] })
@@ -36,7 +37,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
     const names = [
       'Forwarded', 'X-Forwarded-For', 'X-Forwarded-Host', 'X-Forwarded-Proto', 'X-Forwarded-Port', 'X-FORWARDED-User',
       'X-Real-IP', 'X-Original-URL', 'X-Rewrite-URL', 'X-Host', 'True-Client-IP', 'CF-Connecting-IP', 'Client-IP',
-      'X_Forwarded_For', 'Proxy'
+      'X_Forwarded_For', 'X_Real_IP', 'X-Forwarded_Proto', 'X_Request_Id', 'Proxy'
     ]
     const madeUp = { ...Object.fromEntries(names.map(name => [name, ['made-up', 'made-up']])), 'X-Api-Key': 'kept' }
     for (const host of ['shop.test', 'cached.test']) {
@@ -44,6 +45,14 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
       t.same(Object.keys(headers).filter(name => headers[name]?.includes('made-up')), [], host)
       t.match(headers, { 'x-forwarded-for': 'unix:', 'x-forwarded-proto': 'http', 'x-api-key': 'kept' })
     }
+  })
+
+  await t.test('a header with an underscore arrives, unless an application could take it for another one', async t => {
+    const headers = await seen('user.test', '/', { api_key: 'kept', X_User: 'root', 'X-Team': 'a', X_Team: 'b' })
+    t.same(
+      [headers['api_key'], headers['x-user'], headers['x_user'], headers['x_team']],
+      ['kept', 'ann', undefined, undefined]
+    )
   })
 
   await t.test('a route behind another proxy can pass them on', async t => {

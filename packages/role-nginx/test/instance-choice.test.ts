@@ -8,6 +8,7 @@ t.teardown(async () => await nginx.stop())
 t.test('requests reach an instance that answers', { skip }, async t => {
   await nginx.start([
     route('busy.test', '/', 'service:busy'), route('closed.test', '/', 'service:closed'),
+    route('posts.test', '/', 'service:busy'),
     route('idle.test', '/', 'service:idle'), route('sticky.test', '/', 'service:sticky', { sticky: 'address' }),
     route('page.test', '/', 'service:broken', { directives: ['error_page 502 /page', 'error_page 404 /none'] }),
     route('page.test', '/page', 'service:good'),
@@ -22,7 +23,7 @@ t.test('requests reach an instance that answers', { skip }, async t => {
     await nginx.putInstances({ 'service:busy': [busy, good] })
     for (let at = 0; at < 10; at++) t.equal(await status('busy.test'), 200)
     const posts = new Set<number>()
-    for (let at = 0; at < 20; at++) posts.add(await status('busy.test', 'POST'))
+    for (let at = 0; at < 30; at++) posts.add(await status('posts.test', 'POST'))
     t.same([...posts].sort(), [200, 503])
   })
 

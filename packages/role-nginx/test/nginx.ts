@@ -31,6 +31,9 @@ export class Nginx {
   #output = ''
   readonly #servers: Server[] = []
   #updates = 0
+  readonly #settings: Partial<Settings>
+
+  constructor (settings: Partial<Settings> = {}) { this.#settings = settings }
 
   /**
    * @param more - other directives for HTTP
@@ -38,18 +41,33 @@ export class Nginx {
    * @throws with what nginx says, when it does not start
    */
   async start (routes: readonly Route[], more = '', tls: Settings['tls'] = null): Promise<void> {
-    process.chdir(this.directory)
-    const settings = prepareDirectory(config.parse({}), 'test')
-    const { text, generation } = renderConfig(routes, { ...settings, listen: ['unix:web.sock'], tls })
-    writeFileSync(join(this.directory, FILES.config), text.replace(/}\n$/, `${more}}\n`))
+    const generation = this.#write(routes, more, tls)
     const words = ['-p', '.', '-c', FILES.config, '-e', 'stderr', '-g', 'daemon off;']
     const child = spawn(NGINX, words, { cwd: this.directory })
     this.#child = child
     child.stderr.on('data', part => { this.#output += String(part) })
+    await this.#loaded(generation)
+  }
+
+  async reload (routes: readonly Route[]): Promise<void> {
+    const generation = this.#write(routes, '', null)
+    this.#child?.kill('SIGHUP')
+    await this.#loaded(generation)
+  }
+
+  #write (routes: readonly Route[], more: string, tls: Settings['tls']): string {
+    process.chdir(this.directory)
+    const settings = { ...prepareDirectory(config.parse({}), 'test'), listen: ['unix:web.sock'], tls: tls ?? null }
+    const { text, generation } = renderConfig(routes, { ...settings, ...this.#settings })
+    writeFileSync(join(this.directory, FILES.config), text.replace(/}\n$/, `${more}}\n`))
+    return generation
+  }
+
+  async #loaded (generation: string): Promise<void> {
     const loaded = async (): Promise<string> =>
       await this.ask('', '/generation', { socket: FILES.control }).then(({ text }) => text, () => '')
     while (await loaded() !== generation) {
-      if (child.exitCode !== null) throw new Error(this.#output)
+      if (this.#child?.exitCode !== null) throw new Error(this.#output)
       await delay(20)
     }
   }
@@ -60,7 +78,8 @@ export class Nginx {
   } = {}): Promise<Answer> {
     return await new Promise((resolve, reject) => {
       const socketPath = join(this.directory, socket)
-      request({ socketPath, path, method, headers: { host, ...headers }, agent: false }, answer => {
+      const options = { socketPath, path, method, headers: { host, ...headers }, agent: false, maxHeaderSize: 65_536 }
+      request(options, answer => {
         let text = ''
         answer.setEncoding('utf8').on('data', part => { text += part }).on('error', reject)
           .on('end', () => resolve({ status: answer.statusCode ?? 0, text, headers: answer.headers }))
@@ -77,11 +96,14 @@ export class Nginx {
   async serve (name: string, handler: RequestListener = (asked, answer) => {
     answer.end(`${name} ${asked.method} ${asked.url} ${asked.headers.host} ${asked.headers.cookie ?? ''}`.trim())
   }): Promise<Instance> {
-    const server = createServer(handler)
+    const server = createServer({ maxHeaderSize: 65_536 }, handler)
     this.#servers.push(server)
     await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
     return instanceAt('127.0.0.1', (server.address() as AddressInfo).port, name)
   }
+
+  /** The server of the last call of `serve`. */
+  get lastServer (): Server { return this.#servers.at(-1) as Server }
 
   /** @returns the status of the answer */
   async putInstances (pools: Pools, index = ++this.#updates): Promise<number> {

@@ -8,7 +8,8 @@ import { route } from './nginx.ts'
 
 const instance = (failure = '') => ({ ...instanceAt('10.0.0.5', 8_000, 'b'), failure })
 const WELL: RouteSituation = {
-  route: route('shop.test', '/', 'service:shop'), instances: [instance()], untested: '', errors: null
+  route: route('shop.test', '/', 'service:shop'), instances: [instance()], untested: '', errors: null,
+  ejected: []
 }
 const refused = instance('connect ECONNREFUSED 10.0.0.5:8000')
 const errors = (errors: number, requests: number) => ({ errors: { errors, requests, status: 502 } })
@@ -27,6 +28,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteSituation>, RegExp]> =
     /^critical connection-refused: .*127.0.0.1 only/
   ],
   ['one of two behind a firewall', { instances: [instance(), instance('no answer')] }, /^warning .*: no answer$/],
+  ['an ejected instance', { ejected: [{ ...instance(), status: 500 }] }, /^warning instance-ejected: .* on b .*500$/],
   ['two errors', errors(2, 2), /^$/],
   ['a small part of errors', errors(9, 100), /^$/],
   ['a tenth of errors', errors(10, 100), /^warning server-errors: .*502/],
@@ -41,10 +43,16 @@ for (const [what, over, expected] of CASES) {
 
 t.test('what is not about instances is a problem too', async t => {
   const invalid = [{ id: 'R1', name: 'shop', match: '', to: '', reason: 'invalid value "soon"' }]
-  t.match(proxyProblems({ routes: [], invalid, https: 'port 443 is in use', buckets: '', exaggerating: ['px'] }), [
-    { type: 'route-refused', object: 'route/shop', cause: /"soon"/ }, { type: 'https-fails', cause: /443/ },
-    { type: 'false-report', object: 'node/px' }
-  ])
+  const auth = new Map([['nginx.staff', 'line 2']])
+  t.match(
+    proxyProblems({ routes: [], invalid, https: 'port 443 is in use', buckets: '', auth, exaggerating: ['px'] }),
+    [
+      { type: 'route-refused', object: 'route/shop', cause: /"soon"/ },
+      { type: 'https-fails', cause: /443/ },
+      { type: 'auth-secret', object: 'secret/nginx.staff' },
+      { type: 'false-report', object: 'node/px' }
+    ]
+  )
 })
 
 t.test('the window has the latest 20 requests, or those of five minutes', async t => {

@@ -73,7 +73,7 @@ local function run(policy, requests, slots, name)
   for _, arrival in ipairs(requests) do
     while open[1] and open[1].done <= arrival.at do
       local ended = table.remove(open, 1)
-      policy.ended(ended, ended.instance, { status = 200, ms = ended.done - ended.at })
+      policy.ended(ended, ended.instance, ended.done - ended.at)
     end
     local request = { at = arrival.at, route = name .. arrival.route, tried = {} }
     request.instance = policy.pick(request, instances)

@@ -83,8 +83,8 @@ t.test('of several certificates for a name, a valid imported one counts, then th
 t.test('a host redirects as a whole, or by route', async t => {
   const tls = { listen: ['127.0.0.1:443'], port: 443 }
   t.equal(tlsHttpPart(null), '')
-  t.match(httpsLines([{ https: 'redirect' }], tls, false).server, /return 308/)
-  const mixed = httpsLines([{ https: 'redirect' }, { https: 'on' }], tls, false)
+  t.match(httpsLines([{ https: 'redirect' }], tls).server, /return 308/)
+  const mixed = httpsLines([{ https: 'redirect' }, { https: 'on' }], tls)
   t.notMatch(mixed.server, /return 308/)
   t.match([mixed.redirect({ https: 'redirect' }), mixed.redirect({ https: 'on' })], [/return 308/, ''])
 })

@@ -21,7 +21,7 @@ function stateWith (resources: readonly ResourceRow[], over: Partial<RoleState> 
   const feeds = ['a', 'b'].map(origin => ({ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts }))
   return { self: { id: 'a', name: 'a' }, members, resources, feeds, degraded: false, ...over }
 }
-const settings = { directories: ['/srv'] }
+const settings = { directories: ['/srv'], sockets: ['/run/shop', '/run/api.sock'] }
 
 t.test('instances of all nodes are selected, and nodes that are still unknown are named', async t => {
   const rows = [route('r', { host: 'x.test', to: ['service:api'] })]
@@ -65,6 +65,19 @@ t.test('files are only served from the directories of the settings', async t => 
     route(`r${at}`, { host: `${at}`, to: [`files:${directory}`] }))
   const { routes, invalid } = selectView(stateWith(rows), settings)
   t.same([routes.length, invalid.length], [1, 2])
+})
+
+t.test('only the unix sockets of the settings get requests', async t => {
+  const rows = ['/run/shop/web.sock', '/run/api.sock', '/run/api.sock2', '/run/docker.sock'].map((path, at) =>
+    route(`r${at}`, { host: `${at}`, to: [`unix:${path}`] }))
+  const { services, invalid } = selectView(stateWith(rows), settings)
+  t.same(
+    Object.values(services)
+      .flat()
+      .map(({ address }) => address),
+    ['unix:/run/shop/web.sock', 'unix:/run/api.sock']
+  )
+  t.match(invalid, [{ reason: /"sockets"/ }, { reason: /docker/ }])
 })
 
 t.test('instances of nodes that are not known yet stay as they were', async t => {

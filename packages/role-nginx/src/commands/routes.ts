@@ -1,15 +1,18 @@
 /** `hivemind route`: commands that read and change routes. */
+import { isDeepStrictEqual } from 'node:util'
 import { ROUTE } from '@hivemind/contracts'
 import { type AskContext, type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { readUsers } from '../auth/user-files.ts'
 import type { Config } from '../config.ts'
 import { routeProblem } from '../problems.ts'
 import type { WebProxy } from '../proxy.ts'
 import { splitDirectives } from '../routes/directive.ts'
 import { explainRequest, readStatistics } from '../routes/inspection.ts'
+import { pathProblem } from '../routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from '../routes/match.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
-import { directoryProblem, instancesOf, type ProxyContext, type View } from '../view.ts'
+import { instancesOf, type ProxyContext, type View } from '../view.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
 import { purgeAsks, purgeCommands } from './purge.ts'
@@ -20,6 +23,7 @@ const match = z.string().min(1).max(1_024).describe('Host and path, such as shop
 const options = z.strictObject({
   ...settings.omit({ to: true }).partial().shape,
   streaming: z.enum(['on', 'off']).optional().describe(settings.shape.streaming.description ?? ''),
+  spread: z.enum(['on', 'off']).optional().describe(settings.shape.spread.description ?? ''),
   directives: z.string().max(32_768).optional()
     .describe('Directives of nginx, separated by semicolons. They replace all that the route has; "" for none.')
 })
@@ -27,12 +31,23 @@ const to = settings.shape.to
 
 type RouteContext = AskContext<Config, View>
 
-function fieldsFrom ({ streaming, directives, ...rest }: z.output<typeof options>): ResourceRow['definition'] {
+type Definition = ResourceRow['definition']
+
+function fieldsFrom ({ streaming, spread, directives, ...rest }: z.output<typeof options>): Definition {
   return {
-    ...rest, ...streaming === undefined ? {} : { streaming: streaming === 'on' },
+    ...rest as Definition,
+    ...streaming === undefined ? {} : { streaming: streaming === 'on' },
+    ...spread === undefined ? {} : { spread: spread === 'on' },
     ...directives === undefined ? {} : { directives: splitDirectives(directives) }
   }
 }
+
+/** Fields without a default, as they are turned off. */
+const TURNED_OFF: Definition = {
+  protocol: 'http', allow: [], auth: '', hsts: '', requestHeaders: [], responseHeaders: [], spread: false
+}
+const withoutTurnedOff = (definition: Definition): Definition =>
+  Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
 /** @throws when no node could use the route, or nginx refuses it on this one */
 async function checkRoute (
@@ -40,14 +55,20 @@ async function checkRoute (
 ): Promise<void> {
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
-  const problem = directoryProblem(route, context.config.directories) ?? await proxy.testRoute(route, context)
+  const problem = pathProblem(route, context.config) ?? await proxy.testRoute(route, context)
   if (problem !== null) throw new Error(problem)
+  if (route.auth !== undefined) await readUsers(route.auth, context)
+}
+
+const LISTS = {
+  to: 'target', directives: 'directive', allow: 'network', requestHeaders: 'request header',
+  responseHeaders: 'response header'
 }
 
 /** What a list of a route had before a change, and has no more, as sentences. */
 function removedBy (fields: ResourceRow['definition'], before: ResourceRow['definition']): readonly string[] {
   const listOf = (value: unknown): readonly unknown[] => Array.isArray(value) ? value : []
-  return ([['to', 'target'], ['directives', 'directive']] as const).flatMap(([name, noun]) => listOf(before[name])
+  return Object.entries(LISTS).flatMap(([name, noun]) => listOf(before[name])
     .filter(item => name in fields && !listOf(fields[name]).includes(item))
     .map(item => `removes the ${noun}: ${item}`))
 }
@@ -97,7 +118,7 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ match: text, to, ...rest }, context) => {
       const match = readInput(() => parseMatch(text))
       const name = nameFor(match)
-      const definition = { ...match, to, ...fieldsFrom(rest) }
+      const definition = withoutTurnedOff({ ...match, to, ...fieldsFrom(rest) })
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
@@ -107,11 +128,11 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
       const fields = { ...fieldsFrom(rest), ...to === undefined ? {} : { to } }
-      await checkRoute({ ...row, definition: { ...row.definition, ...fields } }, proxy, context)
+      await checkRoute({ ...row, definition: withoutTurnedOff({ ...row.definition, ...fields }) }, proxy, context)
       let removed: readonly string[] = []
       const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
         removed = removedBy(fields, definition)
-        return { definition: { ...definition, ...fields } }
+        return { definition: withoutTurnedOff({ ...definition, ...fields }) }
       })
       return { ...describe(changed, proxy, context), removed }
     }, { needs: 'operator', dryRun: true, audit: ({ route }) => route }),
@@ -144,14 +165,15 @@ const EXAMPLE = 'shop.example.com/api'
 const row = ['name', 'match', 'to', 'problem']
 /** `--timeout` is an option of every command. */
 const SPELLING = {
-  timeoutSeconds: { name: 'response-timeout' }, bodyMiB: { name: 'max-body' }, directives: { join: ';' }
+  timeoutSeconds: { name: 'response-timeout' }, bodyMiB: { name: 'max-body' }, directives: { join: ';' },
+  requestHeaders: { name: 'request-header', split: false }, responseHeaders: { name: 'response-header', split: false }
 } as const
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   ...liftCommands,
   ...purgeCommands,
   'route add': {
-    about: 'Send requests for a host and path to a service, to servers, to a bucket, or to files.',
+    about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
     details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
       'specific one is used. The host can be *.example.com, or * for all others.',
     arguments: ['match'], columns: row, options: SPELLING,
@@ -161,17 +183,19 @@ export const commands: Readonly<Record<string, CommandInput>> = {
       'hivemind route add shop.example.com/assets --to bucket:https://assets.s3.eu-central-1.amazonaws.com/shop',
       'hivemind route add docs.example.com --to files:/srv/docs --directives "expires 1h"',
       'hivemind route add api.example.com --to service:api --rate 100/s --rate-by address',
-      'hivemind route add shop.example.com/img --to service:images --cache 10m'
+      'hivemind route add shop.example.com/img --to service:images --cache 10m',
+      'hivemind route add www.example.com --to redirect:https://example.com',
+      'hivemind route add admin.example.com --to service:admin --allow 10.0.0.0/8 --auth nginx.staff --hsts 365d'
     ]
   },
   'route change': {
     about: 'Change a route.', arguments: ['route'], columns: row, options: SPELLING, notes: 'removed',
-    details: 'Settings that no option names stay. --to and --directives replace the whole list; what they remove is ' +
+    details: 'Settings that no option names stay. An option for a list replaces the whole list; what it removes is ' +
       'printed, also with --dry-run.',
     examples: [
       `hivemind route change ${EXAMPLE} --to service:api-next`,
       `hivemind route change ${EXAMPLE} --response-timeout 5m --max-body 1GiB`,
-      `hivemind route change ${EXAMPLE} --directives "allow 10.0.0.0/8" --directives "deny all"`,
+      `hivemind route change ${EXAMPLE} --response-header "X-Frame-Options: DENY" --response-header "X-Powered-By:"`,
       `hivemind route change ${EXAMPLE} --maintenance "We are back at noon."`,
       `hivemind route change ${EXAMPLE} --maintenance ""`
     ]

@@ -3,14 +3,19 @@ import { ConnectProbes, type Endpoint } from '@hivemind/system'
 import { askNginx } from '../nginx/control-client.ts'
 import { outage, type RouteSituation } from '../problems.ts'
 import type { Route } from '../routes/route.ts'
+import { isProxied, poolOf } from '../routes/target.ts'
 import { type Instance, instancesOf, type Pools } from '../view.ts'
 import { type Errors, ErrorWindow } from './error-window.ts'
 
 const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
 
+/** By route and id. */
+type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>
+
 export class RouteMonitor {
   readonly #errors = new ErrorWindow()
   readonly #probes = new ConnectProbes()
+  #ejections = new Map<string, Ejections[string]>()
 
   /** @param pools - the instances that nginx has */
   async update (routes: readonly Route[], pools: Pools): Promise<void> {
@@ -18,6 +23,7 @@ export class RouteMonitor {
     // The agent reports an nginx that does not run.
     const answer = await askNginx('PUT', '/errors', names).catch(() => null)
     if (answer?.status === 200) this.#errors.add(JSON.parse(answer.text) as Record<string, Errors>, performance.now())
+    await this.#readEjections(routes)
     // Servers outside the cluster have no check that could mislead.
     const endpoints = (some: readonly Route[]): readonly Endpoint[] => some
       .filter(({ targets: [target] }) => target?.type === 'service')
@@ -34,6 +40,17 @@ export class RouteMonitor {
       ...one,
       failure: this.#probes.failureOf(endpointOf(one))
     }))
-    return { route, instances, untested, errors: this.#errors.of(route.name) }
+    // One that answers its first probe was no problem.
+    const ejected = instances.flatMap(one => {
+      const { status = 0, ejections = 0 } = this.#ejections.get(route.name)?.[one.id] ?? {}
+      return ejections > 1 ? [{ ...one, status }] : []
+    })
+    return { route, instances, untested, ejected, errors: this.#errors.of(route.name) }
+  }
+
+  async #readEjections (routes: readonly Route[]): Promise<void> {
+    const pools = Object.fromEntries(routes.map(({ name, targets }) => [name, poolOf(targets.filter(isProxied))]))
+    const answer = await askNginx('PUT', '/ejections', JSON.stringify(pools)).catch(() => null)
+    this.#ejections = new Map(answer?.status === 200 ? Object.entries(JSON.parse(answer.text) as Ejections) : [])
   }
 }

@@ -8,17 +8,20 @@ import { createHash } from 'node:crypto'
 import { cacheSeconds, cacheStorage } from '../cache/settings.ts'
 import { limitLines } from '../limits/settings.ts'
 import { directiveText } from '../routes/directive.ts'
+import { HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import { httpsLines, type TlsSettings, tlsHttpPart } from '../tls/config-lines.ts'
-import { encryptionOf } from '../tls/settings.ts'
 import { FILES, MODULES } from './files.ts'
-import { FORWARDING, REQUEST_HEADERS } from './forwarding.ts'
-import { ANSWER_HEADERS, ERROR_PAGE, locationsOf, tlsUpstream } from './location.ts'
+import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
+import { ANSWER_HEADERS, ERROR_PAGE, locationsOf } from './location.ts'
+import { UPSTREAM_DEFAULTS, upstreamsPart } from './upstreams.ts'
 
-export interface Settings {
+export interface Settings extends ForwardingSettings {
   /** `address:port`, or a port for all addresses. */
   readonly listen: readonly string[]
+  /** The same for HTTP/2 without encryption, which nginx before 1.25 cannot tell from HTTP/1 on one port. */
+  readonly grpcListen: readonly string[]
   /** The account of the workers if nginx runs as root. */
   readonly user: string | null
   /** Directory with the Lua code. */
@@ -42,7 +45,7 @@ export function renderConfig (routes: readonly Route[], settings: Settings): Con
   const text = `${mainPart(settings)}
 http {
 ${httpPart(settings)}
-${routes.some(({ cache }) => cacheSeconds(cache) > 0) ? cacheStorage(settings.cacheMiB) : ''}${upstreams(routes)}
+${routes.some(({ cache }) => cacheSeconds(cache) > 0) ? cacheStorage(settings.cacheMiB) : ''}${upstreamsPart(routes)}
 ${controlServer()}
 ${hosts.some(([host]) => host === '*') ? '' : server('*', [], settings)}${
   hosts.map(([host, routes]) => server(host, routes, settings)).join('')}}
@@ -55,15 +58,19 @@ const mainPart = ({ user }: Settings): string => `load_module ${MODULES}/ndk_htt
 load_module ${MODULES}/ngx_http_lua_module.so;
 pid ${FILES.pid};
 ${user === null ? '' : `user ${user};\n`}worker_processes auto;
-worker_shutdown_timeout 300s;
 error_log stderr warn;
 error_log ${FILES.errorLog} emerg;
 events { worker_connections 8192; }`
 
-const httpPart = ({ lua, tls = null }: Settings): string => `  lua_package_path "./${lua}/?.lua;;";
+const httpPart = (settings: Settings): string => `${luaPart(settings)}
+${requestsPart(settings)}`
+
+/** All code is read at the start: a worker may outlive its files. */
+const luaPart = ({ lua, loopName }: Settings): string => `  lua_package_path "./${lua}/?.lua;;";
   lua_shared_dict hive_instances 16m;
-  lua_shared_dict hive_open 4m;
-  lua_shared_dict hive_shares 4m;
+  lua_shared_dict hive_loads 4m;
+  lua_shared_dict hive_load_shares 4m;
+  lua_shared_dict hive_health 8m;
   lua_shared_dict hive_times 16m;
   lua_shared_dict hive_failed 1m;
   lua_shared_dict hive_statistics 16m;
@@ -73,11 +80,12 @@ const httpPart = ({ lua, tls = null }: Settings): string => `  lua_package_path 
   lua_shared_dict hive_bucket_keys 1m;
   lua_shared_dict hive_certificates 16m;
   init_by_lua_block { require('instances').load() require('proxy') require('error_page') require('rate_limit')
-    require('certificates').load() }
+    require('redirect') require('forwarding').start('${loopName}') require('certificates').load() }
   init_worker_by_lua_block { require('balancer').start_worker() }
   log_by_lua_block { require('proxy').log() }
+`
 
-  include /etc/nginx/mime.types;
+const requestsPart = (settings: Settings): string => `  include /etc/nginx/mime.types;
   default_type application/octet-stream;
   server_tokens off;
   sendfile on;
@@ -87,6 +95,8 @@ const httpPart = ({ lua, tls = null }: Settings): string => `  lua_package_path 
   server_names_hash_bucket_size 512;
   variables_hash_max_size 2048;
   uninitialized_variable_warn off;
+  large_client_header_buffers 4 32k;
+  underscores_in_headers on;
   client_body_temp_path temp/body;
   proxy_temp_path temp/proxy;
   fastcgi_temp_path temp/fastcgi;
@@ -94,29 +104,10 @@ const httpPart = ({ lua, tls = null }: Settings): string => `  lua_package_path 
   scgi_temp_path temp/scgi;
   log_format hive ${LOG_FORMAT};
   access_log ${FILES.accessLog} hive buffer=64k flush=1s;
-${tlsHttpPart(tls)}
-${FORWARDING}
-  proxy_http_version 1.1;
-  proxy_connect_timeout 3s;
-  proxy_next_upstream error timeout http_502 http_503 http_504;
-${[...REQUEST_HEADERS, ...ANSWER_HEADERS].map(directive => `  ${directiveText(directive)}\n`).join('')}`
-
-/**
- * The address is a placeholder: the balancer chooses an instance for each request. Idle connections end before the
- * instance closes them, since a request that cannot be repeated would fail: Node.js does so after 5 seconds.
- */
-const upstream = (name: string): string => `  upstream ${name} {
-    server 0.0.0.1;
-    balancer_by_lua_block { require('proxy').balance() }
-    keepalive 256;
-    keepalive_timeout 4s;
-  }
-`
-
-const upstreams = (routes: readonly Route[]): string => {
-  const secure = routes.map(encryptionOf).filter(encryption => encryption !== null).map(tlsUpstream)
-  return ['hive', ...new Set(secure)].map(upstream).join('')
-}
+${tlsHttpPart(settings.tls ?? null)}
+${forwardingPart(settings)}
+${HEADER_VARIABLES}
+${[...UPSTREAM_DEFAULTS, ...REQUEST_HEADERS, ...ANSWER_HEADERS].map(one => `  ${directiveText(one)}\n`).join('')}`
 
 /** How the role talks to nginx. */
 const controlServer = (): string => `  server {
@@ -129,6 +120,7 @@ const controlServer = (): string => `  server {
     location = /instances { content_by_lua_block { require('instances').put() } }
     location = /certificates { content_by_lua_block { require('certificates').put() } }
     location = /choice { content_by_lua_block { require('proxy').explain() } }
+    location = /ejections { content_by_lua_block { require('proxy').ejections() } }
     location = /admitted { content_by_lua_block { require('rate_limit').report() } }
     location = /admitted-elsewhere { content_by_lua_block { require('rate_limit').put() } }
     location = /bucket-keys { content_by_lua_block { require('bucket').put() } }
@@ -137,20 +129,27 @@ const controlServer = (): string => `  server {
     location = /waits { content_by_lua_block { require('waits').take() } }
   }`
 
-function server (host: string, routes: readonly Route[], { listen, tls = null }: Settings): string {
+/** Options of a port are given once, by its default server. */
+function listenLines ({ listen, grpcListen, tls, proxyProtocol }: Settings, isDefault: boolean): string {
+  const ports = [
+    ...listen,
+    ...grpcListen.map(one => `${one} http2`),
+    ...(tls?.listen.map(one => `${one} ssl http2`) ?? [])
+  ]
+  const options = isDefault ? ` default_server${proxyProtocol ? ' proxy_protocol' : ''}` : ''
+  return ports.map(port => `    listen ${port}${options};\n`).join('')
+}
+
+function server (host: string, routes: readonly Route[], settings: Settings): string {
   const isDefault = host === '*'
-  const https = httpsLines(routes, tls, isDefault)
+  const https = httpsLines(routes, settings.tls ?? null)
   const usesPatterns = routes.some(({ path }) => path.includes('*'))
   const locations = routes.toSorted(bySpecificity)
     .map(route => locationsOf(route, usesPatterns, https.redirect(route)))
   const root = routes.some(({ path }) => path === '/') ? '' : '    location / { return 404; }\n'
   return `  server {
-${listen.map(one => `    listen ${one}${isDefault ? ' default_server' : ''};\n`).join('')}    server_name ${
-  isDefault ? '_' : host};
+${listenLines(settings, isDefault)}    server_name ${isDefault ? '_' : host};
     set $hive_route -;
-    set $hive_pool "";
-    set $hive_sticky "";
-    set $hive_slots "";
 ${limitLines(routes)}${https.server}    ${directiveText(ERROR_PAGE)}
     location @hive_error { content_by_lua_block { require('error_page').answer() } }
 ${locations.join('')}${root}  }

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import {
   chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync
 } from 'node:fs'
+import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
@@ -21,13 +22,21 @@ export function prepareDirectory (config: Config, node: string): Settings {
   // nginx lets every account write to its sockets.
   mkdirSync(dirname(FILES.control), { recursive: true, mode: 0o700 })
   if (isRoot) for (const directory of ['.', 'temp']) letWorkersEnter(directory)
-  const port = portOf(config)
-  const listen = listenAddresses(addressOf(config, node)).map(address => `${address}:${port}`)
-  return { listen, user: isRoot ? WORKERS : null, lua: copyLua(), cacheMiB: config.cacheMiB }
+  const listenOn = (port: number | undefined): readonly string[] =>
+    port === undefined ? [] : listenAddresses(addressOf(config, node)).map(address => `${address}:${port}`)
+  const { cacheMiB, trustedProxies, proxyProtocol } = config
+  return {
+    listen: listenOn(portOf(config)), grpcListen: listenOn(config.grpcPort), user: isRoot ? WORKERS : null,
+    lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node)
+  }
 }
 
+/** It differs from that of a node with the same name in another cluster, and tells instances nothing. */
+const loopNameOf = (node: string): string =>
+  `hivemind-${createHash('sha256').update(`${hostname()} ${process.cwd()} ${node}`).digest('hex').slice(0, 16)}`
+
 /** Workers reach files from their working directory. By their group, since the agent closes it to all others. */
-function letWorkersEnter (directory: string): void {
+export function letWorkersEnter (directory: string): void {
   const { gid, mode } = statSync(directory)
   if (gid !== 0 && (mode & 0o777) === 0o710) return
   runSync('chgrp', [WORKERS, directory])
@@ -68,7 +77,9 @@ export function renameLargeLog ({ accessLogMiB }: Pick<Config, 'accessLogMiB'>):
 export function cleanUp (): void {
   const made = readdirSync('.').filter(name => /^(temp$|cache|lua-)|\.conf$/.test(name))
   const { instances, baselines, certificates, defaultCertificate, defaultKey } = FILES
-  const written = [dirname(FILES.control), instances, baselines, certificates, defaultCertificate, defaultKey]
+  const written = [
+    dirname(FILES.control), FILES.users, instances, baselines, certificates, defaultCertificate, defaultKey
+  ]
   for (const name of [...made, ...written])
     rmSync(name, { recursive: true, force: true })
 }

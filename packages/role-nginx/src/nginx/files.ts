@@ -1,7 +1,7 @@
 /** Files in the directory of the role. nginx reads these names relative to its working directory. */
 export const FILES = {
   config: 'nginx.conf', next: 'nginx.next.conf', pid: 'nginx.pid', control: 'control/nginx.sock',
-  instances: 'instances.json', baselines: 'baselines.json', certificates: 'certificates.json',
+  instances: 'instances.json', baselines: 'baselines.json', certificates: 'certificates.json', users: 'users',
   defaultCertificate: 'default.crt', defaultKey: 'default.key', accessLog: 'access.log', errorLog: 'error.log'
 } as const
 

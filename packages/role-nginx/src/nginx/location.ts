@@ -1,28 +1,24 @@
 /** The locations of a route in the configuration of nginx. Pure. */
-import { createHash } from 'node:crypto'
 import { cacheCheck, cacheDirectives, cacheSeconds } from '../cache/settings.ts'
 import { limitCheck } from '../limits/settings.ts'
-import { type Directive, directiveText } from '../routes/directive.ts'
+import { accessLines } from '../routes/access.ts'
+import { type Directive, directiveText, type Line } from '../routes/directive.ts'
+import { headerLines } from '../routes/headers.ts'
 import { pathPattern, prefixPattern } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import {
-  type BucketTarget, hostText, isProxied, type ProxiedTarget, poolOf, type ServerTarget
+  type BucketTarget, hostText, isProxied, type ProxiedTarget, type RedirectTarget, type ServerTarget
 } from '../routes/target.ts'
 import { type Encryption, encryptionOf, hasCertificate } from '../tls/settings.ts'
 import { CERTIFICATES } from './files.ts'
-import { forwardingCheck, REQUEST_HEADERS, trustedHeaders } from './forwarding.ts'
+import { DEFAULT_CHECK, forwardingCheck, REQUEST_HEADERS } from './forwarding.ts'
+import { forGrpc } from './grpc.ts'
+import { bufferLines, planOf, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
 
 export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$request_id', 'always']]
 
 /** For errors that no custom directive has a page for: the first one counts. */
 export const ERROR_PAGE: Directive = ['error_page', '500', '502', '503', '504', '@hive_error']
-
-/** Seconds without data after which a connection of a streaming route ends. */
-const STREAMING_SECONDS = 3_600
-
-/** The upstream for encrypted requests: connections of nginx are reused within an upstream, for one name. */
-export const tlsUpstream = ({ name }: Encryption): string =>
-  `hive_tls_${name === null ? 'unchecked' : createHash('sha256').update(name).digest('hex').slice(0, 16)}`
 
 /**
  * A path matches whole segments: `/api` and all below it, not `/apis`. nginx finds plain ones by a tree. With a `*` on
@@ -37,27 +33,29 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = ''): s
   return location(`= ${path}`, route, '', first) + location(`^~ ${path}/`, route, '/', first)
 }
 
-/** A directive, or constant text for what is none. */
-type Line = Directive | string
-
 /** @param rest - what the directory of files is followed by */
 function location (where: string, route: Route, rest: string, first: string): string {
-  const [target] = route.targets
-  const standard = route.maintenance !== '' ? maintenance(route)
-    : target?.type === 'files' ? files(`${target.directory}${rest}`) : proxied(route, route.targets.filter(isProxied))
-  const lines = [
-    ['set', '$hive_route', route.name] as const, ...checks(route), ...withCustom(standard, route.directives)
+  const headers = headerLines(route)
+  const all = withCustom([[...accessLines(route), ...targetLines(route, rest)], headers, route.directives])
+  const lines: readonly Line[] = [
+    ['set', '$hive_route', route.name], ...checks(route, headers), ...route.protocol === 'grpc' ? forGrpc(all) : all
   ]
   const text = lines.map(line => `      ${typeof line === 'string' ? line : directiveText(line)}\n`).join('')
   return `    location ${where} {\n${first}${text}    }\n`
 }
 
+function targetLines (route: Route, rest: string): readonly Line[] {
+  const [target] = route.targets
+  if (route.maintenance !== '') return maintenance(route)
+  if (target?.type === 'files') return files(`${target.directory}${rest}`)
+  return target?.type === 'redirect' ? redirect(route, target) : proxied(route, route.targets.filter(isProxied))
+}
+
 /** What Lua does before a request is handled, after all directives that rewrite it. It replaces the default. */
-function checks (route: Route): readonly Line[] {
-  const trusted = trustedHeaders(route.directives)
-  const calls = [limitCheck(route), forwardingCheck(trusted), cacheCheck(route), bucketCheck(route)]
-    .filter(call => call !== '')
-  return calls.length === 1 && trusted.length === 0 ? [] : [`rewrite_by_lua_block { ${calls.join(' ')} }`]
+function checks (route: Route, headers: readonly Directive[]): readonly Line[] {
+  const calls = [forwardingCheck(route.directives, headers), limitCheck(route), cacheCheck(route), bucketCheck(route)]
+    .filter(call => call !== '').join(' ')
+  return calls === DEFAULT_CHECK ? [] : [`rewrite_by_lua_block { ${calls} }`]
 }
 
 /** nginx asks for a whole object to keep it, also for HEAD. */
@@ -75,24 +73,27 @@ const files = (path: string): readonly Line[] => [
   'if ($uri ~ "/\\.(?!well-known/)") { return 404; }' // Such as .git and .env.
 ]
 
+function redirect ({ path }: Route, { status, origin, base }: RedirectTarget): readonly Line[] {
+  const replaced = base === null ? '' : `, '${base}', ${path === '/' ? 0 : path.split('/').length - 1}`
+  return [`content_by_lua_block { require('redirect').answer(${status}, '${origin}'${replaced}) }`]
+}
+
 function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Line[] {
-  const { sticky, slots, streaming, timeoutSeconds, bodyMiB } = route
+  const { sticky, streaming, timeoutSeconds, bodyMiB } = route
   const seconds = `${streaming ? STREAMING_SECONDS : timeoutSeconds}s`
   const tls = encryptionOf(route)
   const [target] = targets
   const named = target?.type === 'bucket' || hasCertificate(target) ? target : null
   return [
-    ['set', '$hive_pool', poolOf(targets)],
-    ...sticky === 'none' ? [] : [['set', '$hive_sticky', sticky] as const],
-    ...slots === 0 ? [] : [['set', '$hive_slots', String(slots)] as const],
+    ['set', '$hive_plan', planOf(route)],
     ...sticky === 'cookie' ? ["header_filter_by_lua_block { require('sticky').set_cookie() }"] : [],
-    ...cacheDirectives(route),
+    ...cacheDirectives(route), ...bufferLines(route),
     ['client_max_body_size', `${bodyMiB}m`], ['proxy_read_timeout', seconds], ['proxy_send_timeout', seconds],
-    ['proxy_next_upstream_timeout', seconds],
+    ...route.protocol === 'grpc' ? [['client_body_timeout', seconds] as const] : [],
     ...streaming ? STREAMING : [], ...tls === null ? [] : secureConnection(tls),
     ...named === null ? [] : [['proxy_set_header', 'Host', hostHeader(named)] as const],
     ...target?.type === 'bucket' ? bucket(route, target) : newBase(route, target?.base ?? null),
-    ['proxy_pass', `${tls === null ? 'http://hive' : `https://${tlsUpstream(tls)}`}${
+    ['proxy_pass', `${tls === null ? 'http' : 'https'}://${upstreamOf(route)}${
       target?.type === 'bucket' ? '$hive_object' : ''}`]
   ]
 }
@@ -141,18 +142,21 @@ const REPEATED: ReadonlySet<string> = new Set(['set', 'rewrite'])
 const subjectOf = ([name, first = '']: Directive): string =>
   HEADERS.has(name) ? `${name} ${first.toLowerCase()}` : REPEATED.has(name) ? '' : name
 
-/** Later directives replace earlier ones that set the same: those of all routes, then ours, then custom ones. */
-function withCustom (standard: readonly Line[], custom: readonly Directive[]): readonly Line[] {
-  const all = [...standard, ...custom]
-  const sets = (name: string): boolean => all.some(line => typeof line !== 'string' && line[0] === name)
+/**
+ * Directives replace those of earlier layers that set the same. Those of all routes are the first layer.
+ *
+ * @param layers - those of the target, those of options, and custom ones
+ */
+function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
+  const sets = (name: string): boolean => layers.flat().some(line => typeof line !== 'string' && line[0] === name)
   const inherited = [
     ...sets('proxy_set_header') ? REQUEST_HEADERS : [], ...sets('add_header') ? ANSWER_HEADERS : []
   ]
   const isReplaced = (line: Line, later: readonly Line[]): boolean => typeof line !== 'string' &&
     subjectOf(line) !== '' && later.some(one => typeof one !== 'string' && subjectOf(one) === subjectOf(line))
-  return [
-    ...inherited.filter(line => !isReplaced(line, all)),
-    ...standard.filter(line => !isReplaced(line, custom)),
-    ...custom, ...sets('error_page') ? [ERROR_PAGE] : []
-  ]
+  const kept = [inherited, ...layers].flatMap((layer, at) => {
+    const later = layers.slice(at).flat()
+    return layer.filter(line => !isReplaced(line, later))
+  })
+  return [...kept, ...sets('error_page') ? [ERROR_PAGE] : []]
 }

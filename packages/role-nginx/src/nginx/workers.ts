@@ -1,13 +1,15 @@
 /** Worker processes of the nginx in this directory (proc(5)). */
-import { readlinkSync } from 'node:fs'
+import { readdirSync, readlinkSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
 
 /**
- * Workers that finish the requests of earlier configurations, of which each has one for each core. Each one has the
- * memory of its configuration.
+ * Workers of earlier configurations keep their websockets and other connections for as long as those last. Each has the
+ * memory of its configuration, and each configuration has one for each core.
  */
-const DRAINING_MAX = 16 * cpus().length
+const DRAINING_MAX = 32 * cpus().length
+/** The youngest ones may still have requests that end soon. */
+const SPARED = DRAINING_MAX / 2
 
 /** Pids of workers, the oldest first. @param title - how their titles begin */
 function findWorkers (title: string): readonly number[] {
@@ -25,8 +27,18 @@ export function quitWorkers (): void {
   for (const pid of findWorkers('nginx: worker process')) sendSignal(pid, 'SIGQUIT')
 }
 
-/** After many reloads, end the oldest workers that still have connections. */
-export function endOldWorkers (): void {
+function openFiles (pid: number): number {
+  try {
+    return readdirSync(`/proc/${pid}/fd`).length
+  } catch { return 0 } // It has ended.
+}
+
+/** After many reloads, end the old workers that have the fewest connections. @returns their pids */
+export function endOldWorkers (): readonly number[] {
   const draining = findWorkers('nginx: worker process is shutting down')
-  for (const pid of draining.slice(0, Math.max(0, draining.length - DRAINING_MAX))) sendSignal(pid, 'SIGTERM')
+  if (draining.length <= DRAINING_MAX) return []
+  const ended = draining.slice(0, -SPARED).map(pid => ({ pid, files: openFiles(pid) }))
+    .sort((one, other) => one.files - other.files).slice(0, draining.length - DRAINING_MAX).map(({ pid }) => pid)
+  for (const pid of ended) sendSignal(pid, 'SIGTERM')
+  return ended
 }

@@ -23,6 +23,9 @@ const LENGTH_MAX = 1_024
 /** The name of a directive, and its arguments without quotes. */
 export type Directive = readonly [name: string, ...values: string[]]
 
+/** A directive, or constant text for what is none. */
+export type Line = Directive | string
+
 /**
  * Parse a directive as it is written in a configuration of nginx, with or without the semicolon.
  *

@@ -8,7 +8,9 @@ import { isProxied, poolOf } from './target.ts'
 /** Which instance nginx would choose now, and what each one costs. */
 interface Choice {
   readonly chosen: string | null
-  readonly instances: ReadonlyArray<{ readonly id: string, readonly node: string, readonly cost: number }>
+  readonly instances: ReadonlyArray<{
+    readonly id: string, readonly node: string, readonly cost: number, readonly ejected?: true
+  }>
 }
 
 /** @throws when the text is no address */
@@ -23,7 +25,8 @@ export async function explainRequest (text: string, { view, self }: ProxyContext
   const found = { node, route: route.name, reason: `${matchText(route)} is the most specific match` }
   if (route.maintenance !== '') return { ...found, reason: `${found.reason}; it is in maintenance`, instance: null }
   const proxied = route.targets.filter(isProxied)
-  if (proxied.length === 0) return { ...found, instance: null, files: route.to[0] }
+  const [target] = route.targets
+  if (proxied.length === 0) return { ...found, instance: null, [target?.type ?? 'files']: route.to[0] }
   const query = new URLSearchParams({ route: route.name, pool: poolOf(proxied), slots: String(route.slots) })
   const { chosen, instances } = JSON.parse((await askNginx('GET', `/choice?${query}`)).text) as Choice
   const reason = chosen === null ? 'there is no instance' : `${chosen} has the lowest cost of ${instances.length}`

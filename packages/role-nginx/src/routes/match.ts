@@ -13,16 +13,23 @@ const LABEL = '[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?'
 const HOST = new RegExp(`^(\\*|(\\*\\.)?${LABEL}(\\.${LABEL})*)$`)
 const HOST_MAX = 253
 /** Only characters without a meaning for nginx, in a path as nginx compares it: decoded. */
-const PATH = /^\/$|^(\/(\*|[A-Za-z0-9._~@+-]+))+$/
+const PATH = /^\/$|^(\/(\*|[\p{L}\p{M}\p{N}._~@+-]+))+$/u
 const PATH_MAX = 512
 
 const isDots = (segment: string): boolean => segment === '.' || segment === '..'
+
+/** As browsers show it, or as they send it: `/über` or `/%C3%BCber`. Signs of ASCII stay encoded, and are refused. */
+function decodePath (path: string): string {
+  try {
+    return path.replace(/(%[89a-f][0-9a-f])+/gi, decodeURIComponent).normalize()
+  } catch { return path }
+}
 
 /** Why a host or path cannot be matched; null when it can. */
 export function matchProblem ({ host, path }: Match): string | null {
   if (host.length > HOST_MAX || !HOST.test(host))
     return `host "${host.slice(0, 80)}": expected a name in small letters such as shop.example.com, *.example.com or *`
-  if (path.length > PATH_MAX || !PATH.test(path) || path.split('/').some(isDots))
+  if (Buffer.byteLength(path) > PATH_MAX || !PATH.test(path) || path.split('/').some(isDots))
     return `path "${path.slice(0, 80)}": expected segments of letters, digits and ._~@+-, or *, such as /api/*/orders`
   return null
 }
@@ -38,7 +45,7 @@ export function parseMatch (text: string): Match {
   const [name, path] = slash < 0 ? [given, '/'] : [given.slice(0, slash), given.slice(slash)]
   const [, wildcard = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []
   const host = rest === '*' ? rest : `${wildcard}${domainToASCII(rest) || rest}`.replace(/\.$/, '')
-  const match = { host, path: path.replace(/(?<=.)\/$/, '') }
+  const match = { host, path: decodePath(path).replace(/(?<=.)\/$/, '') }
   const problem = matchProblem(match)
   if (problem !== null) throw new SyntaxError(problem)
   return match
@@ -54,7 +61,8 @@ export const KEY_PREFIX = 'route-'
 /** The unique key of host and path. Keys have no `*` and `~`: `*` is written as `+`, `+` as `++`, and `~` as `:`. */
 export function keyOf (match: Match): string {
   const text = matchText(match).replaceAll('+', '++').replaceAll('*', '+').replaceAll('~', ':')
-  return `${KEY_PREFIX}${text.length <= KEY_MAX ? text : `sha256:${digestOf(text)}`}`
+  const isKey = text.length <= KEY_MAX && /^[!-~]*$/.test(text)
+  return `${KEY_PREFIX}${isKey ? text : `sha256:${digestOf(text)}`}`
 }
 
 const NAME_MAX = 127

@@ -6,7 +6,9 @@ import { parseTestRequest } from '../baselines/test-request.ts'
 import { cacheSeconds } from '../cache/settings.ts'
 import { limitCheck } from '../limits/settings.ts'
 import { tlsProblem } from '../tls/settings.ts'
+import { accessLines } from './access.ts'
 import { type Directive, parseDirective } from './directive.ts'
+import { headerLines } from './headers.ts'
 import { matchProblem } from './match.ts'
 import { isProxied, parseTarget, type Target, targetsProblem } from './target.ts'
 
@@ -35,13 +37,26 @@ export function readRoute (
   try {
     const targets = rest.to.map(parseTarget)
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
-    limitCheck(route)
-    return targetsProblem(targets) ?? settingsProblem(route) ?? route
+    for (const read of [limitCheck, accessLines, headerLines]) read(route)
+    return targetsProblem(targets) ?? protocolProblem(route) ?? settingsProblem(route) ?? route
   } catch (error) { return (error as Error).message }
+}
+
+function protocolProblem ({ protocol, targets, cache, test, spread, sticky, requestHeaders }: Route): string | null {
+  const hasInstances = targets.every(target => isProxied(target) && target.type !== 'bucket')
+  if (spread === true && !hasInstances) return 'spread: expected a route to a service or to servers'
+  if (spread === true && sticky !== 'none') return 'spread: clients cannot move while "sticky" binds them'
+  if ((requestHeaders ?? []).length > 0 && !targets.every(isProxied)) return 'request-header: no instance would get it'
+  if (protocol !== 'grpc') return null
+  if (!hasInstances) return 'protocol: expected a route to a service or to servers'
+  if (cache !== '') return 'cache: answers of gRPC cannot be kept'
+  return test === '' ? null : 'test: a gRPC server does not answer it; give its service a check'
 }
 
 /** @throws {SyntaxError} when the test is invalid */
 function settingsProblem ({ sticky, targets, test, cache, streaming, tls }: Route): string | null {
+  if (targets[0]?.type === 'redirect' && (cache !== '' || sticky !== 'none'))
+    return 'a redirect has no instances, so it takes neither "cache" nor "sticky"'
   if (cacheSeconds(cache) > 0 && !targets.every(isProxied)) return 'cache: files are on every node already'
   if (cacheSeconds(cache) > 0 && streaming) return 'cache: answers that are streamed cannot be kept'
   if (sticky !== 'none' && !targets.every(isProxied)) return 'sticky: files are the same on every node'

@@ -20,16 +20,27 @@ export interface BucketTarget extends Omit<ServerTarget, 'type' | 'base'> {
   readonly type: 'bucket'
   readonly base: string
 }
+/** A unix socket on each node. */
+export interface SocketTarget extends Proxied { readonly type: 'socket', readonly path: string }
 /** A directory on each node. */
 export interface FilesTarget { readonly type: 'files', readonly directory: string }
-export type Target = ServiceTarget | ServerTarget | BucketTarget | FilesTarget
+/** Another address that clients are sent to. */
+export interface RedirectTarget extends Proxied {
+  readonly type: 'redirect'
+  readonly status: 307 | 308
+  readonly origin: string
+}
+export type ProxiedTarget = ServiceTarget | ServerTarget | BucketTarget | SocketTarget
+export type Target = ProxiedTarget | FilesTarget | RedirectTarget
 
-export const TARGET_FORMS =
-  'service:NAME, http://HOST:PORT, https://HOST, bucket:https://HOST/PREFIX or files:/DIRECTORY'
+export const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, unix:/SOCKET, ' +
+  'bucket:https://HOST/PREFIX, files:/DIRECTORY, redirect:URL or temporary-redirect:URL'
 
 /** Only characters without a meaning for nginx. */
 const BASE = /^(\/[A-Za-z0-9._~@+-]+)*\/?$/
 const DIRECTORY = /^(\/[A-Za-z0-9._~@+ -]+)+\/?$/
+/** The kernel takes paths of 107 bytes. */
+const SOCKET = /^(?=.{0,107}$)(\/[A-Za-z0-9._~@+-]+)+$/
 const hasDots = (path: string): boolean => path.split('/').some(segment => segment === '.' || segment === '..')
 
 /** @throws {SyntaxError} with what is expected */
@@ -40,7 +51,7 @@ export function parseTarget (text: string): Target {
 }
 
 function readTarget (text: string): Target | null {
-  const [, scheme = '', rest = ''] = /^([a-z]+):(.*)$/s.exec(text) ?? []
+  const [, scheme = '', rest = ''] = /^([a-z-]+):(.*)$/s.exec(text) ?? []
   if (scheme === 'service') {
     const [, service = '', base = ''] = /^([^/]*)(\/.*)?$/s.exec(rest) ?? []
     return NAMES.label.pattern.test(service) && isBase(base) ? { type: 'service', service, base: base || null } : null
@@ -51,7 +62,19 @@ function readTarget (text: string): Target | null {
     const server = readServer(rest)
     return server === null ? null : { ...server, type: 'bucket', base: server.base ?? '/' }
   }
+  if (scheme === 'unix') return readSocket(rest)
+  if (scheme === 'redirect' || scheme === 'temporary-redirect') {
+    const server = readServer(rest)
+    const status = scheme === 'redirect' ? 308 : 307
+    return server === null ? null : { type: 'redirect', status, origin: new URL(rest).origin, base: server.base }
+  }
   return readServer(text)
+}
+
+/** As nginx has it, a base follows a colon: `unix:/run/shop.sock:/api`. */
+function readSocket (text: string): SocketTarget | null {
+  const [, path = '', base = ''] = /^([^:]*)(?::(\/.*))?$/s.exec(text) ?? []
+  return SOCKET.test(path) && !hasDots(path) && isBase(base) ? { type: 'socket', path, base: base || null } : null
 }
 
 const isBase = (path: string): boolean => BASE.test(path) && !hasDots(path)
@@ -72,8 +95,8 @@ export const hostText = (host: string): string => ipFamily(host) === 6 ? `[${hos
 /** Address of a server as text, which is unique among servers. */
 export const serverId = ({ host, port }: Pick<ServerTarget, 'host' | 'port'>): string => `${hostText(host)}:${port}`
 
-export type ProxiedTarget = Exclude<Target, FilesTarget>
-export const isProxied = (target: Target): target is ProxiedTarget => target.type !== 'files'
+export const isProxied = (target: Target): target is ProxiedTarget =>
+  target.type !== 'files' && target.type !== 'redirect'
 
 /** How the names of pools of servers begin. */
 export const SERVERS_PREFIX = 'servers:'
@@ -82,7 +105,8 @@ export const SERVERS_PREFIX = 'servers:'
 export function poolOf (targets: readonly ProxiedTarget[]): string {
   const [first] = targets
   if (first?.type === 'service') return `service:${first.service}`
-  const ids = targets.map(target => target.type === 'service' ? '' : serverId(target)).sort()
+  if (first?.type === 'socket') return `unix:${first.path}`
+  const ids = targets.map(target => 'host' in target ? serverId(target) : '').sort()
   return `${SERVERS_PREFIX}${createHash('sha256').update(ids.join()).digest('hex').slice(0, 16)}`
 }
 

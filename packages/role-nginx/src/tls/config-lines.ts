@@ -30,16 +30,13 @@ type HttpsRoute = Pick<Route, 'https'>
 export interface HttpsLines { readonly server: string, readonly redirect: (route: HttpsRoute) => string }
 
 /** An `if` in each location would slow down reloads, so there is one for the whole host when its routes agree. */
-export function httpsLines (
-  routes: readonly HttpsRoute[], tls: TlsSettings | null, isDefault: boolean
-): HttpsLines {
+export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | null): HttpsLines {
   if (tls === null) return { server: '', redirect: () => '' }
   const port = tls.port === 443 ? '' : `:${tls.port}`
   const hasListener = tls.listen.length > 0
   const isMixed = routes.some(({ https }) => https !== 'redirect')
   const redirectsAll = hasListener && !isMixed && routes.length > 0
   const lines = [
-    ...tls.listen.map(one => `listen ${one} ssl http2${isDefault ? ' default_server' : ''};`),
     'set $hive_challenge "";',
     `set_by_lua_block $hive_secure { return require('certificates').secure_origin('${port}') }`,
     'if ($hive_challenge) { return 200 $hive_challenge; }', ...redirectsAll ? [REDIRECT] : []

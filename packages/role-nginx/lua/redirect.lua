@@ -1,0 +1,17 @@
+--- Sends a client to another address, with the rest of its path and its query.
+
+local M = {}
+
+--- @param origin such as `https://example.com`
+-- @param base replaces the first `segments` of the path; nil to keep it as the client has sent it
+function M.answer(status, origin, base, segments)
+  local target = ngx.var.request_uri
+  if base then
+    local rest = ngx.var.uri:match('^' .. ('/[^/]*'):rep(segments) .. '(.*)$'):gsub('[^/]+', ngx.escape_uri)
+    local is_whole = rest == '' or (segments == 0 and rest == '/')
+    target = (is_whole and base or base:gsub('/$', '') .. rest) .. ngx.var.is_args .. (ngx.var.args or '')
+  end
+  return ngx.redirect(origin .. target, status)
+end
+
+return M

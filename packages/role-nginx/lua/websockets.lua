@@ -1,0 +1,104 @@
+--- Spreads the websockets of a route over its instances: a new one goes to the instance with the fewest, and each
+-- second a few are closed at instances that have too many or have left the pool. Their clients connect again.
+
+local ffi = require 'ffi'
+local base = require 'resty.core.base'
+local health = require 'health'
+local instances = require 'instances'
+local workload = require 'workload'
+
+local M = {}
+
+--- Lua has no call that ends another request. These are the beginnings of `ngx_http_request_t` and `ngx_connection_t`.
+ffi.cdef [[
+  typedef struct { void *data, *read, *write; int fd; } hive_connection_t;
+  typedef struct { uint32_t signature; hive_connection_t *connection; } hive_request_t;
+  int hive_shutdown(int fd, int how) __asm__("shutdown");
+]]
+local SHUT_RDWR = 2
+
+--- One worker closes websockets of a route at a time.
+local turns = ngx.shared.hive_failed
+local PAUSE_SECONDS = 1
+--- The part of the websockets of a route that is closed in a turn; one at least.
+local CLOSED_PART = 0.02
+--- An instance has too many beyond so many times the mean.
+local TOLERANCE = 1.1
+
+--- The requests of this worker by route: `{ pool, sockets }`, where `sockets` has the descriptor of each request.
+local routes = {}
+local is_spreading = false
+
+local function key_of(route, instance)
+  return route .. '|' .. instance.id
+end
+
+--- The instance with the fewest websockets of the route; nil when all have been tried.
+function M.pick(request, available)
+  local best, fewest
+  local first = math.random(0, #available)
+  for at = 1, #available do
+    local instance = available[(first + at) % #available + 1]
+    local open = workload.open(key_of(request.route, instance))
+    if not request.tried[instance.id] and (not best or open < fewest) then best, fewest = instance, open end
+  end
+  return best
+end
+
+--- @return by how many websockets each instance is over its part, by id; and how many all have
+local function excess_of(route, available)
+  local excess, total = {}, 0
+  for _, instance in ipairs(available) do
+    excess[instance.id] = workload.open(key_of(route, instance))
+    total = total + excess[instance.id]
+  end
+  local most = math.ceil(total / #available * TOLERANCE)
+  for id, open in pairs(excess) do excess[id] = open - most end
+  return excess, total
+end
+
+local function close_some(route, own)
+  local available = health.admitted(route, instances.of(own.pool), ngx.now())
+  if #available == 0 then return end
+  local excess, total = excess_of(route, available)
+  local left, has_turn = math.max(1, math.floor(total * CLOSED_PART)), false
+  for request, fd in pairs(own.sockets) do
+    local id = request.instance.id
+    if (excess[id] or 1) > 0 then
+      has_turn = has_turn or turns:add('spread|' .. route, true, PAUSE_SECONDS * 0.9)
+      if not has_turn or left == 0 then return end
+      ffi.C.hive_shutdown(fd, SHUT_RDWR)
+      own.sockets[request] = nil
+      excess[id], left = excess[id] and excess[id] - 1, left - 1
+    end
+  end
+end
+
+--- It sleeps, since a worker of an earlier configuration starts no timers, and has the oldest websockets.
+local function spread()
+  while next(routes) do
+    ngx.sleep(PAUSE_SECONDS)
+    for route, own in pairs(routes) do
+      if next(own.sockets) then close_some(route, own) else routes[route] = nil end
+    end
+  end
+  is_spreading = false
+end
+
+--- The present request is sent to `request.instance`.
+function M.opened(request)
+  local own = routes[request.route] or { pool = request.pool, sockets = {} }
+  routes[request.route] = own
+  own.sockets[request] = ffi.cast('hive_request_t *', base.get_request()).connection.fd
+  request.websocket = workload.add(key_of(request.route, request.instance), 0)
+  is_spreading = is_spreading or ngx.timer.at(0, spread) ~= nil
+end
+
+function M.closed(request)
+  local own = routes[request.route]
+  if own then own.sockets[request] = nil end
+  workload.remove(key_of(request.route, request.instance), request.websocket, false)
+  request.websocket = nil
+end
+
+return M

@@ -1,0 +1,65 @@
+/** How nginx connects to instances, and what its balancer (`lua/proxy.lua`) knows about a route. Pure. */
+import { createHash } from 'node:crypto'
+import type { Directive } from '../routes/directive.ts'
+import type { Route } from '../routes/route.ts'
+import { isProxied, poolOf } from '../routes/target.ts'
+import { encryptionOf } from '../tls/settings.ts'
+
+/** Seconds without data after which a websocket ends, or a connection of a streaming route. */
+export const STREAMING_SECONDS = 3_600
+
+/** For all routes. The first buffer takes the head of an answer. */
+export const UPSTREAM_DEFAULTS: readonly Directive[] = [
+  ['proxy_http_version', '1.1'],
+  ...['proxy', 'grpc'].flatMap((module): Directive[] => [
+    [`${module}_connect_timeout`, '3s'],
+    [`${module}_next_upstream`, 'error', 'timeout', 'http_502', 'http_503', 'http_504'],
+    [`${module}_ssl_protocols`, 'TLSv1.2', 'TLSv1.3'],
+    [`${module}_buffer_size`, '32k']
+  ]),
+  ['proxy_buffers', '16', '8k']
+]
+
+const BUFFER_DIRECTIVES = ['proxy_buffer_size', 'proxy_buffers', 'proxy_busy_buffers_size', 'proxy_max_temp_file_size']
+
+/** nginx checks these sizes against each other, and people choose theirs to fit its own defaults. */
+export const bufferLines = ({ directives }: Route): readonly Directive[] =>
+  directives.some(([name]) => BUFFER_DIRECTIVES.includes(name))
+    ? [['proxy_buffer_size', '4k'], ['proxy_buffers', '8', '4k']] : []
+
+/** Connections are reused within an upstream. So there is one for each protocol, and each name in certificates. */
+export function upstreamOf (route: Route): string {
+  const tls = encryptionOf(route)
+  const name = tls?.name == null ? 'unchecked' : createHash('sha256').update(tls.name).digest('hex').slice(0, 16)
+  return `hive${route.protocol === 'grpc' ? '_grpc' : ''}${tls === null ? '' : `_tls_${name}`}`
+}
+
+/**
+ * The address is a placeholder: the balancer chooses an instance for each request. Idle connections end before the
+ * instance closes them, since a request that cannot be repeated would fail: gunicorn does so after 2 seconds.
+ */
+const upstream = (name: string): string => `  upstream ${name} {
+    server 0.0.0.1;
+    balancer_by_lua_block { require('proxy').balance() }
+    keepalive 256;
+    keepalive_timeout 1s;
+  }
+`
+
+export const upstreamsPart = (routes: readonly Route[]): string =>
+  [...new Set(['hive', ...routes.map(upstreamOf)])].map(upstream).join('')
+
+/** The value of `$hive_plan`. `idle` is the time without data of a websocket, unless the route has one that fits. */
+export function planOf (route: Route): string {
+  const { name, targets, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
+  const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
+  return JSON.stringify({
+    route: name,
+    pool: poolOf(targets.filter(isProxied)),
+    ...slots > 0 && { slots },
+    ...sticky !== 'none' && { sticky },
+    ...spread === true && { spread },
+    ...protocol === 'grpc' && { grpc: true },
+    ...!hasTimeout && { idle: STREAMING_SECONDS }
+  })
+}

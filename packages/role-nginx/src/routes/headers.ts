@@ -1,0 +1,50 @@
+/** Headers that a route sets or removes, and HSTS (RFC 6797). Their values are text, without variables. Pure. */
+import type { RouteDefinition } from '@hivemind/contracts'
+import { parseDuration } from '@hivemind/role'
+import type { Directive } from './directive.ts'
+
+/** For the `http` block. nginx has no way to quote a dollar, but `geo` replaces no variables. */
+export const HEADER_VARIABLES = `  geo $hive_dollar { default "$"; }
+  map $hive_scheme $hive_hsts { default ""; https $hive_hsts_policy; }
+  map "" $hive_hsts_policy { default ""; }`
+
+const HEADER = /^\s*([A-Za-z0-9][A-Za-z0-9_-]{0,127})\s*:([^\p{Cc}\p{Cs}]*)$/u
+/** They say where a message ends, and what happens to its connection. */
+const FRAMING = /^(content-length|transfer-encoding|connection|upgrade)$/i
+
+/** @returns its name, and its value as nginx must get it @throws {SyntaxError} */
+function parseHeader (option: string, text: string): readonly [name: string, value: string] {
+  const [, name, value = ''] = HEADER.exec(text) ?? []
+  if (name === undefined)
+    throw new SyntaxError(`${option} ${JSON.stringify(text.slice(0, 80))}: expected "NAME: VALUE" on one line`)
+  if (FRAMING.test(name)) throw new SyntaxError(`${option}: nginx writes ${name} itself`)
+  // Backslashes are left to `directiveText`.
+  return [name, value.trim().replaceAll('$', () => '${hive_dollar}')]
+}
+
+const HSTS_FLAGS = ['includeSubDomains', 'preload']
+
+/** @param text - such as `365d includeSubDomains` @throws {SyntaxError} */
+function hstsPolicy (text: string): string {
+  const [time = '', ...words] = text.trim().toLowerCase().split(/[\s,;]+/).filter(word => word !== '')
+  const flags = HSTS_FLAGS.filter(flag => words.includes(flag.toLowerCase()))
+  try {
+    const seconds = time === '0' ? 0 : Math.round(parseDuration(time) / 1_000)
+    if (flags.length === words.length) return [`max-age=${seconds}`, ...flags].join('; ')
+  } catch {} // Its message would not name the flags.
+  throw new SyntaxError(`hsts "${text}": expected a time such as 365d, and perhaps ${HSTS_FLAGS.join(' and ')}`)
+}
+
+type Headers = Pick<RouteDefinition, 'requestHeaders' | 'responseHeaders' | 'hsts'>
+
+/** @throws {SyntaxError} */
+export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts = '' }: Headers): readonly Directive[] {
+  const responses = responseHeaders.map(text => parseHeader('response-header', text))
+  if (hsts !== '') responses.push(['Strict-Transport-Security', '$hive_hsts'])
+  return [
+    ...hsts === '' ? [] : [['set', '$hive_hsts_policy', hstsPolicy(hsts)] as const],
+    ...requestHeaders.map((text): Directive => ['proxy_set_header', ...parseHeader('request-header', text)]),
+    ...responses.flatMap(([name, value]): Directive[] =>
+      [['proxy_hide_header', name], ['add_header', name, value, 'always']])
+  ]
+}
