@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 
-const bundle = name => readFileSync(new URL(`../packages/cli/bundle/${name}.js`, import.meta.url), 'utf8')
+const bundle = (name: string): string =>
+  readFileSync(new URL(`../packages/cli/bundle/${name}.js`, import.meta.url), 'utf8')
 
 t.test('hivemind-lite contains none of the commands of hivemind', async t => {
   t.ok(bundle('main').includes('join-token create'))

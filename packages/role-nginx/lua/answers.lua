@@ -9,39 +9,49 @@ local GRPC_FAILURES = { ['2'] = true, ['13'] = true, ['14'] = true, ['15'] = tru
 
 --- The last of the numbers that nginx has for the attempts of a request; nil for none.
 local function last(numbers)
-  return numbers and (tonumber(numbers) or tonumber(numbers:match('([%d.]+)$')))
+  return tonumber(numbers:match('([%d.]+)$'))
 end
 
 --- Milliseconds of the metric `total` in the headers `Server-Timing` of the instance; nil for none.
-function M.reported_ms()
-  -- The variable has the first one, also when clients do not get it.
-  local first = var.upstream_http_server_timing
-  if not first then return nil end
+-- @param first the first of them, which is known also when clients do not get it
+local function reported_ms(first)
   local headers = ngx.header['Server-Timing'] or ''
   if type(headers) == 'table' then headers = table.concat(headers, ',') end
   return tonumber((',' .. first .. ',' .. headers):lower():match(',%s*total%s*;[^,]-dur%s*=%s*"?(%d+%.?%d*)'))
 end
 
+--- Values of `$hive_answer` that were read before; most are one of a few.
+local known, count = {}, 0
+local KNOWN_MAX = 1000
+
+local function parse(text)
+  local statuses, times, timing = text:match('^([^|]*)|([^|]*)|(.*)$')
+  local seconds = last(times)
+  local answer = { status = last(statuses), ms = seconds and seconds * 1000 }
+  if timing ~= '' then
+    answer.handling_ms = reported_ms(timing)
+    return answer
+  end
+  if count == KNOWN_MAX then known, count = {}, 0 end
+  known[text], count = answer, count + 1
+  return answer
+end
+
 --- At the end of a request.
 --
--- @return the status, which is 502 or 504 without an answer, and nil if the client has left before; and the
--- milliseconds until the head of the answer, as the body of a stream has no end, and a slow client takes long for any
+-- @return the status, which is 502 or 504 without an answer, and nil if the client has left before;
+-- the milliseconds until the head of the answer, as the body of a stream has no end, and a slow client takes long for any;
+-- and the part of them without the wait, if the instance reports it
 function M.final(is_grpc)
-  local status, seconds = last(var.upstream_status), last(var.upstream_header_time)
-  if is_grpc and GRPC_FAILURES[var.upstream_trailer_grpc_status or var.upstream_http_grpc_status or ''] then
-    status = 500
-  end
-  return status, seconds and seconds * 1000
+  local text = var.hive_answer
+  local answer = known[text] or parse(text)
+  local has_failed = is_grpc and GRPC_FAILURES[var.upstream_trailer_grpc_status or var.upstream_http_grpc_status or '']
+  return has_failed and 500 or answer.status, answer.ms, answer.handling_ms
 end
 
 --- While the next attempt begins: whether the instance before has sent the head of an answer.
 function M.had_answer()
   return (var.upstream_header_time or ''):find('%d, [^,]*$') ~= nil
-end
-
---- While another route begins with a custom error page: the status that has led there.
-function M.status_before_page()
-  return tonumber((var.upstream_status or ''):match('(%d+) : [^:]*$'))
 end
 
 return M

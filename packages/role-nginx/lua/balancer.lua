@@ -5,15 +5,13 @@
 --
 -- A request is a table that lives as long as the request: `route` and `pool` are their names, `slots` is how many
 -- requests each instance handles at once, if the route says so, `tried` has the ids of instances that have failed,
--- and `is_doubtful` says whether any has failed other requests lately.
+-- `is_doubtful` says whether any has failed other requests lately, and `now` is the present time in seconds.
 
+local cells = require 'cells'
 local health = require 'health'
 local workload = require 'workload'
 
 local M = {}
-
---- Milliseconds by `ROUTE|ID`, and by `ROUTE` for all instances.
-local times = ngx.shared.hive_times
 
 --- nginx counts whole milliseconds. No time is 0, as others are a part of it.
 local SHORTEST_MS = 0.5
@@ -30,28 +28,26 @@ local BUSY_FACTOR = 0.5
 --- Instances that are compared for a request. More would take nginx longer, and be hardly better.
 local COMPARED_MAX = 8
 
---- The keys in `times` that this worker has used lately, by route and id.
-local keys = {}
-
-local function key_of(route, id)
-  local known = keys[route] or {}
-  local key = known[id]
-  if key then return key end
-  key = route .. '|' .. id
-  keys[route], known[id] = known, key
-  return key
-end
+--- Milliseconds by route: `all` for all instances, and `of` each one by its id.
+local times = cells.kept(function(route)
+  local shared = ngx.shared.hive_times
+  return {
+    all = cells.cell(shared, route),
+    of = cells.lazy(function(id) return cells.cell(shared, route .. '|' .. id, FORGET_SECONDS) end)
+  }
+end)
 
 --- Called when a worker starts.
 function M.start_worker()
   math.randomseed(ngx.worker.pid())
+  cells.start_worker()
   workload.start_worker()
-  ngx.timer.every(FORGET_SECONDS, function() keys = {} end)
 end
 
 --- Milliseconds that an instance needs for a request. One without answers is expected to be like the others.
-local function expected_time(route, id)
-  return times:get(key_of(route, id)) or times:get(route) or UNKNOWN_MS
+local function expected_time(route, id, now)
+  local known = times[route]
+  return cells.get(known.of[id], now) or cells.get(known.all, now) or UNKNOWN_MS
 end
 
 --- Milliseconds until an instance begins with a new request: until one of its slots is free.
@@ -62,9 +58,9 @@ end
 --- The cost of sending the request to an instance; the lowest wins. @return also the time and the wait
 function M.cost(request, instance)
   local id = instance.id
-  local time, open, work = expected_time(request.route, id), workload.load(id)
+  local time, open, work = expected_time(request.route, id, request.now), workload.load(id)
   if open == 0 then return time, time, 0 end
-  local slots = request.slots or workload.slots(id)
+  local slots = request.slots or workload.slots(id, request.now)
   if open < slots then return time * (1 + BUSY_FACTOR * open / slots), time, 0 end
   local wait = expected_wait(open, work, slots)
   return time + WAIT_FACTOR * wait, time, wait
@@ -79,26 +75,27 @@ function M.pick(request, instances, most)
   for at = 1, #instances do
     local instance = instances[(first + at) % #instances + 1]
     if not request.tried[instance.id] then
-      local cost = M.cost(request, instance)
-      if request.is_doubtful then cost = cost * health.penalty(request.route, instance.id, ngx.now()) end
-      if not best or cost < lowest then best, lowest = instance, cost end
+      local cost, time, wait = M.cost(request, instance)
+      if request.is_doubtful then cost = cost * health.penalty(request.route, instance.id, request.now) end
+      if not best or cost < lowest then best, lowest, request.time, request.wait = instance, cost, time, wait end
       left = left - 1
       if left == 0 then break end
     end
   end
+  request.picked = best or false
   return best
 end
 
 --- The request is sent to an instance.
 function M.started(request, instance)
-  local _, time, wait = M.cost(request, instance)
-  request.time, request.wait = time, wait
-  request.entry = workload.add(instance.id, math.ceil(time))
+  if request.picked ~= instance then request.time, request.wait = select(2, M.cost(request, instance)) end
+  request.picked = false
+  request.entry = workload.add(instance.id, math.ceil(request.time), request.entry)
 end
 
---- @param known the time until now; nil for none
-local function learn(key, ms, known, seconds)
-  times:set(key, known and known + WEIGHT * (ms - known) or ms, seconds)
+--- @param known the time until now; false for none
+local function learn(cell, ms, known, now)
+  cells.set(cell, known and known + WEIGHT * (ms - known) or ms, now)
 end
 
 --- The instance has answered, or failed.
@@ -106,15 +103,15 @@ end
 -- @param ms until a good answer came; nil or false for none
 -- @param handling the part of that without the wait, if the instance reports it
 function M.ended(request, instance, ms, handling)
-  workload.remove(instance.id, request.entry, ms)
+  workload.remove(instance.id, request.entry, ms and request.now)
   if not ms then return end
   -- Otherwise the wait has the same part of the time as was expected.
   local time = handling and math.min(handling, ms) or ms * request.time / (request.time + request.wait)
   time = math.max(SHORTEST_MS, time)
-  local route, key = request.route, key_of(request.route, instance.id)
-  local all = times:get(route)
-  learn(key, time, times:get(key) or all, FORGET_SECONDS)
-  learn(route, time, all, 0)
+  local known, now = times[request.route], request.now
+  local own, all = known.of[instance.id], cells.get(known.all, now)
+  learn(own, time, cells.get(own, now) or all, now)
+  learn(known.all, time, all, now)
 end
 
 return M

@@ -21,7 +21,7 @@ local TEXTS = {
 local ESCAPED = { ['&'] = '&amp;', ['<'] = '&lt;', ['>'] = '&gt;' }
 
 local function answer(text)
-  local status, id = ngx.status, ngx.var.request_id
+  local status, id = ngx.status, ngx.var.hive_id
   ngx.header['Cache-Control'] = 'no-store'
   if (ngx.var.http_accept or ''):find('text/html', 1, true) then
     ngx.header['Content-Type'] = 'text/html; charset=utf-8'
@@ -35,7 +35,7 @@ end
 --- Called for each error that nginx did not get from an instance.
 function M.answer()
   if ngx.status == 502 then ngx.status = proxy.status_without_instance() or 502 end
-  if ngx.status ~= 500 then ngx.header['Retry-After'] = RETRY_SECONDS end
+  if ngx.status ~= 500 and ngx.status ~= 508 then ngx.header['Retry-After'] = RETRY_SECONDS end
   answer(TEXTS[ngx.status])
 end
 
@@ -44,13 +44,6 @@ function M.limited(seconds)
   ngx.status = 429
   ngx.header['Retry-After'] = seconds
   answer(TEXTS[429])
-  return ngx.exit(ngx.HTTP_OK)
-end
-
---- Ends a request that has been here before.
-function M.looped()
-  ngx.status = 508
-  answer(TEXTS[508])
   return ngx.exit(ngx.HTTP_OK)
 end
 

@@ -1,7 +1,8 @@
 --- Checks the headers of a request: removes those by which a proxy describes it to an application, since a client can
--- make them up, and refuses a request that has been here before.
+-- make them up, and notices a request that has been here before.
 
-local error_page = require 'error_page'
+local ffi = require 'ffi'
+local base = require 'resty.core.base'
 
 local M = {}
 
@@ -20,7 +21,7 @@ local FORWARDING = [[forwarded|^x-original-|^x-real-|(client|connecting|remote)-
 local WRITTEN = set_of('cdn-loop content-length content-type transfer-encoding x-request-id')
 
 local function kind_of(name)
-  if name == 'cdn-loop' then return 'loop' end
+  if name == 'cdn-loop' or name == 'upgrade' then return name end
   local hyphenated = name:gsub('_', '-')
   local is_forwarding = ngx.re.find(hyphenated, FORWARDING, 'jo')
   if hyphenated == name then return is_forwarding and not REPLACED[name] and 'forwarding' or 'plain' end
@@ -33,7 +34,7 @@ local KINDS_MAX = 1000
 
 local function learn_kind(name)
   if count == KINDS_MAX then kinds, count = {}, 0 end
-  kinds[name], count = kind_of(name), count + 1
+  kinds[name], count = kind_of(name:lower()), count + 1
   return kinds[name]
 end
 
@@ -50,20 +51,40 @@ local function is_twin(name, headers, written)
   return rawget(headers, hyphenated) ~= nil or (written ~= nil and written[hyphenated])
 end
 
+local headers_type = ffi.typeof('ngx_http_lua_ffi_table_elt_t *')
+local HEADER_BYTES = ffi.sizeof('ngx_http_lua_ffi_table_elt_t')
+local is_truncated = ffi.new('int[1]')
+
+--- Most requests have nothing to check. This calls what `ngx.req.get_headers` does, but copies no values.
+local function has_only_plain_headers()
+  local request = base.get_request()
+  local length = ffi.C.ngx_http_lua_ffi_req_get_headers_count(request, 0, is_truncated)
+  local headers = ffi.cast(headers_type, base.get_string_buf(length * HEADER_BYTES))
+  if length <= 0 or ffi.C.ngx_http_lua_ffi_req_get_headers(request, headers, length, 1) ~= 0 then return false end
+  for at = 0, length - 1 do
+    local name = ffi.string(headers[at].key.data, headers[at].key.len)
+    if (kinds[name] or learn_kind(name)) ~= 'plain' then return false end
+  end
+  return true
+end
+
 --- Called before each request, with sets of names in lower case, or nil for none.
+--
 -- @param kept forwarding headers that the route reads @param written headers that it sets
+-- @return whether the request has been here before, and whether it asks for a websocket or another protocol
 function M.check(kept, written)
-  local headers = ngx.req.get_headers(0)
+  if has_only_plain_headers() then return false, false end
+  local headers, has_looped = ngx.req.get_headers(0), false
   for name, value in pairs(headers) do
     local kind = kinds[name] or learn_kind(name)
-    if kind == 'loop' then
-      local names = type(value) == 'table' and table.concat(value, ',') or value
-      if names:find(own_name, 1, true) then return error_page.looped() end
+    if kind == 'cdn-loop' then
+      has_looped = (type(value) == 'table' and table.concat(value, ',') or value):find(own_name, 1, true) ~= nil
     elseif kind == 'disguised' or (kind == 'forwarding' and not (kept and kept[name])) or
       (kind == 'underscore' and is_twin(name, headers, written)) then
       ngx.req.clear_header(name)
     end
   end
+  return has_looped, ngx.var.hive_connection == 'upgrade'
 end
 
 return M

@@ -2,7 +2,8 @@
 --
 -- Each failure is evidence against its instance, the more the rarer failures are among the peers, and each answer takes
 -- some away (CUSUM, Page 1954). So requests that fail everywhere eject nobody. Instances are judged for each route, in
--- memory that all workers share. If two of them write a record at once, one answer is not counted.
+-- memory that all workers share. If two of them write a record at once, one answer is not counted. Times are
+-- seconds since the machine has started.
 
 local ffi = require 'ffi'
 
@@ -74,7 +75,7 @@ local function standing_of(route, instances, now)
     return nil
   end
   if known and known.version == version and known.instances == instances and
-    math.abs(now - known.read_at) < READ_AGAIN_SECONDS then return known end
+    now - known.read_at < READ_AGAIN_SECONDS then return known end
   known = { version = version, instances = instances, read_at = now, admitted = {}, ejected = {} }
   for _, instance in ipairs(instances) do
     local record = read(route, instance.id, now)
@@ -151,7 +152,7 @@ end
 --- An instance has failed a request. @param status of its answer, or 502 or 504 for none
 function M.failed(route, id, status, instances, now)
   if #instances < 2 then return end
-  local record = read(route, id, now) or Record(0, 0, -1, now)
+  local record = read(route, id, now) or Record(0, 0, -1, now, now, 0, now - RETURN_SECONDS)
   if record.probe_at > 0 then return end
   local peer_rate, peer_evidence = peers_of(route, id, instances, now)
   local rate = math.max(peer_rate, status == 404 and MISSING_RATE_MIN or ERROR_RATE_MIN)
@@ -176,7 +177,7 @@ function M.answered(route, id, now)
   record.evidence = math.max(0, record.evidence - ANSWER_EVIDENCE)
   record.rate = record.rate * (1 - WEIGHT)
   if record.evidence == 0 then record.ejections = 0 end
-  local is_cleared = record.evidence == 0 and record.rate < ERROR_RATE_MIN and now - record.returned_at > RETURN_SECONDS
+  local is_cleared = record.evidence == 0 and record.rate < ERROR_RATE_MIN and now - record.returned_at >= RETURN_SECONDS
   if is_cleared then shared:delete(route .. '|' .. id) else write(route, id, record) end
 end
 

@@ -11,7 +11,7 @@ local M = {}
 local FILE = 'instances.json'
 local shared = ngx.shared.hive_instances
 
---- Lists that this worker has decoded: { version, instances } by pool.
+--- Lists that this worker has decoded: { key, version, instances } by pool.
 local decoded = {}
 local NONE = {}
 
@@ -85,12 +85,13 @@ end
 
 --- The instances of a pool: `{ id, address, port, node }`, where `id` is unique among all pools.
 function M.of(pool)
-  local version = shared:get('version|' .. pool)
-  if not version then return NONE end
   local known = decoded[pool]
+  local key = known and known.key or 'version|' .. pool
+  local version = shared:get(key)
+  if not version then return NONE end
   if known and known.version == version then return known.instances end
   local instances = cjson.decode(shared:get('list|' .. pool) or '[]') or NONE
-  decoded[pool] = { version = version, instances = instances }
+  decoded[pool] = { key = key, version = version, instances = instances }
   return instances
 end
 

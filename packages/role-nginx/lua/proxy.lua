@@ -1,13 +1,17 @@
---- Connects nginx to the balancer: each attempt of a request, and its end.
+--- Connects nginx to the balancer: the start of a request, each attempt, and its end.
 
 local cjson = require 'cjson.safe'
 local ffi = require 'ffi'
 local ngx_balancer = require 'ngx.balancer'
 local base = require 'resty.core.base'
+local time = require 'resty.core.time'
 local answers = require 'answers'
 local balancer = require 'balancer'
+local cells = require 'cells'
+local forwarding = require 'forwarding'
 local health = require 'health'
 local instances = require 'instances'
+local request_id = require 'request_id'
 local retry_budget = require 'retry_budget'
 local statistics = require 'statistics'
 local sticky = require 'sticky'
@@ -16,7 +20,7 @@ local websockets = require 'websockets'
 
 local M = {}
 
-local var = ngx.var
+local var, clock = ngx.var, time.monotonic_time
 
 --- Instances that a request is tried on, if nginx may repeat it.
 local ATTEMPTS_MAX = 3
@@ -26,14 +30,16 @@ local NOTHING_TRIED = {}
 --- An instance that cannot be reached gets no new requests of any route for so long, if there are others.
 local FAILED_SECONDS = 1
 local failed = ngx.shared.hive_failed
+local any_failed = cells.cell(failed, 'any', FAILED_SECONDS)
 
 --- A client that leaves has met a timeout if it has waited so long, and so many times as long as was expected.
 local ABANDONED_MS, ABANDONED_FACTOR = 1000, 10
 
 --- What nginx knows as "no live upstreams" (NGX_BUSY). Then it may answer with what is in its cache.
 local NO_INSTANCE = -3
+local LOOP_DETECTED = 508
 
---- How routes are balanced, by the text of `$hive_plan`, which `nginx/upstreams.ts` writes.
+--- How routes are balanced, by the text that `nginx/upstreams.ts` writes.
 local plans = {}
 
 local function plan_of(text)
@@ -42,25 +48,28 @@ local function plan_of(text)
   return plan
 end
 
---- Requests by their address in memory. `ngx.ctx` is lost when nginx shows an error page.
-local requests = {}
+--- Requests by their address in memory, as `ngx.ctx` is lost when nginx shows an error page. nginx uses addresses
+--- again, and so a table is kept for its next request: making one for each takes longer than all the rest.
+local requests, ended = {}, 0
+local ENDED_MAX = 1000
 local address_type = ffi.typeof('uintptr_t')
 
 local function request_key()
-  return tonumber(ffi.cast(address_type, base.get_request()))
+  local key = tonumber(ffi.cast(address_type, base.get_request()))
+  return key
 end
 
---- The present request; nil when it was not sent to an instance.
+--- The present request; nil unless its route has instances. Its `instance` is false between attempts.
 function M.request()
-  return requests[request_key()]
+  local request = requests[request_key()]
+  return request and request.plan and request or nil
 end
 
-local function new_request(plan)
-  return {
-    route = plan.route, pool = plan.pool, slots = plan.slots, plan = plan, tried = NOTHING_TRIED, attempts = 0,
-    -- So that the table is made once, in its full size.
-    instance = false, started_at = 0, is_doubtful = false, time = 0, wait = 0, entry = false
-  }
+local function reset(request, plan, now)
+  request.plan, request.route, request.pool, request.slots = plan, plan.route, plan.pool, plan.slots or false
+  request.tried, request.attempts, request.instance, request.status, request.now = NOTHING_TRIED, 0, false, false, now
+  request.is_doubtful, request.is_spread, request.idle_seconds = false, false, false
+  return request
 end
 
 --- Tells `health` how an attempt has ended. @param status nil if that is unknown
@@ -76,28 +85,27 @@ local function judge(request, id, status, now)
     health.answered(request.route, id, now)
   end
   if has_failed and request.owes_retry then retry_budget.spend(request.route, now) end
-  request.owes_retry = nil
+  if request.owes_retry then request.owes_retry = false end
 end
 
---- @param status nil if the client has left @param ms until the head of the answer; nil for none
-local function finish_attempt(request, status, ms)
-  local instance, now = request.instance, ngx.now()
+--- Takes what `answers.final` gives.
+local function finish_attempt(request, status, ms, handling_ms)
+  local instance, now = request.instance, request.now
   if not instance then return end
   if request.websocket then websockets.closed(request) end
   request.instance = false
   local is_answered = ms and status and status < 500
   -- A refusal takes no time, and would make its instance look fast.
-  local teaches = is_answered and status < 400
-  balancer.ended(request, instance, teaches and ms, teaches and answers.reported_ms())
-  if is_answered then waits.count(request.route, ms) end
+  balancer.ended(request, instance, is_answered and status < 400 and ms, handling_ms)
+  if is_answered then waits.count(request.route, ms, now) end
   if not status and (now - request.started_at) * 1000 > math.max(ABANDONED_MS, ABANDONED_FACTOR * request.time) then
     status = ngx.HTTP_GATEWAY_TIMEOUT
   end
   judge(request, instance.id, status, now)
 end
 
-local function without_failed(available)
-  if not failed:get('any') then return available end
+local function without_failed(available, now)
+  if not cells.get(any_failed, now) then return available end
   local others = {}
   for _, instance in ipairs(available) do
     if not failed:get(instance.id) then others[#others + 1] = instance end
@@ -107,14 +115,14 @@ end
 
 local function choose(request, available)
   if request.is_spread then return websockets.pick(request, available) end
-  return request.plan.sticky and sticky.instance(request, available) or balancer.pick(request, available)
+  return request.plan.sticky and sticky.instance(request, available) or (balancer.pick(request, available))
 end
 
 local function first_instance(request, available, now)
   local admitted, is_doubtful = health.admitted(request.route, available, now)
   request.is_doubtful = is_doubtful
   local probed = is_doubtful and health.probe(request.route, available, SAFE_METHODS[ngx.req.get_method()], now)
-  if not probed then return choose(request, without_failed(admitted)) end
+  if not probed then return (choose(request, without_failed(admitted, now))) end
   request.is_probe = true
   return probed
 end
@@ -126,7 +134,7 @@ local function next_instance(request, available, status, now)
   request.tried[previous.id] = true
   if status ~= ngx.HTTP_SERVICE_UNAVAILABLE then -- Otherwise it has answered, and may do so for other routes.
     failed:set(previous.id, true, FAILED_SECONDS)
-    failed:set('any', true, FAILED_SECONDS)
+    cells.set(any_failed, 1, now)
   end
   finish_attempt(request, status)
   if not retry_budget.has_retry(route, now) then return nil end
@@ -136,32 +144,40 @@ local function next_instance(request, available, status, now)
   local admitted
   admitted, request.is_doubtful = health.admitted(route, available, now)
   -- nginx tries once more than it was told when the instance has closed an idle connection.
-  return choose(request, without_failed(admitted)) or choose(request, available) or previous
+  return choose(request, without_failed(admitted, now)) or choose(request, available) or previous
 end
 
-local function begin(key)
-  -- A custom error page may have sent the request to another route.
-  if requests[key] then finish_attempt(requests[key], answers.status_before_page()) end
-  local plan = plan_of(var.hive_plan)
-  local request = new_request(plan)
-  requests[key] = request
-  if var.hive_connection == 'upgrade' then
-    request.is_spread = plan.spread
-    if plan.idle then ngx_balancer.set_timeouts(nil, nil, plan.idle) end
+--- set_by_lua: called when a request has found its route. @return its id
+function M.enter(plan_text)
+  local key, plan, now = request_key(), plan_of(plan_text), clock()
+  local request = requests[key]
+  local id = request and request.plan and var.hive_id or request_id.next()
+  if not request then
+    request = {}
+    requests[key] = request
+  elseif request.plan then -- A custom error page has sent it to another route.
+    request.now = now
+    finish_attempt(request, answers.final(request.plan.grpc))
+  else
+    ended = ended - 1
   end
-  return request
+  reset(request, plan, now)
+  local has_looped, is_upgrade = forwarding.check(plan.kept, plan.written)
+  if has_looped then request.status = LOOP_DETECTED end
+  if is_upgrade then request.idle_seconds, request.is_spread = plan.idle or false, plan.spread or false end
+  return id
 end
 
 --- balancer_by_lua: called for each attempt.
 function M.balance()
-  local key, now = request_key(), ngx.now()
-  local request = requests[key]
-  local failure, status
-  if request then failure, status = ngx_balancer.get_last_failure() end
-  if not failure then request = begin(key) end
+  local request, now = requests[request_key()], clock()
+  if request.status then return ngx.exit(NO_INSTANCE) end
+  request.now = now
+  local _, status
+  if request.attempts > 0 then _, status = ngx_balancer.get_last_failure() end
   local available = instances.of(request.pool)
   local instance, may_retry
-  if failure then
+  if request.attempts > 0 then
     instance, may_retry = next_instance(request, available, status, now), retry_budget.has_retry(request.route, now)
   else
     instance, may_retry = first_instance(request, available, now), retry_budget.earn(request.route, now)
@@ -179,34 +195,38 @@ function M.balance()
   end
   request.instance, request.started_at = instance, now
   balancer.started(request, instance)
+  if request.idle_seconds then ngx_balancer.set_timeouts(nil, nil, request.idle_seconds) end
   if request.is_spread then websockets.opened(request) end
 end
 
 --- The status of a request that got no instance, or no further one; nil for others. nginx reports all as 502.
 function M.status_without_instance()
   local request = M.request()
-  return request and request.status
+  return request and request.status or nil
 end
 
 --- log_by_lua: called at the end of each request.
 function M.log()
-  local key, status = request_key(), ngx.status
-  local request, route = requests[key]
-  if request then
-    requests[key], route = nil, request.route
-    finish_attempt(request, answers.final(request.plan.grpc))
+  local key, status, now = request_key(), ngx.status, clock()
+  local request = requests[key]
+  local route, was_limited
+  if request and request.plan then
+    route, was_limited, request.now = request.route, status == 429 and request.attempts == 0, now
+    if request.instance then finish_attempt(request, answers.final(request.plan.grpc)) end
+    request.plan = false
+    if ended < ENDED_MAX then ended = ended + 1 else requests[key] = nil end
   else
-    route = var.hive_route
-    if status == 429 or route == '' or route == '-' then return end -- The rate limit counts for itself.
+    route, was_limited = var.hive_route, status == 429
   end
-  statistics.count(route, status, (ngx.now() - ngx.req.start_time()) * 1000)
+  if was_limited or route == '' or route == '-' then return end
+  statistics.count(route, status, math.floor((ngx.now() - ngx.req.start_time()) * 1000 + 0.5), now)
 end
 
 --- Answers which instance a request of `?route=...&pool=...&slots=...` would get now, and what each would cost.
 function M.explain()
-  local arguments, now = ngx.req.get_uri_args(), ngx.now()
+  local arguments, now = ngx.req.get_uri_args(), clock()
   local slots = tonumber(arguments.slots)
-  local request = new_request({ route = arguments.route, pool = arguments.pool, slots = slots ~= 0 and slots or nil })
+  local request = reset({}, { route = arguments.route, pool = arguments.pool, slots = slots ~= 0 and slots }, now)
   local available = instances.of(request.pool)
   local costs, ejected = {}, {}
   for _, one in ipairs(health.ejected(request.route, available, now)) do ejected[one.instance.id] = true end
@@ -214,7 +234,8 @@ function M.explain()
     local id = instance.id
     costs[at] = { id = id, node = instance.node, cost = balancer.cost(request, instance), ejected = ejected[id] }
   end
-  local chosen = balancer.pick(request, without_failed((health.admitted(request.route, available, now))), #available)
+  local admitted = health.admitted(request.route, available, now)
+  local chosen = balancer.pick(request, without_failed(admitted, now), #available)
   ngx.say(cjson.encode({ chosen = chosen and chosen.id or cjson.null, instances = costs }))
 end
 
@@ -223,7 +244,7 @@ function M.ejections()
   ngx.req.read_body()
   local routes = {}
   for route, pool in pairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do
-    for _, one in ipairs(health.ejected(route, instances.of(pool), ngx.now())) do
+    for _, one in ipairs(health.ejected(route, instances.of(pool), clock())) do
       routes[route] = routes[route] or {}
       routes[route][one.instance.id] = { status = one.record.status, ejections = one.record.ejections }
     end

@@ -27,7 +27,7 @@ end
 
 --- Counts a new request. @return whether a retry is left
 function M.earn(route, now)
-  return add(route, EARNED, now)
+  return (add(route, EARNED, now))
 end
 
 function M.has_retry(route, now)

@@ -1,6 +1,7 @@
 --- Counts the requests of each route, in memory that all workers share.
 
 local cjson = require 'cjson.safe'
+local cells = require 'cells'
 
 local M = {}
 
@@ -17,15 +18,24 @@ local function class_of(ms)
   return #CLASSES
 end
 
---- Counts a request. @param route its name @param ms time until its end
-function M.count(route, status, ms)
-  shared:incr(route .. '|requests', 1, 0)
+local CLASS_OF = {}
+for ms = 0, 100 do CLASS_OF[ms] = class_of(ms) end
+
+--- By route, and what they count.
+local counts = cells.kept(function(route)
+  return cells.lazy(function(what) return cells.cell(shared, route .. '|' .. what) end)
+end)
+
+--- Counts a request. @param route its name @param ms whole milliseconds until its end
+function M.count(route, status, ms, now)
+  local count = counts[route]
+  cells.add(count.requests, 1, now)
   if status >= 500 then
-    shared:incr(route .. '|errors', 1, 0)
-    shared:set(route .. '|status', status)
+    cells.add(count.errors, 1, now)
+    cells.set(count.status, status, now)
   end
-  shared:incr(route .. '|ms', ms, 0)
-  shared:incr(route .. '|' .. class_of(ms), 1, 0)
+  cells.add(count.ms, ms, now)
+  cells.add(count[CLASS_OF[ms] or class_of(ms)], 1, now)
 end
 
 --- Counts a request that was over the limit of its route.

@@ -3,6 +3,7 @@
 -- The role takes the counts every few seconds, by route and class of the time. Those that nobody takes expire.
 
 local cjson = require 'cjson.safe'
+local cells = require 'cells'
 local workload = require 'workload'
 
 local M = {}
@@ -13,23 +14,27 @@ local shared = ngx.shared.hive_waits
 local LOG_STEP = math.log(1.05)
 local KEPT_SECONDS = 60
 
+--- By route and class.
+local counts = cells.kept(function(route)
+  return cells.lazy(function(class) return cells.cell(shared, route .. '|' .. class, KEPT_SECONDS) end)
+end)
+
 --- Counts an answer. @param ms time until its first byte
-function M.count(route, ms)
-  local class = math.ceil(math.log(math.max(1, ms)) / LOG_STEP)
-  shared:incr(route .. '|' .. class, 1, 0, KEPT_SECONDS)
+function M.count(route, ms, now)
+  cells.add(counts[route][math.ceil(math.log(math.max(1, ms)) / LOG_STEP)], 1, now)
 end
 
 --- Answers `{ counts, open }`: the counts since the last call by `ROUTE|CLASS`, and the open requests of the instances
 -- whose ids are in the body.
 function M.take()
   ngx.req.read_body()
-  local counts, open = {}, {}
+  local taken, open = {}, {}
   for _, key in ipairs(shared:get_keys(0)) do
-    counts[key] = shared:get(key)
+    taken[key] = shared:get(key)
     shared:delete(key)
   end
   for _, id in ipairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do open[id] = workload.open(id) end
-  ngx.say(cjson.encode({ counts = counts, open = open }))
+  ngx.say(cjson.encode({ counts = taken, open = open }))
 end
 
 return M

@@ -3,6 +3,7 @@
 
 local ffi = require 'ffi'
 local base = require 'resty.core.base'
+local time = require 'resty.core.time'
 local health = require 'health'
 local instances = require 'instances'
 local workload = require 'workload'
@@ -58,7 +59,7 @@ local function excess_of(route, available)
 end
 
 local function close_some(route, own)
-  local available = health.admitted(route, instances.of(own.pool), ngx.now())
+  local available = health.admitted(route, instances.of(own.pool), time.monotonic_time())
   if #available == 0 then return end
   local excess, total = excess_of(route, available)
   local left, has_turn = math.max(1, math.floor(total * CLOSED_PART)), false
@@ -97,7 +98,7 @@ end
 function M.closed(request)
   local own = routes[request.route]
   if own then own.sockets[request] = nil end
-  workload.remove(key_of(request.route, request.instance), request.websocket, false)
+  workload.remove(key_of(request.route, request.instance), request.websocket)
   request.websocket = nil
 end
 

@@ -5,6 +5,8 @@
 -- requests, plus `WORK` times the milliseconds that they are expected to take.
 -- Each worker also keeps its part in `shares`, by its pid, so that others can take it off when it has been killed.
 
+local cells = require 'cells'
+
 local M = {}
 
 local shared = ngx.shared.hive_loads
@@ -28,14 +30,14 @@ local keys = {}
 local function keys_of(id)
   local known = keys[id]
   if known then return known end
-  known = { share = ngx.worker.pid() .. '|' .. id, ended = id .. '|ended', slots = id .. '|slots' }
+  known = { share = ngx.worker.pid() .. '|' .. id, ended = id .. '|ended', slots = cells.cell(shared, id .. '|slots') }
   keys[id] = known
   return known
 end
 
 --- How many requests an instance handles at once, as far as they have shown.
-function M.slots(id)
-  return math.floor((shared:get(keys_of(id).slots) or 1) + 0.5)
+function M.slots(id, now)
+  return (math.floor((cells.get(keys_of(id).slots, now) or 1) + 0.5))
 end
 
 --- @return the open requests, and the milliseconds that they are expected to take
@@ -48,29 +50,35 @@ function M.open(id)
   return (M.load(id))
 end
 
---- Adds a request. @param work whole milliseconds, as sums of fractions would drift @return what `remove` needs
-function M.add(id, work)
+--- Adds a request. @param work whole milliseconds, as sums of fractions would drift
+-- @param entry a table to use again; nil for none @return what `remove` needs
+function M.add(id, work, entry)
   local key, load = keys_of(id), 1 + work * WORK
   -- In this order: if another request ends in between, the instance seems to have fewer slots, not more.
   local ended = shared:get(key.ended) or 0
   shares:incr(key.share, load, 0)
-  return { load = load, ended = ended, ahead = shared:incr(id, load, 0) % WORK - 1 }
+  entry = entry or {}
+  entry.load, entry.ended, entry.ahead = load, ended, shared:incr(id, load, 0) % WORK - 1
+  return entry
 end
 
 --- Removes a request that has been answered, or has failed.
 --
 -- An instance with one slot answers in the order of requests. So if some that came before this one are still open, it
 -- has a slot for each of them, and one for this.
-function M.remove(id, entry, answered)
+--
+-- @param answered_at the present time if it has been answered
+function M.remove(id, entry, answered_at)
   local key = keys_of(id)
   shares:incr(key.share, -entry.load)
   shared:incr(id, -entry.load)
   local ended = shared:incr(key.ended, 1, 0) - 1
-  if not answered or entry.ahead == 0 then return end
-  local slots = shared:get(key.slots) or 1
+  if not answered_at or entry.ahead == 0 then return end
+  local slots = cells.get(key.slots, answered_at) or 1
   if entry.ahead + 1 <= slots then return end
   local seen = entry.ahead - (ended - entry.ended) + 1
-  shared:set(key.slots, math.max(1, slots + STEP * ((seen > slots and 1 or 0) - PART_SEEN / (slots + 1))))
+  local step = STEP * ((seen > slots and 1 or 0) - PART_SEEN / (slots + 1))
+  cells.set(key.slots, math.max(1, slots + step), answered_at)
 end
 
 local function forget_idle()

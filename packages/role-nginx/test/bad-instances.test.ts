@@ -74,6 +74,12 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     const reserve = nginx.workers.length * (20 + 2 * (performance.now() - startMs) / 1_000)
     t.ok(asked > 1_000 && asked <= 1_200 + reserve, `${asked} for 1,000`)
     t.same(await ejected('overloaded'), [])
+    const counted = async (): Promise<{ readonly requests: number, readonly errors: number }> =>
+      JSON.parse(
+        (await nginx.ask('', '/errors', { socket: FILES.control, method: 'PUT', body: '["overloaded-"]' })).text
+      )['overloaded-']
+    while ((await counted()).errors < 1_000) await delay(10) // A busy worker counts later.
+    t.has(await counted(), { requests: 1_000, errors: 1_000 })
   })
 
   await t.test('all requests of an instance that ends are repeated', async t => {

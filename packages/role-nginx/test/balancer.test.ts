@@ -21,11 +21,11 @@ for (const [slots, p99Max] of [[1, 0.75], [8, 0.85]] as const) {
 const PRELUDE = `
   local balancer = require('balancer')
   local function answer(route, id, ms, handling)
-    local request, instance = { route = route, tried = {} }, { id = id }
+    local request, instance = { now = 1, route = route, tried = {} }, { id = id }
     balancer.started(request, instance)
     balancer.ended(request, instance, ms, handling)
   end
-  local function cost(route, id) return (balancer.cost({ route = route }, { id = id })) end`
+  local function cost(route, id) return (balancer.cost({ now = 1, route = route }, { id = id })) end`
 
 t.test('an instance without answers is expected to be like the others', { skip }, async t => {
   t.same(runLua(`${PRELUDE}
@@ -44,8 +44,8 @@ t.test('a slow request keeps others away from its instance if that handles one a
   const [one, eight] = runLua(`${PRELUDE}
     answer('slow', 'a', 500)
     answer('fast', 'a', 10)
-    balancer.started({ route = 'slow' }, { id = 'a' })
-    local function cost(slots) return (balancer.cost({ route = 'fast', slots = slots }, { id = 'a' })) end
+    balancer.started({ now = 1, route = 'slow' }, { id = 'a' })
+    local function cost(slots) return (balancer.cost({ now = 1, route = 'fast', slots = slots }, { id = 'a' })) end
     return { cost(1), cost(8) }`) as readonly [number, number]
   t.ok(one > 500, `${one}`)
   t.ok(eight < 20, `${eight}`)
@@ -53,7 +53,7 @@ t.test('a slow request keeps others away from its instance if that handles one a
 
 t.test('the only instance that has not failed is found among many', { skip }, async t => {
   t.equal(runLua(`${PRELUDE}
-    local request, instances = { route = 'many', tried = {} }, {}
+    local request, instances = { now = 1, route = 'many', tried = {} }, {}
     for at = 1, 100 do
       instances[at] = { id = 'many' .. at }
       request.tried['many' .. at] = at ~= 50
@@ -69,10 +69,10 @@ t.test('answers that are sometimes read in another order do not show more slots'
       for pair = 1, 300 do
         local first, second = workload.add(reversed, 1), workload.add(reversed, 1)
         if pair % reversed == 0 then first, second = second, first end
-        workload.remove(reversed, first, true)
-        workload.remove(reversed, second, true)
+        workload.remove(reversed, first, 1)
+        workload.remove(reversed, second, 1)
       end
-      return workload.slots(reversed)
+      return workload.slots(reversed, 1)
     end
     return { slots_after(10), slots_after(2) }`), [1, 2])
 })

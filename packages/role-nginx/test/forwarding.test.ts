@@ -13,6 +13,7 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
   await nginx.start([
     route('shop.test', '/', 'service:web'), route('admin.test', '/', 'service:web', { directives: ['deny all'] }),
     route('cached.test', '/', 'service:web', { cache: '10m', rate: '1000/s', directives: ['proxy_set_header A b'] }),
+    route('id.test', '/', 'service:web', { directives: ['proxy_set_header X-Trace $request_id'] }),
     route('user.test', '/', 'service:web', { requestHeaders: ['X-User: ann'] }),
     route('cdn.test', '/', 'service:web', { directives: behindProxy }), route('*', '/', 'service:web')
   ])
@@ -53,6 +54,18 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
       [headers['api_key'], headers['x-user'], headers['x_user'], headers['x_team']],
       ['kept', 'ann', undefined, undefined]
     )
+  })
+
+  await t.test('it gets the id that the client gets, which is new for each request', async t => {
+    const ids = new Set<unknown>()
+    for (let at = 0; at < 40; at++) {
+      const { text, headers } = await nginx.ask(at === 0 ? 'id.test' : 'shop.test', '/')
+      const asked = JSON.parse(text) as IncomingHttpHeaders
+      if (at === 0) t.equal(asked['x-trace'], headers['x-request-id'], 'also a directive')
+      if (asked['x-request-id'] === headers['x-request-id'])
+        ids.add(/^[0-9a-f]{32}$/.exec(`${asked['x-request-id']}`)?.[0])
+    }
+    t.same([ids.size, ids.has(undefined)], [40, false])
   })
 
   await t.test('a route behind another proxy can pass them on', async t => {

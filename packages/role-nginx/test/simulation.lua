@@ -75,7 +75,7 @@ local function run(policy, requests, slots, name)
       local ended = table.remove(open, 1)
       policy.ended(ended, ended.instance, ended.done - ended.at)
     end
-    local request = { at = arrival.at, route = name .. arrival.route, tried = {} }
+    local request = { at = arrival.at, now = arrival.at / 1000, route = name .. arrival.route, tried = {} }
     request.instance = policy.pick(request, instances)
     policy.started(request, request.instance)
     request.done = handle(request.instance, arrival)

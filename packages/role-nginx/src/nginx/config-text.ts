@@ -36,7 +36,7 @@ const GENERATION = '@generation@'
 
 /** The combined format, then the request id, the route, the instances that were tried, and the seconds it took. */
 const LOG_FORMAT = `'$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" '
-    '"$http_user_agent" $request_id $hive_route "$upstream_addr" $request_time'`
+    '"$http_user_agent" $hive_id $hive_route "$upstream_addr" $request_time'`
 
 export interface ConfigText { readonly text: string, readonly generation: string }
 
@@ -58,6 +58,7 @@ const mainPart = ({ user }: Settings): string => `load_module ${MODULES}/ndk_htt
 load_module ${MODULES}/ngx_http_lua_module.so;
 pid ${FILES.pid};
 ${user === null ? '' : `user ${user};\n`}worker_processes auto;
+pcre_jit on;
 error_log stderr warn;
 error_log ${FILES.errorLog} emerg;
 events { worker_connections 8192; }`

@@ -19,11 +19,9 @@ export const REQUEST_HEADERS: readonly Directive[] = [
   ['proxy_set_header', 'X-Forwarded-For', '$remote_addr'],
   ['proxy_set_header', 'X-Forwarded-Proto', '$hive_scheme'],
   ['proxy_set_header', 'X-Forwarded-Host', '$host$hive_port'],
-  ['proxy_set_header', 'X-Request-Id', '$request_id'],
+  ['proxy_set_header', 'X-Request-Id', '$hive_id'],
   ['proxy_set_header', 'CDN-Loop', '$hive_loop']
 ]
-
-export const DEFAULT_CHECK = "require('forwarding').check()"
 
 /**
  * For the `http` block. nginx chooses the route by `$host`, which has no port. A host in the request line replaces the
@@ -35,7 +33,7 @@ export const forwardingPart = (settings: ForwardingSettings): string => String.r
   map $http_host $hive_header_port { default ""; "~^(?:[^:]+|\[[^]]+\])(:\d{1,5})$" $1; }
   map $request $hive_port { default $hive_header_port; "~^\S+ +[^/ ]+://[^/? ]*?(:\d{1,5}|)[/? ]" $1; }
   map $http_cdn_loop $hive_loop { default "$http_cdn_loop, ${settings.loopName}"; "" ${settings.loopName}; }
-  rewrite_by_lua_block { ${DEFAULT_CHECK} }`
+  map "" $hive_id { default $request_id; }`
 
 /** Sets the address of the client, and the scheme that it has used: the first one, if several proxies name one. */
 function clientPart ({ trustedProxies, proxyProtocol }: ForwardingSettings): string {
@@ -47,17 +45,19 @@ function clientPart ({ trustedProxies, proxyProtocol }: ForwardingSettings): str
   map $hive_is_trusted$http_x_forwarded_proto $hive_scheme { default $scheme; ~*^1https\b https; ~*^1http\b http; }`
 }
 
-const luaSet = (names: readonly string[]): string => names.length === 0 ? 'nil'
-  : `{${names.map(name => `['${name.toLowerCase().replaceAll('_', '-')}'] = true`).join(', ')}}`
+type Names = Readonly<Record<string, true>>
+const namesOf = (names: readonly string[]): Names =>
+  Object.fromEntries(names.map(name => [name.toLowerCase().replaceAll('_', '-'), true]))
 
 /**
- * The call that checks the headers of a request, in Lua. Forwarding headers that custom directives read, as
- * `$http_NAME`, come from a proxy that the route trusts.
+ * What `lua/forwarding.lua` must know about a route. Forwarding headers that custom directives read, as `$http_NAME`,
+ * come from a proxy that the route trusts, and are kept.
  */
-export function forwardingCheck (custom: readonly Directive[], options: readonly Directive[]): string {
+export function headersOfRoute (
+  custom: readonly Directive[], options: readonly Directive[]
+): { readonly kept?: Names, readonly written?: Names } {
   const kept = [...custom.flat().join(' ').matchAll(/\$\{?http_(\w+)/g)].map(([, name = '']) => name)
   const written = [...custom, ...options]
     .flatMap(([directive, name = '']) => directive === 'proxy_set_header' && /^[\w-]+$/.test(name) ? [name] : [])
-  if (kept.length + written.length === 0) return DEFAULT_CHECK
-  return `require('forwarding').check(${luaSet(kept)}, ${luaSet(written)})`
+  return { ...kept.length > 0 && { kept: namesOf(kept) }, ...written.length > 0 && { written: namesOf(written) } }
 }

@@ -11,11 +11,11 @@ import {
 } from '../routes/target.ts'
 import { type Encryption, encryptionOf, hasCertificate } from '../tls/settings.ts'
 import { CERTIFICATES } from './files.ts'
-import { DEFAULT_CHECK, forwardingCheck, REQUEST_HEADERS } from './forwarding.ts'
+import { REQUEST_HEADERS } from './forwarding.ts'
 import { forGrpc } from './grpc.ts'
-import { bufferLines, planOf, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
+import { bufferLines, entryLine, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
 
-export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$request_id', 'always']]
+export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$hive_id', 'always']]
 
 /** For errors that no custom directive has a page for: the first one counts. */
 export const ERROR_PAGE: Directive = ['error_page', '500', '502', '503', '504', '@hive_error']
@@ -35,10 +35,9 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = ''): s
 
 /** @param rest - what the directory of files is followed by */
 function location (where: string, route: Route, rest: string, first: string): string {
-  const headers = headerLines(route)
-  const all = withCustom([[...accessLines(route), ...targetLines(route, rest)], headers, route.directives])
+  const all = withCustom([[...accessLines(route), ...targetLines(route, rest)], headerLines(route), route.directives])
   const lines: readonly Line[] = [
-    ['set', '$hive_route', route.name], ...checks(route, headers), ...route.protocol === 'grpc' ? forGrpc(all) : all
+    ['set', '$hive_route', route.name], ...checks(route), ...route.protocol === 'grpc' ? forGrpc(all) : all
   ]
   const text = lines.map(line => `      ${typeof line === 'string' ? line : directiveText(line)}\n`).join('')
   return `    location ${where} {\n${first}${text}    }\n`
@@ -51,11 +50,10 @@ function targetLines (route: Route, rest: string): readonly Line[] {
   return target?.type === 'redirect' ? redirect(route, target) : proxied(route, route.targets.filter(isProxied))
 }
 
-/** What Lua does before a request is handled, after all directives that rewrite it. It replaces the default. */
-function checks (route: Route, headers: readonly Directive[]): readonly Line[] {
-  const calls = [forwardingCheck(route.directives, headers), limitCheck(route), cacheCheck(route), bucketCheck(route)]
-    .filter(call => call !== '').join(' ')
-  return calls === DEFAULT_CHECK ? [] : [`rewrite_by_lua_block { ${calls} }`]
+/** What Lua does before a request is handled, after all directives that rewrite it. */
+function checks (route: Route): readonly Line[] {
+  const calls = [limitCheck(route), cacheCheck(route), bucketCheck(route)].filter(call => call !== '')
+  return calls.length === 0 ? [] : [`rewrite_by_lua_block { ${calls.join(' ')} }`]
 }
 
 /** nginx asks for a whole object to keep it, also for HEAD. */
@@ -85,7 +83,7 @@ function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Lin
   const [target] = targets
   const named = target?.type === 'bucket' || hasCertificate(target) ? target : null
   return [
-    ['set', '$hive_plan', planOf(route)],
+    entryLine(route),
     ...sticky === 'cookie' ? ["header_filter_by_lua_block { require('sticky').set_cookie() }"] : [],
     ...cacheDirectives(route), ...bufferLines(route),
     ['client_max_body_size', `${bodyMiB}m`], ['proxy_read_timeout', seconds], ['proxy_send_timeout', seconds],

@@ -1,9 +1,11 @@
 /** How nginx connects to instances, and what its balancer (`lua/proxy.lua`) knows about a route. Pure. */
 import { createHash } from 'node:crypto'
 import type { Directive } from '../routes/directive.ts'
+import { headerLines } from '../routes/headers.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
 import { encryptionOf } from '../tls/settings.ts'
+import { headersOfRoute } from './forwarding.ts'
 
 /** Seconds without data after which a websocket ends, or a connection of a streaming route. */
 export const STREAMING_SECONDS = 3_600
@@ -46,11 +48,15 @@ const upstream = (name: string): string => `  upstream ${name} {
   }
 `
 
-export const upstreamsPart = (routes: readonly Route[]): string =>
-  [...new Set(['hive', ...routes.map(upstreamOf)])].map(upstream).join('')
+/** Lua reads one variable much sooner than three. */
+const ANSWER =
+  '  map "" $hive_answer { volatile; default $upstream_status|$upstream_header_time|$upstream_http_server_timing; }\n'
 
-/** The value of `$hive_plan`. `idle` is the time without data of a websocket, unless the route has one that fits. */
-export function planOf (route: Route): string {
+export const upstreamsPart = (routes: readonly Route[]): string =>
+  ANSWER + [...new Set(['hive', ...routes.map(upstreamOf)])].map(upstream).join('')
+
+/** It has no quote or backslash. `idle` is the time without data of a websocket, unless the route has its own. */
+function planOf (route: Route): string {
   const { name, targets, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
   return JSON.stringify({
@@ -60,6 +66,16 @@ export function planOf (route: Route): string {
     ...sticky !== 'none' && { sticky },
     ...spread === true && { spread },
     ...protocol === 'grpc' && { grpc: true },
-    ...!hasTimeout && { idle: STREAMING_SECONDS }
+    ...!hasTimeout && { idle: STREAMING_SECONDS },
+    ...headersOfRoute(directives, headerLines(route))
   })
+}
+
+/**
+ * The first line of a route with instances. A variable is the cheapest way into Lua, which also makes the id of the
+ * request, unless a directive must get the same one as `$request_id`.
+ */
+export function entryLine (route: Route): string {
+  const variable = route.directives.flat().some(word => /request_id/i.test(word)) ? '$hive_unused_id' : '$hive_id'
+  return `set_by_lua_block ${variable} { return (require('proxy').enter('${planOf(route)}')) }`
 }

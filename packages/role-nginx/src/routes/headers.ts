@@ -18,7 +18,7 @@ function parseHeader (option: string, text: string): readonly [name: string, val
   if (name === undefined)
     throw new SyntaxError(`${option} ${JSON.stringify(text.slice(0, 80))}: expected "NAME: VALUE" on one line`)
   if (FRAMING.test(name)) throw new SyntaxError(`${option}: nginx writes ${name} itself`)
-  // Backslashes are left to `directiveText`.
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of nginx
   return [name, value.trim().replaceAll('$', () => '${hive_dollar}')]
 }
 
