@@ -1,36 +1,25 @@
---- Chooses the name under which an answer is kept in the cache of nginx.
+--- Makes the cache of nginx follow RFC 9111: chooses the file for a request, and says which answers are kept.
 --
--- The name contains the last purge that concerns the path. So what was kept before a purge is not found any more, also
--- if a request for it was still running.
+-- By itself, nginx ignores `Age` and all lines of `Vary` but one, and uses stale answers always or never.
 
+local index = require 'cache_index'
 local instances = require 'instances'
+local rules = require 'cache_rules'
 
 local M = {}
 
---- Names of answers that were not kept.
-local personal = ngx.shared.hive_personal
---- nginx lets one request for an answer pass and the others wait. If it cannot be kept, they would go one by one.
-local PERSONAL_SECONDS = 60
+local var = ngx.var
 
---- Headers that say nothing about who asks, or that the instance does not get. Any other one may: there is no list of
--- the names that applications give their keys and sessions.
-local IMPERSONAL = [[^(accept(-charset|-encoding|-language)?|cache-control|cdn-loop|connection|dnt|host|keep-alive|]] ..
-  [[if-(match|modified-since|none-match|range|unmodified-since)|origin|pragma|priority|purpose|range|referer|]] ..
-  [[save-data|sec-(ch-.*|fetch-.*|gpc|purpose)|te|traceparent|upgrade-insecure-requests|user-agent|via|]] ..
-  [[x-(forwarded-(for|host|proto)|real-ip|request-id|requested-with))$]]
-local STICKY_COOKIES = [[^(hive_[0-9a-f]+=[0-9a-f]+(; )?)+$]]
+--- How long requests wait for another one that renews their answer. The same as `proxy_cache_lock_timeout`.
+local WAIT_SECONDS, POLL_SECONDS = 2, 0.02
 
-local function is_anonymous(ignores_cookies)
-  for name, value in pairs(ngx.req.get_headers(0)) do
-    if name == 'cookie' then
-      local cookies = type(value) == 'table' and table.concat(value, '; ') or value
-      if not ignores_cookies and not ngx.re.find(cookies, STICKY_COOKIES, 'jo') then return false end
-    elseif not ngx.re.find(name, IMPERSONAL, 'jo') then
-      return false
-    end
-  end
-  return true
-end
+local KEPT_METHODS = { GET = true, HEAD = true }
+local OTHER_SAFE_METHODS = { OPTIONS = true, TRACE = true }
+--- Values of `$upstream_cache_status`.
+local FROM_INSTANCE = { MISS = true, EXPIRED = true, BYPASS = true }
+local OLD = { STALE = true, UPDATING = true }
+--- They answer the conditions of one request, and say nothing about the next.
+local CONDITIONAL = { [206] = true, [304] = true, [412] = true, [416] = true }
 
 --- The number of the last purge of a path.
 local function last_purge(route, path)
@@ -41,35 +30,144 @@ local function last_purge(route, path)
   return last
 end
 
---- Called before each request of a route with a cache.
--- @param id of the route and its targets @param ignores_cookies whether its target gets none
-function M.choose_name(route, id, ignores_cookies)
-  local var = ngx.var
-  local purge = last_purge(route, var.hive_path)
-  local name = table.concat({ id, purge, var.hive_scheme, var.host .. var.hive_port, var.request_uri }, ' ')
-  var.hive_cache_name = name
-  if is_anonymous(ignores_cookies) then var.hive_requester = 'anybody' end
-  if personal:get(ngx.md5_bin(name)) then var.hive_cache_bypass = 'personal' end
+--- What was kept before a purge is not found any more, also if a request for it was still running. Path and query
+-- differ from those of the client after `X-Accel-Redirect`.
+local function url_name(route, id)
+  local path = var.hive_path
+  return table.concat({
+    id, last_purge(route, path), var.hive_scheme, var.host .. var.hive_port, var.request_uri, var.args or '', path
+  }, '\n')
 end
 
---- Whether an instance has forbidden to keep its answer, or nginx does not keep it.
-local function is_personal(var)
-  if var.upstream_http_set_cookie or var.hive_cache_personal ~= '' then return true end
-  local control = (var.upstream_http_cache_control or ''):lower()
-  return control:find('private', 1, true) or control:find('no-', 1, true) or control:find('max-age=0', 1, true)
+local function is_stale(entry)
+  return entry.received ~= nil and ngx.now() >= entry.received + entry.fresh
 end
 
---- Called at the end of each request.
-function M.log()
-  local var = ngx.var
-  local was_sought = var.upstream_cache_status == 'MISS' or var.hive_cache_bypass ~= ''
-  if not was_sought then return end
-  local key = ngx.md5_bin(var.hive_cache_name)
-  if is_personal(var) then
-    personal:set(key, true, PERSONAL_SECONDS)
-  elseif ngx.status == ngx.HTTP_OK then
-    personal:delete(key)
+--- Whether nginx may take an answer for fresh. It counts whole seconds.
+local function is_held(entry)
+  return ngx.time() <= entry.received + entry.held
+end
+
+--- Whether nginx could use an answer that it must not.
+local function needs_renewal(entry)
+  if not is_stale(entry) then return false end
+  return entry.is_strict or (entry.fresh < entry.held and is_held(entry))
+end
+
+--- One request renews an answer, and the others wait. @return the entry, and whether nginx must not read its file
+local function usable_entry(key)
+  local entry = index.entry(key)
+  if not needs_renewal(entry) then return entry, entry.is_passed end
+  local is_first, begun = index.begin_renewal(key, ngx.now())
+  if is_first then return entry, is_held(entry) end -- If nginx knows that it is stale, it asks whether it has changed.
+  while needs_renewal(entry) and ngx.now() < begun + WAIT_SECONDS do
+    ngx.sleep(POLL_SECONDS)
+    entry = index.entry(key)
   end
+  return entry, entry.is_passed or needs_renewal(entry)
+end
+
+--- rewrite_by_lua: called before each request of a route with a cache.
+-- @param id of the route, and of all that changes its answers @param seconds the time of the route
+-- @param ignores_cookies whether its target gets none
+function M.look_up(route, id, seconds, ignores_cookies)
+  local method, headers = ngx.req.get_method(), ngx.req.get_headers(0)
+  if not KEPT_METHODS[method] then
+    if not OTHER_SAFE_METHODS[method] then ngx.ctx.changed_url = url_name(route, id) end
+    return
+  end
+  if headers.authorization or headers.upgrade then return end
+  local name = url_name(route, id)
+  local url = index.url(name)
+  local key = index.key(url, headers)
+  local entry, is_bypassed = usable_entry(key)
+  var.hive_cache_file = ngx.encode_base64(url.key) .. entry.file
+  -- nginx lets one request for a file pass and the others wait. If the answer is not kept, they would go one by one.
+  if not is_bypassed then var.hive_cache_bypass = '' end
+  ngx.ctx.cache = {
+    name = name, url = url, key = key, entry = entry, headers = headers, seconds = seconds,
+    ignores_cookies = ignores_cookies
+  }
+end
+
+--- The head of the answer of the instance. Of a header that the route hides, only the first line is known.
+local function read_answer()
+  local header = ngx.header
+  local vary = rules.joined(header['Vary'], ';')
+  return {
+    status = tonumber(var.upstream_status:match('%d+$')),
+    control = (rules.joined(header['Cache-Control'], ',') or var.upstream_http_cache_control or ''):lower(),
+    vary = (vary or var.upstream_http_vary or ''):lower(), hides_vary = not vary and var.upstream_http_vary ~= nil,
+    age = var.upstream_http_age, date = var.upstream_http_date, expires = var.upstream_http_expires,
+    accel_expires = var.upstream_http_x_accel_expires, sets_cookie = var.upstream_http_set_cookie ~= nil
+  }
+end
+
+--- Lets nginx keep the answer of an instance, if it may.
+local function store(request)
+  local answer, entry = read_answer(), request.entry
+  if CONDITIONAL[answer.status] or ngx.status == 412 then return end
+  local terms = rules.terms(answer, request, ngx.now())
+  if not terms then return answer.status < 500 and index.pass(request.key, entry) end
+  local is_noted = true
+  if answer.vary ~= request.url.vary then
+    -- Requests that differ in these headers may wait for this file. It is for the first one, and nginx tells the others
+    -- apart, but by one line of `Vary` only.
+    is_noted = index.set_vary(request.url, answer.vary)
+    if answer.vary:find(';', 1, true) then return end
+    index.forget(request.key)
+    request.key = index.key(request.url, request.headers)
+  end
+  var.hive_cache_unkept = ''
+  if not is_noted then return end
+  -- The old file is there until the whole body has come, and must not look fresh meanwhile.
+  if entry.is_strict or needs_renewal(entry) then
+    request.terms = terms
+  else
+    index.keep(request.key, entry.file, terms)
+  end
+end
+
+--- Answers 504 instead of a file (RFC 9111 5.2.2.2). After `ngx.exit`, nginx would close the connection unannounced.
+local function refuse()
+  for name in pairs(ngx.resp.get_headers(0)) do
+    if name ~= 'connection' then ngx.header[name] = nil end
+  end
+  ngx.status, ngx.header['Content-Length'], ngx.header['Cache-Control'] = ngx.HTTP_GATEWAY_TIMEOUT, 0, 'no-store'
+  ngx.req.set_method(ngx.HTTP_HEAD) -- So that nginx sends no body.
+end
+
+--- nginx is about to send a file.
+local function reuse(request, status)
+  local entry, now = request.entry, ngx.now()
+  -- The request has waited for the first answer.
+  if not entry.received then entry = index.entry(index.key(index.url(request.name), request.headers)) end
+  if not entry.received then return end
+  if status == 'REVALIDATED' then
+    entry.received, request.terms = now, entry
+  elseif OLD[status] and entry.is_strict and is_stale(entry) then
+    index.forget(request.key)
+    return refuse()
+  end
+  -- The entry may be that of a new answer whose body is on its way.
+  ngx.header['Age'] = entry.age + math.max(OLD[status] and entry.fresh or 0, math.floor(now - entry.received))
+end
+
+--- header_filter_by_lua: called before nginx keeps or sends an answer.
+function M.filter()
+  local request, changed_url = ngx.ctx.cache, ngx.ctx.changed_url
+  if changed_url and var.upstream_status and ngx.status < 400 then index.forget_url(changed_url) end -- RFC 9111 4.4
+  local status = request and var.upstream_cache_status
+  if not status then return end
+  if FROM_INSTANCE[status] then store(request) else reuse(request, status) end
+end
+
+--- log_by_lua: called at the end of each request.
+function M.log()
+  local request = ngx.ctx.cache
+  if not (request and request.terms) then return end
+  if var.request_completion ~= 'OK' then return index.forget(request.key) end -- The file may be the old or the new one.
+  index.keep(request.key, request.entry.file, request.terms)
 end
 
 return M

@@ -1,5 +1,6 @@
 /** How long a route keeps answers, and the configuration of nginx for that. Pure. */
 import { createHash } from 'node:crypto'
+import type { RouteDefinition } from '@hivemind/contracts'
 import { parseDuration } from '@hivemind/role'
 import type { Directive } from '../routes/directive.ts'
 
@@ -15,26 +16,35 @@ export function cacheSeconds (text: string): number {
   throw new SyntaxError(`cache "${text}": expected from 1s to 365d`)
 }
 
-interface CachedRoute { readonly id: string, readonly to: readonly string[], readonly cache: string }
-
-/** The call that names the answer to a request, in Lua; empty for none. Other targets give other answers. */
-export function cacheCheck ({ id, to, cache }: CachedRoute): string {
-  if (cacheSeconds(cache) === 0) return ''
-  const digest = createHash('sha256').update(`${id} ${to.join()}`).digest('hex').slice(0, 16)
-  return `require('cache').choose_name('${id}', '${digest}', ${to[0]?.startsWith('bucket:') === true})`
+interface CachedRoute extends Readonly<Pick<RouteDefinition, 'path' | 'to' | 'cache' | 'requestHeaders'>> {
+  readonly id: string
+  readonly directives: readonly Directive[]
 }
 
-/** Directives for the location of a route. */
+/** The call that finds the answer to a request, in Lua; empty for none. */
+export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directives }: CachedRoute): string {
+  const seconds = cacheSeconds(cache)
+  if (seconds === 0) return ''
+  // All that changes what an instance is asked, or how long its answer is kept.
+  const digest = createHash('sha256').update(JSON.stringify([id, path, to, seconds, requestHeaders, directives]))
+    .digest('hex').slice(0, 16)
+  return `require('cache').look_up('${id}', '${digest}', ${seconds}, ${to[0]?.startsWith('bucket:') === true})`
+}
+
+/** The call that sees the head of each answer, in Lua; empty for none. */
+export const cacheFilter = ({ cache }: Pick<CachedRoute, 'cache'>): string =>
+  cacheSeconds(cache) === 0 ? '' : "require('cache').filter()"
+
+/** Directives for the location of a route. nginx reads and writes no file unless `lua/cache.lua` lets it. */
 export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): ReadonlyArray<Directive | string> {
   const seconds = cacheSeconds(cache)
   return seconds === 0 ? [] : [
-    ['set', '$hive_path', '$uri'], ['set', '$hive_cache_name', ''], ['set', '$hive_cache_bypass', ''],
-    ['set', '$hive_requester', 'person'],
+    ['set', '$hive_path', '$uri'], ['set', '$hive_cache_file', ''],
+    ['set', '$hive_cache_bypass', '1'], ['set', '$hive_cache_unkept', '1'],
     "log_by_lua_block { require('cache').log() require('proxy').log() }",
-    ['proxy_cache', 'hive'], ['proxy_cache_key', '$hive_cache_name'],
+    ['proxy_cache', 'hive'], ['proxy_cache_key', '$hive_cache_file'],
     ['proxy_cache_valid', '200', '203', '301', '308', `${seconds}s`],
-    ['proxy_cache_bypass', '$http_authorization', '$http_upgrade', '$hive_cache_bypass'],
-    ['proxy_no_cache', '$http_authorization', '$http_upgrade', '$hive_cache_personal'],
+    ['proxy_cache_bypass', '$hive_cache_bypass'], ['proxy_no_cache', '$hive_cache_unkept'],
     ['proxy_cache_lock', 'on'], ['proxy_cache_lock_timeout', '2s'],
     ['proxy_cache_revalidate', 'on'],
     ['proxy_cache_use_stale', 'error', 'timeout', 'updating', 'http_502', 'http_503', 'http_504'],
@@ -42,17 +52,8 @@ export function cacheDirectives ({ cache }: Pick<CachedRoute, 'cache'>): Readonl
   ]
 }
 
-/**
- * The cache of all routes, for the `http` block.
- *
- * The answer to a request that may be that of a person (`cache.lua`) is only kept if the instance says that it is for
- * everybody, as RFC 9111 3.5 has it for `Authorization`, and it varies by nothing but its form: nginx before 1.23
- * obeys only one of several `Vary`.
- */
+/** The cache of all routes, for the `http` block. Both indexes have room for about 250,000 answers. */
 export const cacheStorage = (mib: number): string => `  proxy_cache_path cache levels=1:2 keys_zone=hive:32m max_size=${
   mib}m min_free=1g inactive=7d use_temp_path=off;
-  lua_shared_dict hive_personal 4m;
-  map $upstream_http_cache_control $hive_is_public { default 0; "~*(?:^|,) *(?:public *(?:,|$)|s-maxage=)" 1; }
-  map $upstream_http_vary $hive_is_uniform { default 0; "~*^(?:(?:accept[a-z-]*|origin)[, ]*)*+$" 1; "" 1; }
-  map $hive_requester$hive_is_public$hive_is_uniform $hive_cache_personal { default 1; ~^anybody ""; person11 ""; }
+  lua_shared_dict hive_cache 64m;
 `

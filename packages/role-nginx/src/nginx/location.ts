@@ -1,5 +1,5 @@
 /** The locations of a route in the configuration of nginx. Pure. */
-import { cacheCheck, cacheDirectives, cacheSeconds } from '../cache/settings.ts'
+import { cacheCheck, cacheDirectives, cacheFilter, cacheSeconds } from '../cache/settings.ts'
 import { limitCheck } from '../limits/settings.ts'
 import { accessLines } from '../routes/access.ts'
 import { type Directive, directiveText, type Line } from '../routes/directive.ts'
@@ -56,6 +56,12 @@ function checks (route: Route): readonly Line[] {
   return calls.length === 0 ? [] : [`rewrite_by_lua_block { ${calls.join(' ')} }`]
 }
 
+/** What Lua does with the head of an answer. A location can have only one such block. */
+function filters (route: Route): readonly Line[] {
+  const calls = `${cacheFilter(route)} ${route.sticky === 'cookie' ? "require('sticky').set_cookie()" : ''}`.trim()
+  return calls === '' ? [] : [`header_filter_by_lua_block { ${calls} }`]
+}
+
 /** nginx asks for a whole object to keep it, also for HEAD. */
 const bucketCheck = ({ targets: [target], cache }: Route): string => target?.type !== 'bucket' ? ''
   : `require('bucket').prepare('${hostHeader(target)}'${cacheSeconds(cache) === 0 ? '' : ", 'GET'"})`
@@ -77,15 +83,14 @@ function redirect ({ path }: Route, { status, origin, base }: RedirectTarget): r
 }
 
 function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Line[] {
-  const { sticky, streaming, timeoutSeconds, bodyMiB } = route
+  const { streaming, timeoutSeconds, bodyMiB } = route
   const seconds = `${streaming ? STREAMING_SECONDS : timeoutSeconds}s`
   const tls = encryptionOf(route)
   const [target] = targets
   const named = target?.type === 'bucket' || hasCertificate(target) ? target : null
   return [
     entryLine(route),
-    ...sticky === 'cookie' ? ["header_filter_by_lua_block { require('sticky').set_cookie() }"] : [],
-    ...cacheDirectives(route), ...bufferLines(route),
+    ...filters(route), ...cacheDirectives(route), ...bufferLines(route),
     ['client_max_body_size', `${bodyMiB}m`], ['proxy_read_timeout', seconds], ['proxy_send_timeout', seconds],
     ...route.protocol === 'grpc' ? [['client_body_timeout', seconds] as const] : [],
     ...streaming ? STREAMING : [], ...tls === null ? [] : secureConnection(tls),
