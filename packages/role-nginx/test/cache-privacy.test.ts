@@ -73,7 +73,8 @@ t.test('answers stay with their clients', { skip }, async t => {
 
   await t.test('a kept answer goes only to the allowed networks', async t => {
     const from = async (client: string): Promise<string> => await ask('office.test', '/', { 'x-forwarded-for': client })
-    t.same([await from('192.0.2.1'), await from('192.0.2.1'), await from('192.0.2.2')], ['nobody', 'kept nobody', '403'])
+    t.same([await from('192.0.2.1'), await from('192.0.2.1'), await from('192.0.2.2')],
+      ['nobody', 'kept nobody', '403'])
   })
 
   await t.test('a header with an underscore may name a person', async t => {
@@ -114,7 +115,8 @@ t.test('answers stay with their clients', { skip }, async t => {
     const [keys, varied] = [['ann', 'bob', 'ann', 'bob'], 'cache-control=max-age=600&vary=X-Key,Cookie']
     t.same(await askAs(keys, `/x-key?${varied}`), ['ann', 'bob', 'kept ann', 'kept bob'])
     t.equal(await ask('x.test', `/x-key?${varied}`), 'nobody')
-    for (const path of ['/x-key?vary=X-Key', `/x_key?${varied}`, `/cookie?${varied}`]) t.same(await askAs(keys, path), keys)
+    for (const path of ['/x-key?vary=X-Key', `/x_key?${varied}`, `/cookie?${varied}`])
+      t.same(await askAs(keys, path), keys)
     const asUser = async (user: string): Promise<string> =>
       await ask('x.test', `/x-user?${varied}`, { 'x-key': 'team', 'x-user': user })
     t.same([await asUser('ann'), await asUser('bob')], ['ann', 'bob'])
@@ -133,7 +135,8 @@ t.test('answers stay with their clients', { skip }, async t => {
     t.same([await ask('x.test', '/a/whole', range), await ask('x.test', '/a/whole')], ['wh', 'kept whole'])
     await ask('x.test', '/cookie?range', { ...range, cookie: 'ann' })
     t.equal(await ask('x.test', '/cookie?range', { ...range, cookie: 'bob' }), 'bo')
-    t.same([...await askAs(['part'], `/x-part?${PUBLIC}`), await ask('x.test', `/x-part?${PUBLIC}`)], ['part', 'nobody'])
+    t.same([...await askAs(['part'], `/x-part?${PUBLIC}`), await ask('x.test', `/x-part?${PUBLIC}`)],
+      ['part', 'nobody'])
   })
 
   await t.test('a file that an instance chooses for a person is kept under its own path', async t => {
