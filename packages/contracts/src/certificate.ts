@@ -1,4 +1,7 @@
-/** Certificates: the role `certificates` writes them, and the role `nginx` serves them. Pure. */
+/**
+ * Certificates: the role `certificates` writes them, the role `nginx` serves them, and the role `dns` answers the CA
+ * for wildcards. Pure.
+ */
 
 import * as z from 'zod'
 import { type DefinitionOf, defineKind, textField } from './kind.ts'
@@ -7,6 +10,17 @@ import { type DefinitionOf, defineKind, textField } from './kind.ts'
 export const CERTIFICATE_NAMES_MAX = 100
 /** Secrets with a key and its certificate chain have names that begin so. */
 export const CERTIFICATE_KEY_PREFIX = 'certificates.key.'
+
+/** The label at which a CA looks for the answer to a DNS-01 challenge (RFC 8555 8.4). */
+export const CHALLENGE_LABEL = '_acme-challenge'
+
+/** Their form keeps whoever writes certificates from putting anything else into DNS. */
+const challengeRecord = z.strictObject({
+  name: z.string().max(253)
+    .regex(/^([a-z0-9_-]{1,63}\.)*_acme-challenge(\.[a-z0-9_-]{1,63})+$/, `expected a name with ${CHALLENGE_LABEL}`),
+  value: z.string().max(43).regex(/^[\w-]{43}$/, 'expected a SHA-256 digest in base64url')
+})
+export type ChallengeRecord = z.output<typeof challengeRecord>
 
 export const CERTIFICATE = defineKind('certificate', {
   names: z.array(z.string().min(1).max(253)).min(1).max(CERTIFICATE_NAMES_MAX).describe('Host names.'),
@@ -22,6 +36,11 @@ export const CERTIFICATE = defineKind('certificate', {
   orderedAt: textField(32, 'When the last order began.'),
   nextAt: textField(32, 'When the next order may begin; empty for now.'),
   failures: z.int().min(0).max(1_000_000).describe('Failed orders in a row.').default(0),
-  problem: textField(512, 'Why the last order failed.')
+  problem: textField(512, 'Why the last order failed.'),
+  // Later fields have no default: the log would add it to every certificate, and a holder of 0.1.1 would read none.
+  challenges: z
+    .strictObject({ until: z.string().max(32), records: z.array(challengeRecord).max(CERTIFICATE_NAMES_MAX) })
+    .optional()
+    .describe('TXT records that the name servers have while the CA checks a wildcard, and until when.')
 })
 export type CertificateDefinition = DefinitionOf<typeof CERTIFICATE>

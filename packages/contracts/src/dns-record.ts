@@ -1,6 +1,7 @@
-/** Static DNS records: the commands `dns` write them, and the role `dns` serves them. Pure. */
+/** Static DNS records, which the commands `dns` write and the role `dns` serves; what name servers publish. Pure. */
 import * as z from 'zod'
 import { defineKind } from './kind.ts'
+import { defineTopic } from './topic.ts'
 
 /** The log has no schema for this kind; the role checks records before they are written. */
 export const DNS_RECORD = defineKind('dns-record', {
@@ -13,3 +14,22 @@ export const DNS_RECORD = defineKind('dns-record', {
     error: ({ input }) => `expected a TTL of at most 604800 seconds (7 days), found ${input}`
   }).describe('Time to live; by default that of the role.').optional()
 })
+
+const challengeReport = z.object({
+  /** Log index of the change of the certificate that it is about. */
+  index: z.number(),
+  /** `waiting`: a server that copies the zone lacks the records. */
+  state: z.enum(['served', 'waiting', 'refused']),
+  reason: z.string()
+})
+export type ChallengeReport = z.output<typeof challengeReport>
+
+/**
+ * Each name server publishes its address. Since 0.1.2 also its zones, without the reverse ones, and what has become of
+ * the `challenges` of certificates, by their ids.
+ */
+export const NAME_SERVERS = defineTopic('dns', z.object({
+  server: z.object({ host: z.string(), port: z.int() }),
+  zones: z.array(z.string()).optional(),
+  challenges: z.record(z.string(), challengeReport).optional()
+}))

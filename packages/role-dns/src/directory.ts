@@ -4,10 +4,12 @@
  * It follows the changes of the state, so each costs what it touches. `apply` only collects them; the zones change in
  * `commit`, all at once.
  */
+import { CERTIFICATE } from '@hivemind/contracts'
 import {
   addressesOf, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges, SERVICES,
   type StateChanges, type StateTracker
 } from '@hivemind/role'
+import { ChallengeRecords } from './challenges/records.ts'
 import type { Config } from './config.ts'
 import type { HostVersion } from './queries/status-records.ts'
 import { ServiceAvailability } from './service-availability.ts'
@@ -27,6 +29,7 @@ export interface DirectoryChange {
 }
 
 export class Directory implements StateTracker<View> {
+  readonly challenges: ChallengeRecords
   readonly #config: Config
   readonly #apexes: Apexes
   readonly #builder: ZoneBuilder
@@ -48,6 +51,7 @@ export class Directory implements StateTracker<View> {
     const [main, ...others] = [config.zone, ...config.zones, ...config.reverse].map(text => parseName(text) as Name)
     this.#apexes = { main: main as Name, all: [main as Name, ...others] }
     this.#builder = new ZoneBuilder(this.#apexes.all)
+    this.challenges = new ChallengeRecords(this.#builder)
   }
 
   get zones (): ReadonlyMap<NameKey, ZoneHistory> { return this.#builder.zones }
@@ -65,8 +69,14 @@ export class Directory implements StateTracker<View> {
     this.#hasChanged ||= [members, resources, feeds].some(({ put, drop }) => put.length > 0 || drop.length > 0)
     this.#updateMembers(members)
     this.#updateFeeds(feeds)
-    for (const id of resources.drop) this.#changedRecords.set(id, null)
-    for (const row of resources.put) this.#changedRecords.set(row.id, this.#recordsOf(row))
+    for (const id of resources.drop) {
+      this.#changedRecords.set(id, null)
+      this.challenges.drop(id)
+    }
+    for (const row of resources.put) {
+      if (row.kind === CERTIFICATE.name) this.challenges.put(row)
+      else this.#changedRecords.set(row.id, this.#recordsOf(row))
+    }
   }
 
   view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {

@@ -6,8 +6,10 @@
  */
 import { randomInt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { NAME_SERVERS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
+import { ChallengeReports } from './challenges/reports.ts'
 import type { Config } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
@@ -20,13 +22,12 @@ import { Listener } from './serving/listener.ts'
 import { NotifySender } from './serving/notify-sender.ts'
 import { updateOf } from './serving/worker-messages.ts'
 import type { Key } from './tsig.ts'
-import { SERVERS } from './view.ts'
 import { keyOf, type Name, nameText, parseName } from './wire/name.ts'
 import type { ZoneChange } from './zone/builder.ts'
 
 const SERIALS = 'serials.json'
 
-type RoleContext = Pick<Context<unknown>, 'log' | 'publish' | 'report' | 'self'>
+type RoleContext = Pick<Context<unknown>, 'again' | 'log' | 'publish' | 'report' | 'self'>
 
 export class NameServer {
   readonly config: Config
@@ -37,6 +38,7 @@ export class NameServer {
   readonly #key: Key | null
   readonly #responder: Responder
   readonly #notifySender: NotifySender
+  readonly #challengeReports: ChallengeReports
   readonly #updateClient: DynamicUpdateClient | null = null
   /** The last serial of each zone that a client or secondary may have seen. */
   readonly #serials: Map<string, number>
@@ -64,6 +66,7 @@ export class NameServer {
     }, new Map([...directory.zones].map(([key, { zone }]) => [key, zone])), directory.zones)
     const log: DynamicUpdateOptions['log'] = (message, fields) => context.log('warn', message, fields)
     this.#notifySender = new NotifySender({ targets, key, log })
+    this.#challengeReports = new ChallengeReports(config, directory.challenges, () => this.#publish())
     const { driver } = config
     if (driver.kind === 'update' && updateKey !== null) {
       const apex = parseName(driver.zone ?? config.zone) as Name
@@ -105,8 +108,19 @@ export class NameServer {
     const { fallbackReason: reason } = this.#listener
     if (reason !== null)
       this.#context.log('info', 'datagrams are received one at a time, which needs more CPU', { reason })
-    this.#context.publish(SERVERS, { server: { host: listen.host, port: this.#listener.port } })
+    this.#publish()
     this.#reportStatus()
+  }
+
+  #publish (): void {
+    if (this.#listener === null) return
+    const { config } = this
+    const { host } = requireListenAddress(config, this.#context.self.name)
+    const zones = [config.zone, ...config.zones].map(zone => zone.toLowerCase().replace(/\.$/, ''))
+    publishFacts(this.#context, NAME_SERVERS, {
+      server: { host, port: this.port }, zones: zones.filter(zone => !zone.endsWith('.arpa')),
+      challenges: this.#challengeReports.all
+    })
   }
 
   get port (): number { return this.#listener?.port ?? 0 }
@@ -118,6 +132,17 @@ export class NameServer {
 
   /** Bring the zones up to date. @param forceNewSerials - also for zones that did not change */
   update (forceNewSerials = false): void {
+    const { challenges } = this.directory
+    this.#commit(forceNewSerials)
+    // Afterwards, since they must not disturb any of the other records.
+    if (challenges.place(Date.now())) {
+      this.#commit(false)
+      this.#challengeReports.update()
+    }
+    if (challenges.firstEnd !== null) this.#context.again(challenges.firstEnd)
+  }
+
+  #commit (forceNewSerials: boolean): void {
     const now = Date.now()
     const { degraded } = this.directory
     const { zones, versions } = this.directory.commit(zone =>
@@ -177,6 +202,7 @@ export class NameServer {
 
   close (): void {
     this.#notifySender.close()
+    this.#challengeReports.close()
     this.#updateClient?.close()
     this.#listener?.close()
   }

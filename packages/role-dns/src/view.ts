@@ -4,12 +4,12 @@
  * Facts come from other nodes, so they are validated; invalid ones are left out and reported as problems. The SDK reads
  * the services.
  */
-import { DNS_RECORD, readDefinition } from '@hivemind/contracts'
+import { DNS_RECORD, NAME_SERVERS, readDefinition } from '@hivemind/contracts'
 import { type FeedRow, ipFamily, type PublishedService, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 
 /** Topic on which name servers publish their address. */
-export const SERVERS = 'dns'
+export const SERVERS = NAME_SERVERS.name
 
 const address = z.string().refine(text => ipFamily(text) !== 0)
 const serverFact = z.object({ host: address, port: z.int().min(1).max(65_535) })

@@ -1,0 +1,90 @@
+/**
+ * Finds out when the CA may check a challenge: it can ask any server of the zone, so those that copy it from us must
+ * have the records too. Sends DNS queries to the secondaries in `transfer.notify`, and to the server of `driver`.
+ */
+import { Resolver } from 'node:dns/promises'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { ChallengeRecord, ChallengeReport } from '@hivemind/contracts'
+import type { Config } from '../config.ts'
+import type { ChallengeRecords, PlacedChallenge } from './records.ts'
+
+const POLL_MS = 250
+const QUERY = { timeout: 700, tries: 2 }
+/** A fact has at most 8 KiB. The role `certificates` has four orders at a time. */
+const REPORTS_MAX = 12
+const REASON_LENGTH_MAX = 400
+
+interface Copy {
+  readonly address: string
+  /** Whether it counts also while it does not answer: resolvers pass over a secondary, but not over the primary. */
+  readonly isPrimary: boolean
+}
+
+export class ChallengeReports {
+  readonly #copies: readonly Copy[]
+  readonly #records: Pick<ChallengeRecords, 'placed'>
+  readonly #onChange: () => void
+  /** The servers that lack the records of a challenge. */
+  readonly #lacking = new WeakMap<PlacedChallenge, readonly Copy[]>()
+  #isClosed = false
+
+  constructor ({ transfer, driver }: Config, records: Pick<ChallengeRecords, 'placed'>, onChange: () => void) {
+    this.#copies = [
+      ...transfer.notify.map(address => ({ address, isPrimary: false })),
+      ...driver.kind === 'update' ? [{ address: driver.server, isPrimary: true }] : []
+    ]
+    this.#records = records
+    this.#onChange = onChange
+  }
+
+  /** The newest ones, by the id of the certificate. */
+  get all (): Record<string, ChallengeReport> {
+    const newest = [...this.#records.placed].sort(([, one], [, other]) => other.index - one.index).slice(0, REPORTS_MAX)
+    return Object.fromEntries(newest.map(([id, challenge]) => [id, this.#reportOf(challenge)]))
+  }
+
+  /** Call it when challenges have changed. */
+  update (): void {
+    for (const [id, challenge] of this.#records.placed)
+      if (challenge.refusal === null && !this.#lacking.has(challenge)) void this.#follow(id, challenge)
+    this.#onChange()
+  }
+
+  close (): void { this.#isClosed = true }
+
+  #reportOf (challenge: PlacedChallenge): ChallengeReport {
+    const { index, refusal } = challenge
+    if (refusal !== null) return { index, state: 'refused', reason: refusal.slice(0, REASON_LENGTH_MAX) }
+    const addresses = (this.#lacking.get(challenge) ?? this.#copies).map(({ address }) => address).join(', ')
+    if (addresses === '') return { index, state: 'served', reason: '' }
+    return { index, state: 'waiting', reason: `they have not reached ${addresses}`.slice(0, REASON_LENGTH_MAX) }
+  }
+
+  async #follow (id: string, challenge: PlacedChallenge): Promise<void> {
+    let lacking = this.#copies
+    this.#lacking.set(challenge, lacking)
+    while (lacking.length > 0) {
+      await delay(POLL_MS, undefined, { ref: false })
+      if (this.#isClosed || this.#records.placed.get(id) !== challenge) return
+      const lacks = await Promise.all(lacking.map(async copy => await lacksAny(copy, challenge.records)))
+      lacking = lacking.filter((_, at) => lacks[at])
+      this.#lacking.set(challenge, lacking)
+      if (lacks.includes(false) && !this.#isClosed) this.#onChange()
+    }
+  }
+}
+
+async function lacksAny ({ address, isPrimary }: Copy, records: readonly ChallengeRecord[]): Promise<boolean> {
+  const resolver = new Resolver(QUERY)
+  resolver.setServers([address])
+  const lacks = await Promise.all(records.map(async ({ name, value }) => {
+    try {
+      return !(await resolver.resolveTxt(name)).some(texts => texts.join('') === value)
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (code === 'EREFUSED') return false // It does not serve that zone.
+      return isPrimary || (code !== 'ETIMEOUT' && code !== 'ECONNREFUSED')
+    }
+  }))
+  return lacks.includes(true)
+}
