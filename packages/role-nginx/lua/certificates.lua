@@ -1,7 +1,8 @@
 --- Certificates by name, in memory that all workers share, so that a new one needs no reload.
 --
 -- Keys of the memory are `pem|ID` for a key with its certificate chain, `id|NAME` for the certificate of a name, with
--- the time when it expires as flags, and `account|NAME` for the account at the CA that orders it.
+-- the time when it expires as flags, `account|NAME` for the account at the CA that orders it, and `default` for the
+-- certificate of all other names.
 
 local cjson = require 'cjson.safe'
 local ssl = require 'ngx.ssl'
@@ -17,7 +18,8 @@ local CHALLENGES = '/.well-known/acme-challenge/'
 local parsed, count = {}, 0
 local PARSED_MAX = 2000
 
---- Replaces everything: `{ pems = { ID = PEM }, names = { NAME = { ID, SECONDS } }, accounts = { NAME = THUMBPRINT } }`.
+--- Replaces everything: `{ pems = { ID = PEM }, names = { NAME = { ID, SECONDS } }, accounts = { NAME = THUMBPRINT } }`,
+-- and `default = ID` if there is one.
 -- @return why not
 local function replace(update)
   local present = {}
@@ -37,6 +39,10 @@ local function replace(update)
   end
   for name, account in pairs(update.accounts) do
     local problem = store('account|' .. name, account)
+    if problem then return problem end
+  end
+  if type(update.default) == 'string' then
+    local problem = store('default', update.default)
     if problem then return problem end
   end
   for _, key in ipairs(shared:get_keys(0)) do
@@ -97,16 +103,16 @@ local function parse(id)
   return parsed[id]
 end
 
---- ssl_certificate_by_lua: a name without a certificate gets the default one, which says so.
+--- ssl_certificate_by_lua: a name without a certificate gets the default one, or else a self-signed one that says so.
 function M.choose()
   local name = ssl.server_name()
-  local id = name and find('id|', name:lower())
+  local id = name and find('id|', name:lower()) or shared:get('default')
   local found = id and (parsed[id] or parse(id))
   if not found then return end
   ssl.clear_certs()
   local set, problem = ssl.set_cert(found.chain)
   if set then set, problem = ssl.set_priv_key(found.key) end
-  if not set then ngx.log(ngx.ERR, 'certificate of ', name, ': ', problem) end
+  if not set then ngx.log(ngx.ERR, 'certificate ', id, ': ', problem) end
 end
 
 --- set_by_lua, for each request. Sets `$hive_challenge` to the answer for the CA (RFC 8555 8.3): the same for each token,

@@ -13,6 +13,8 @@ export const config = z.strictObject({
   httpsPort: z.int().min(1).max(65_535).optional()
     .describe('Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 ' +
       'otherwise.'),
+  defaultCertificate: z.string().max(253).regex(/^(\*\.)?[a-z0-9_.-]+$/, 'expected a host such as shop.example.com')
+    .optional().describe('Host whose certificate clients get if they name no host, or one without a certificate.'),
   grpcPort: z.int().min(1).max(65_535).optional()
     .describe('Port for gRPC without encryption; by default gRPC needs HTTPS.'),
   address: z.union([address, z.record(z.string(), address)]).optional()

@@ -1,16 +1,22 @@
 /** What the real nginx does with routes that encrypt to their instances, and with hosts that have certificates. */
 import { execFileSync } from 'node:child_process'
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { get, type IncomingMessage } from 'node:http'
 import { createServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import t from 'tap'
 import { measureInstance } from '../src/baselines/measurement.ts'
+import { config } from '../src/config.ts'
 import { FILES } from '../src/nginx/files.ts'
+import { CertificateSender } from '../src/tls/certificate-sender.ts'
 import { byName, type Certificate } from '../src/tls/certificates.ts'
 import { httpsLines, tlsHttpPart } from '../src/tls/config-lines.ts'
 import { createDefaultCertificate } from '../src/tls/listener.ts'
-import { instanceAt } from '../src/view.ts'
+import { instanceAt, type ProxyContext } from '../src/view.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
 const nginx = new Nginx()
@@ -63,6 +69,61 @@ t.test('clients are sent to HTTPS, and the CA gets its answer also without', { s
     await nginx.stop()
     t.notMatch(nginx.output, /uninitialized/)
   }
+})
+
+/** What the role has to send one certificate for a name. */
+function contextWith (name: string, settings: object = {}): Pick<ProxyContext, 'view' | 'config' | 'secret'> {
+  const words = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-keyout', '-']
+  const pem = execFileSync('openssl', [...words, '-subj', `/CN=${name}`], { encoding: 'utf8', stdio: 'pipe' })
+  const fingerprint = new X509Certificate(pem).fingerprint256.replaceAll(':', '').toLowerCase()
+  const certificates = [{ name, names: [name], fingerprint, secret: 's', expiresAt: '2037-01-01', account: '' }]
+  return { view: { certificates } as never, config: config.parse(settings), secret: async () => pem }
+}
+
+t.test('clients without SNI and names without a certificate get the default one', { skip }, async t => {
+  const nginx = new Nginx()
+  t.teardown(async () => await nginx.stop())
+  process.chdir(nginx.directory)
+  createDefaultCertificate()
+  await nginx.start([route('*', '/', 'service:api')], '', { listen: ['unix:tls.sock'], port: 443 })
+  const served = async (servername = ''): Promise<unknown> => {
+    const socket = connect({ path: join(nginx.directory, 'tls.sock'), servername, rejectUnauthorized: false })
+    await once(socket, 'secureConnect')
+    const { subject } = socket.getPeerCertificate()
+    socket.destroy()
+    return subject.CN
+  }
+  const sender = new CertificateSender()
+  await sender.send(contextWith('*.x.test', { defaultCertificate: 'www.x.test' }))
+  t.same([await served(), await served('other.test'), sender.problem], ['*.x.test', '*.x.test', ''])
+  const statuses = [(await nginx.ask('www.x.test', '/')).status, (await nginx.ask('other.test', '/')).status]
+  t.same(statuses, [308, 503], 'only a host with its own certificate is sent to HTTPS')
+  await sender.send(contextWith('y.test', { defaultCertificate: 'www.x.test' }))
+  t.same([await served(), await served('y.test')], ['no certificate for this name', 'y.test'])
+  t.match(sender.problem, /no certificate for www\.x\.test, which the setting "defaultCertificate" names/)
+})
+
+t.test('a request that a trusted proxy has got by HTTPS is not redirected', { skip }, async t => {
+  const address = `127.48.${process.pid >> 8 & 255}.${process.pid & 255}` // No other test takes its ports.
+  const probe = createTcpServer().listen(0, address)
+  await once(probe, 'listening')
+  const { port } = probe.address() as AddressInfo
+  await once(probe.close(), 'close')
+  const nginx = new Nginx({ listen: [`${address}:${port}`], trustedProxies: ['127.46.0.1'] })
+  t.teardown(async () => await nginx.stop())
+  process.chdir(nginx.directory)
+  createDefaultCertificate()
+  await nginx.start([route('x.test', '/', 'service:api')], '', { listen: ['unix:tls.sock'], port: 443 })
+  await nginx.putInstances({ 'service:api': [await nginx.serve('api')] })
+  await new CertificateSender().send(contextWith('x.test'))
+  const status = async (localAddress: string, scheme: string): Promise<number | undefined> => {
+    const headers = { host: 'x.test', 'x-forwarded-proto': scheme }
+    const [answer] = await once(get({ host: address, port, localAddress, headers, agent: false }), 'response')
+    return (answer as IncomingMessage).resume().statusCode
+  }
+  t.equal(await status('127.46.0.1', 'https'), 200)
+  t.equal(await status('127.46.0.1', 'http'), 308)
+  t.equal(await status('127.46.0.2', 'https'), 308, 'the word of others does not count')
 })
 
 t.test('of several certificates for a name, a valid imported one counts, then the one that lasts longest', async t => {

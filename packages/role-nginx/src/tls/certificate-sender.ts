@@ -8,7 +8,7 @@ import { replaceFileSync } from '@hivemind/system'
 import { askNginx } from '../nginx/control-client.ts'
 import { FILES } from '../nginx/files.ts'
 import type { ProxyContext } from '../view.ts'
-import { byName, type Certificate, type KeyPair } from './certificates.ts'
+import { byName, type Certificate, fingerprintFor, type KeyPair } from './certificates.ts'
 
 /** Secrets that are read at a time. */
 const READS_MAX = 8
@@ -29,9 +29,15 @@ export class CertificateSender {
    *
    * @returns whether nginx has what was sent, or reads it when it starts
    */
-  async send ({ view: { certificates }, secret }: Pick<ProxyContext, 'view' | 'secret'>): Promise<boolean> {
+  async send (
+    { view: { certificates }, config: { defaultCertificate }, secret }: Pick<ProxyContext, 'view' | 'config' | 'secret'>
+  ): Promise<boolean> {
     await this.#readKeys(certificates, secret)
-    const text = JSON.stringify({ ...byName(certificates, this.#keys, Date.now()), keys: [...this.#keys] })
+    const named = byName(certificates, this.#keys, Date.now())
+    const fallback = defaultCertificate === undefined ? undefined : fingerprintFor(defaultCertificate, named)
+    if (defaultCertificate !== undefined && fallback === undefined)
+      this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`
+    const text = JSON.stringify({ ...named, default: fallback, keys: [...this.#keys] })
     if (text === this.#sent) return true
     replaceFileSync(FILES.certificates, text)
     try {

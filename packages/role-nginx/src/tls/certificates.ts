@@ -39,6 +39,10 @@ export interface NamedCertificates {
   readonly accounts: Readonly<Record<string, string>>
 }
 
+/** Fingerprint of the certificate that clients get for a host; undefined if there is none. */
+export const fingerprintFor = (host: string, { names }: NamedCertificates): string | undefined =>
+  (names[host] ?? names[host.replace(/^[^.]+\./, '*.')])?.[0]
+
 /** Seconds that nginx can keep beside a value (a signed number of 32 bits): until 2038. */
 const SECONDS_MAX = 2 ** 31 - 1
 

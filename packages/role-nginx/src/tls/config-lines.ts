@@ -9,7 +9,7 @@ export interface TlsSettings {
   readonly port: number
 }
 
-/** The certificate in the files is for names without one; all others are chosen by Lua. Protocols as of Mozilla. */
+/** The certificate in the files is the last resort; all others are chosen by Lua. Protocols as of Mozilla. */
 export const tlsHttpPart = (tls: TlsSettings | null): string => tls === null || tls.listen.length === 0 ? '' : `
   ssl_certificate ${FILES.defaultCertificate};
   ssl_certificate_key ${FILES.defaultKey};
