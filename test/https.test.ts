@@ -1,14 +1,16 @@
 /**
  * Goal: hosts of routes get certificates that every balancer serves, whatever happens to the node that orders them.
- * Method: the CA pebble, and the real nginx on two of three nodes.
+ * Method: the CA pebble, and the real nginx on two of three nodes; then a second pebble, which asks our name server.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { Resolver } from 'node:dns/promises'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync } from 'node:fs'
 import { createServer, request as requestHttp } from 'node:http'
 import { request } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import type { TLSSocket } from 'node:tls'
+import { connect, type TLSSocket } from 'node:tls'
 import t from 'tap'
 import { expectOk, Fleet, until } from './fleet.ts'
 import { hasPebble, Pebble } from './pebble.ts'
@@ -19,11 +21,13 @@ const skip = (!hasPebble || spawnSync('ls', FILES).status !== 0) && 'needs pebbl
 
 const fleet = new Fleet()
 const pebble = new Pebble(fleet.directory)
+const successor = new Pebble(mkdtempSync(join(fleet.directory, 'ca-')))
 const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
 t.teardown(async () => {
   server.close().closeAllConnections()
   for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
   await pebble.stop()
+  await successor.stop()
   await fleet.stop()
 })
 
@@ -142,5 +146,64 @@ t.test('HTTPS by ACME', { skip }, async t => {
     t.match(await until(`HTTPS on ${rest}`, async () => await ask(rest, 'new.test')), { status: 200 })
     t.not(await holderOf('certificates'), holder)
     t.equal(pebble.orders, orders + 1)
+    await fleet.start(holder)
+  })
+
+  const dnsPort = await freePort()
+  const nameServer = `127.0.0.1:${dnsPort}`
+
+  await t.test('a new CA replaces the certificates of the former one, which are served until then', async t => {
+    const listen = { a: nameServer, b: `127.0.0.2:${dnsPort}` }
+    await hivemind(...enable, JSON.stringify({ zone: 'test', listen }), 'dns', '--on', 'a,b')
+    await hivemind('dns', 'set', '*.test', 'A', '127.0.0.1')
+    await successor.start(port, nameServer)
+    const held = successor.hold(/^\/finalize-order/)
+    await hivemind('role', 'update', 'certificates', '--set', `directory=${successor.url}`,
+      '--set', `caFile=${successor.caFile}`, '--set', `resolvers=${nameServer}`)
+    await held
+    t.match(await ask('a', 'shop.test'), { status: 200 })
+    successor.release()
+    root = await successor.root()
+    for (const host of ['shop.test', 'new.test', 'www.api.test']) await until(host, async () => await ask('b', host))
+    t.equal(successor.orders, 3)
+    t.match((await certificates()).find(({ name }) => name === 'own.test'), { source: 'imported', state: 'valid' })
+  })
+
+  await t.test('a route for a wildcard gets its certificate through our name servers', async t => {
+    await hivemind('dns', 'set', '*.apps.test', 'A', '127.0.0.1')
+    await hivemind('route', 'add', '*.apps.test', '--to', to)
+    await hivemind('route', 'add', 'one.apps.test', '--to', to)
+    for (const [node, host] of [['a', 'one.apps.test'], ['b', 'any.apps.test']] as const)
+      t.equal(await until(host, async () => (await ask(node, host)).status === 200 && host), host)
+    t.equal(successor.orders, 4, 'the host below it needs no order')
+    const resolver = new Resolver()
+    resolver.setServers([nameServer])
+    await until('the end of the record', async () =>
+      await resolver.resolveTxt('_acme-challenge.apps.test').then(() => false, ({ code }) => code === 'ENODATA'))
+  })
+
+  await t.test('certificate show names the CNAME that a wildcard outside our zones needs', async t => {
+    await hivemind('certificate', 'add', '*.shop.example,shop.example')
+    const shown = await until('the reason', async () =>
+      /^.*needs DNS.*$/s.exec(await hivemind('certificate', 'show', 'shop.example')))
+    t.match(shown[0], /cnames +_acme-challenge\.shop\.example\. CNAME shop\.example\._acme-challenge\.test\./)
+    t.equal(successor.orders, 4)
+  })
+
+  await t.test('clients without SNI get the default certificate, also after its renewal', async t => {
+    const loaded = configuration('a')
+    await hivemind('role', 'update', 'nginx', '--set', 'defaultCertificate=shop.test')
+    const isDefault = async (): Promise<string | false> => {
+      const { fingerprint } = await ask('a', 'shop.test')
+      const socket = connect({ host: ADDRESSES.a, port: httpsPort, rejectUnauthorized: false })
+      await once(socket, 'secureConnect')
+      const { fingerprint256 } = socket.getPeerCertificate()
+      socket.destroy()
+      return fingerprint256 === fingerprint && fingerprint
+    }
+    const before = await until('the default certificate', isDefault)
+    await hivemind('certificate', 'renew', 'shop.test')
+    await until('its successor', async () => ![false, before].includes(await isDefault()))
+    t.equal(configuration('a'), loaded)
   })
 })

@@ -1,20 +1,30 @@
 /**
- * The CA pebble behind a proxy of ours, which counts its orders, and can hold back requests or be away. All names lead
- * to 127.0.0.1. Everything listens on 127.0.0.1.
+ * The CA pebble behind a proxy of ours, which counts its orders, and can hold back requests, be away, or add ARI
+ * (RFC 9773), which Debian's pebble lacks. Everything listens on 127.0.0.1.
  */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
+import { buffer, json } from 'node:stream/consumers'
 import { until } from './fleet.ts'
 import { freePort } from './ports.ts'
 
 export const hasPebble = spawnSync('pebble', ['-version']).error === undefined
 
+const RENEWAL_INFO = '/renewal-info/'
+
+export interface RenewalAnswer { readonly status?: number, readonly retryAfter?: string, readonly body: unknown }
+
 export class Pebble {
   readonly caFile: string
   /** Orders that were placed. */
   orders = 0
+  /** Answers requests for renewal information; null for a CA without ARI. */
+  renewalInfo: ((id: string) => RenewalAnswer) | null = null
+  /** The field `replaces` of the orders that had it. One that is here already is refused. */
+  readonly replaced: string[] = []
   readonly #keyFile: string
   readonly #directory: string
   readonly #children: ChildProcess[] = []
@@ -34,28 +44,36 @@ export class Pebble {
 
   get url (): string { return `https://127.0.0.1:${this.#port}/dir` }
 
-  /** @param httpPort - where the CA looks for answers to its challenges */
-  async start (httpPort: number): Promise<void> {
+  /** Requests that are held back. */
+  get waiting (): number { return this.#waiting.length }
+
+  /**
+   * @param httpPort - where the CA looks for answers to its challenges
+   * @param nameServer - that it asks, as ADDRESS:PORT; by default all names lead to 127.0.0.1
+   */
+  async start (httpPort: number, nameServer?: string): Promise<void> {
     const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', '-subj', '/CN=127.0.0.1']
     const name = ['-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', this.#keyFile, '-out', this.caFile]
     execFileSync('openssl', [...words, ...name], { stdio: 'ignore' })
-    const [dns, dnsManagement] = [await freePort(), await freePort()]
     this.#port = await freePort()
     this.#pebblePort = await freePort()
     this.#management = await freePort()
-    const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv6', '']
-    this.#spawn('pebble-challtestsrv', [
-      ...off, '-dns01', `127.0.0.1:${dns}`, '-management', `127.0.0.1:${dnsManagement}`
-    ])
     const config = {
       listenAddress: `127.0.0.1:${this.#pebblePort}`, managementListenAddress: `127.0.0.1:${this.#management}`,
       certificate: this.caFile, privateKey: this.#keyFile, httpPort, tlsPort: httpPort
     }
     const file = join(this.#directory, 'pebble.json')
     writeFileSync(file, JSON.stringify({ pebble: config }))
-    this.#spawn('pebble', ['-config', file, '-dnsserver', `127.0.0.1:${dns}`])
+    this.#spawn('pebble', ['-config', file, '-dnsserver', nameServer ?? await this.#startNameServer()])
     await this.open()
     await until('pebble', async () => (await this.root()).includes('BEGIN CERTIFICATE'))
+  }
+
+  async #startNameServer (): Promise<string> {
+    const [address, management] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
+    const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv6', '']
+    this.#spawn('pebble-challtestsrv', [...off, '-dns01', address, '-management', management])
+    return address
   }
 
   #spawn (command: string, words: readonly string[]): void {
@@ -66,18 +84,35 @@ export class Pebble {
   /** Answer requests again. */
   async open (): Promise<void> {
     const [key, cert] = [readFileSync(this.#keyFile), readFileSync(this.caFile)]
-    this.#proxy = createServer({ key, cert }, async (asked, answer) => {
-      const { url = '', method, headers } = asked
-      if (url.startsWith('/order-plz')) this.orders++
-      if (this.#held?.test(url) === true) await new Promise<void>(resolve => this.#waiting.push(resolve))
-      // pebble builds its addresses from the host of the request, which is ours.
-      const target = { host: '127.0.0.1', port: this.#pebblePort, path: url, method, headers }
-      asked.pipe(request({ ...target, rejectUnauthorized: false }, found => {
-        answer.writeHead(found.statusCode ?? 500, found.headers)
-        found.pipe(answer)
-      }).on('error', () => answer.destroy()))
+    this.#proxy = createServer({ key, cert }, (asked, answer) => {
+      this.#answer(asked, answer).catch(() => answer.destroy())
     })
     await new Promise<void>(resolve => this.#proxy?.listen(this.#port, '127.0.0.1', resolve))
+  }
+
+  async #answer (asked: IncomingMessage, answer: ServerResponse): Promise<void> {
+    const { url = '', method, headers } = asked
+    const body = await buffer(asked)
+    if (this.#held?.test(url) === true) await new Promise<void>(resolve => this.#waiting.push(resolve))
+    const replaces = url.startsWith('/order-plz') ? replacesIn(body) : undefined
+    if (replaces !== undefined && this.replaced.includes(replaces))
+      return send(answer, {
+        status: 409,
+        body: { type: 'urn:ietf:params:acme:error:alreadyReplaced', detail: 'again' }
+      })
+    if (url.startsWith(RENEWAL_INFO) && this.renewalInfo !== null)
+      return send(answer, this.renewalInfo(url.slice(RENEWAL_INFO.length)))
+    // pebble builds its addresses from the host of the request, which is ours.
+    const target = { host: '127.0.0.1', port: this.#pebblePort, path: url, method, headers, rejectUnauthorized: false }
+    const found = await new Promise<IncomingMessage>((resolve, reject) =>
+      request(target, resolve).on('error', reject).end(body))
+    if (url === '/dir' && this.renewalInfo !== null)
+      return send(answer, { body: { ...await json(found) as object, renewalInfo: new URL(RENEWAL_INFO, this.url) } })
+    if (url.startsWith('/order-plz') && found.statusCode === 201) { // It refuses some nonces on purpose.
+      this.orders++
+      if (replaces !== undefined) this.replaced.push(replaces)
+    }
+    found.pipe(answer.writeHead(found.statusCode ?? 500, found.headers))
   }
 
   /** Refuse connections. */
@@ -119,4 +154,14 @@ export class Pebble {
       await ended
     }))
   }
+}
+
+function replacesIn (body: Buffer): string | undefined {
+  const { payload } = JSON.parse(String(body)) as { readonly payload: string }
+  return (JSON.parse(String(Buffer.from(payload, 'base64url'))) as { readonly replaces?: string }).replaces
+}
+
+function send (answer: ServerResponse, { status = 200, retryAfter, body }: RenewalAnswer): void {
+  const wait = retryAfter === undefined ? {} : { 'retry-after': retryAfter }
+  answer.writeHead(status, { 'content-type': 'application/json', ...wait }).end(JSON.stringify(body))
 }

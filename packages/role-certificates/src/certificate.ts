@@ -14,29 +14,47 @@ export interface Certificate extends Readonly<CertificateDefinition> {
   readonly id: string
   readonly name: string
   readonly version: number
+  readonly tags: ResourceRow['tags']
   /** Log index of its last change. */
   readonly index: number
 }
 
 /** @returns the certificate, or why it cannot be used */
 export function readCertificate (
-  { id, name, version, definition, changedIndex = 0 }: Omit<ResourceRow, 'kind' | 'tags' | 'parent' | 'keys'>
+  { id, name, version, tags, definition, changedIndex = 0 }: Omit<ResourceRow, 'kind' | 'parent' | 'keys'>
 ): Certificate | string {
   const read = readDefinition(CERTIFICATE, definition)
   if (typeof read === 'string') return read
   const wrong = read.names.find(one => nameProblem(one) !== null)
-  return wrong === undefined ? { ...read, id, name, version, index: changedIndex } : nameProblem(wrong) ?? ''
+  return wrong === undefined ? { ...read, id, name, version, tags, index: changedIndex } : nameProblem(wrong) ?? ''
 }
+
+/** The names below which a certificate has wildcards. */
+export const wildcardBases = (names: readonly string[]): readonly string[] =>
+  names.filter(name => name.startsWith('*.')).map(name => name.slice(2))
+
+/**
+ * Whether a route for a wildcard has brought it, and it was never issued. Many such routes do without: their DNS is
+ * elsewhere, or the CA cannot see it.
+ */
+export const isOptional = ({ automatic, names, fingerprint }: CertificateDefinition): boolean =>
+  automatic && fingerprint === '' && wildcardBases(names).length > 0
+
+const OPTIONAL_ORDERS_MAX = 3
+
+/** Whether it has no next attempt until `certificate renew`. */
+export const isGivenUp = (one: CertificateDefinition): boolean =>
+  isOptional(one) && one.failures >= OPTIONAL_ORDERS_MAX && one.nextAt === ''
 
 /** What a certificate is now, in a word. */
 export function stateOf (
-  { source, fingerprint, expiresAt, ordering, failures }: Certificate, agreed: boolean, now: number
+  { source, fingerprint, expiresAt, ordering, failures, problem }: Certificate, agreed: boolean, now: number
 ): string {
   const isValid = fingerprint !== '' && Date.parse(expiresAt) > now
-  if (isValid) return failures > 0 ? 'valid, renewal fails' : 'valid'
+  if (isValid) return failures > 0 || problem !== '' ? 'valid, renewal fails' : 'valid'
   if (fingerprint !== '') return 'expired'
   if (source === 'acme' && !agreed) return 'not ordered'
-  return failures > 0 ? 'failed' : ordering ? 'ordering' : 'waiting'
+  return failures > 0 ? 'failed' : problem !== '' ? 'needs DNS' : ordering ? 'ordering' : 'waiting'
 }
 
 const HOST = /^(\*\.)?([a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$/
@@ -65,14 +83,17 @@ const PRIVATE = /\.(test|example|invalid|localhost|local|internal|home\.arpa|lan
 export const isPrivate = (name: string): boolean => PRIVATE.test(name)
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8)
-const shortened = (text: string, length: number): string =>
+export const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length - 9)}-${digestOf(text)}`
 
-/** Name of the resource of a certificate. No host name has a label that ends with an underscore and is a wildcard. */
-export const certificateNameFor = (host: string): string => shortened(host.replace(/^\*/, 'wildcard_'), 127)
+/** No host name has a label that ends with an underscore and is a wildcard. */
+const withoutStar = (host: string): string => host.replace(/^\*/, 'wildcard_')
+
+/** Name of the resource of a certificate. */
+export const certificateNameFor = (host: string): string => shortened(withoutStar(host), 127)
 
 /** For a host whose imported certificate, which has the name above, was not replaced in time. */
-export const replacementNameFor = (host: string): string => certificateNameFor(`ordered_.${host}`)
+export const replacementNameFor = (host: string): string => certificateNameFor(`ordered_.${withoutStar(host)}`)
 
 /** Secrets of the role: those of a certificate, and the key of the account at the CA. */
 export const ACCOUNT_SECRET = 'certificates.account'

@@ -13,10 +13,11 @@ import {
   readCertificate,
   stateOf
 } from './certificate.ts'
+import { aliasRecords, sharedZones } from './challenges/delegation.ts'
 import type { Config } from './config.ts'
-import { type CertificatesContext, change, create, remove } from './orders.ts'
 import { readCertificateFile } from './pem.ts'
 import { AGREE, problemOf } from './problems.ts'
+import { type CertificatesContext, change, create, remove } from './store.ts'
 import type { View } from './view.ts'
 
 const certificate = z.string().min(1).max(253).describe('Name of the certificate, or a host that it is for.')
@@ -31,7 +32,8 @@ function describe (one: Certificate, { config, view }: CertificatesContext) {
   return {
     name, names, state: stateOf(one, config.agreed, Date.now()), issuer, expires: expiresAt,
     next: isOrdered ? nextAt : '', problem: source === 'acme' && !config.agreed ? AGREE : found,
-    source, automatic, issued: issuedAt, failures, fingerprint
+    source, automatic, issued: issuedAt, failures, fingerprint, ca: one.tags['ca'] ?? '',
+    cnames: aliasRecords(one, sharedZones(view.nameServers))
   }
 }
 
@@ -131,7 +133,14 @@ async function importFile (text: string, context: CertificatesContext): Promise<
   await context.writeSecret(secret, pem, context.config.readers) // First: nobody sees a certificate without its key.
   const fields = { ...NEW, ...facts, names: hosts, source: 'imported', secret } as const
   const present = await context.resources.find(CERTIFICATE.name, name)
-  const row = present === null ? await create(hosts, fields, context) : await change(present, context, fields)
+  const row =
+    present === null
+      ? await create(hosts, fields, context)
+      : await change(present, context, {
+          ...fields,
+          challenges: undefined,
+          tags: { ca: undefined, 'next-ca': undefined }
+        })
   const removed = replaced.filter(one => !hosts.includes(one)).map(one => `removes the name: ${one}`)
   return { ...describeWritten(row, context), problem: warning ?? '', removed }
 }
@@ -151,12 +160,17 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   },
   'certificate add': {
     about: 'Order a certificate for names without a route, or for several names.', arguments: ['names'], columns: row,
-    examples: ['hivemind certificate add example.com,www.example.com']
+    details: 'A wildcard needs the role dns: its name is in one of the zones, or has the CNAME that certificate show ' +
+      'names.',
+    examples: [
+      'hivemind certificate add example.com,www.example.com',
+      "hivemind certificate add '*.example.com,example.com'"
+    ]
   },
   'certificate renew': {
     about: 'Order a certificate again now.', arguments: ['certificate'], columns: row,
-    details: 'Certificates are renewed by themselves when a third of their lifetime is left. CAs limit how often ' +
-      'they give one for the same names: Let\'s Encrypt five times a week.',
+    details: 'Certificates are renewed by themselves when the CA suggests it, or when a third of their lifetime ' +
+      'is left. CAs limit how often they give one for the same names: Let\'s Encrypt five times a week.',
     examples: [`hivemind certificate renew ${EXAMPLE}`]
   },
   'certificate import': {

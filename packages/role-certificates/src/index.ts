@@ -4,13 +4,13 @@
  */
 
 import { existsSync } from 'node:fs'
-import { CERTIFICATE, logSchemas, ROUTE, ROUTES } from '@hivemind/contracts'
+import { CERTIFICATE, logSchemas, NAME_SERVERS, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
 import { asks, commands } from './commands.ts'
 import { config } from './config.ts'
+import { Holder } from './holder.ts'
 import { certificateMetrics } from './metrics.ts'
-import { Holder } from './orders.ts'
 import { certificateProblems } from './problems.ts'
 import { selectView } from './view.ts'
 
@@ -22,7 +22,7 @@ export const role = defineRole({
   about: 'Certificates: orders and renews them by ACME, and keeps their keys as secrets.',
   holders: 'one',
   degraded: 'stop', // No order may begin that the log does not contain.
-  watches: { members: true, resources: [CERTIFICATE.name, ROUTE.name], feeds: [ROUTES.name] },
+  watches: { members: true, resources: [CERTIFICATE.name, ROUTE.name], feeds: [ROUTES.name, NAME_SERVERS.name] },
   proposes: { resources: [CERTIFICATE.name] },
   protects: { reserved: ['certificate'] },
   secrets: [ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET],
@@ -36,6 +36,7 @@ export const role = defineRole({
     return typeof read === 'string' && read !== '' ? read : null
   },
   reconcile: async (view, context) => await holder.reconcile(view, context),
+  every: { renewals: { ms: 60_000, run: async context => await holder.pollRenewals(context) } },
   problems: ({ view, config }) => certificateProblems(view, config.agreed, Date.now()),
   metrics: ({ view }) => certificateMetrics(view.certificates),
   asks,

@@ -1,13 +1,12 @@
 /** Certificates that are missing, expired, or will be. Pure. */
 import type { Problem } from '@hivemind/role'
-import { type Certificate, covers } from './certificate.ts'
+import { type Certificate, covers, isOptional, wildcardBases } from './certificate.ts'
+import { OVERDUE } from './timing.ts'
 import type { View } from './view.ts'
 
 export const AGREE = 'agree to the terms of the CA first: hivemind role update certificates --set agreed=true'
 
 const SOON_MS = 14 * 86_400_000
-/** A renewal begins when a third of the lifetime is left. With this part, it is long overdue. */
-const OVERDUE = 1 / 6
 
 type Known = Pick<View, 'certificates' | 'hosts'>
 
@@ -25,7 +24,9 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
   const found = findingOf(one, agreed, now)
   if (found === null || isReplaced(one, view, agreed, now)) return null
   const { name, names } = one
-  const isUsed = view.hosts.some(host => names.some(name => covers(name, host)))
+  // Until a wildcard is issued, the hosts below it get certificates of their own.
+  const needed = one.fingerprint === '' ? names.filter(name => !name.startsWith('*.')) : names
+  const isUsed = view.hosts.some(host => needed.some(name => covers(name, host)))
   const isUsable = Date.parse(one.expiresAt) > now
   return {
     type: found.type, object: `certificate/${name}`, severity: isUsed && !isUsable ? 'critical' : 'warning',
@@ -36,7 +37,8 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
 function findingOf (one: Certificate, agreed: boolean, now: number): Pick<Problem, 'type' | 'cause'> | null {
   const { name, source, fingerprint, issuedAt, expiresAt, failures, problem, automatic } = one
   const isOrdered = source === 'acme' && agreed
-  const hasFailed = isOrdered && failures > 0
+  const hasFailed = isOrdered && (failures > 0 || problem !== '')
+  if (isOptional(one) && failures === 0) return null
   if (fingerprint === '') {
     if (hasFailed) return { type: 'order-failed', cause: `the order for ${name} has failed: ${problem}` }
     return isOrdered || automatic ? null : { type: 'order-failed', cause: `${name} is not ordered: ${AGREE}` }
@@ -56,8 +58,11 @@ function isReplaced ({ names }: Certificate, { certificates }: Known, agreed: bo
     other.fingerprint !== '' && findingOf(other, agreed, now) === null))
 }
 
-function remedyOf ({ name, source }: Certificate, agreed: boolean): string {
+function remedyOf ({ name, names, source }: Certificate, agreed: boolean): string {
   if (source === 'imported') return 'Import a new one: hivemind certificate import FILE'
   if (!agreed) return `Import one (hivemind certificate import FILE), or ${AGREE}`
-  return `Its names must lead to port 80 of the nodes with the role nginx. Then: hivemind certificate renew ${name}`
+  const needed = wildcardBases(names).length > 0
+    ? 'The CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
+    : 'Its names must lead to port 80 of the nodes with the role nginx'
+  return `${needed}. Then: hivemind certificate renew ${name}`
 }

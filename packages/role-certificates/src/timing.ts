@@ -8,6 +8,15 @@ const MINUTE_MS = 60_000
 const LEFT = 1 / 3
 const SPREAD = 1 / 4
 
+/** With this part left, a renewal is long overdue. */
+export const OVERDUE = 1 / 6
+
+/** How often the CA is asked when to renew, unless it says so (RFC 9773 4.3). */
+export const POLL_MS = 6 * 60 * MINUTE_MS
+const POLL_MS_MAX = 12 * 60 * MINUTE_MS
+/** A CA that wants every certificate renewed at once gets no more than one order in this time for each. */
+const SUGGESTED_MS_MIN = 60 * MINUTE_MS
+
 /** Let's Encrypt allows five failed validations of a name in an hour. */
 const FAILED_MS = 2 * MINUTE_MS
 const FAILED_FACTOR = 3
@@ -29,6 +38,33 @@ export function renewalTime (
   const [from, to] = [Date.parse(issuedAt), Date.parse(expiresAt)]
   return Math.round(to - (to - from) * LEFT * (1 + SPREAD * shareOf(name)))
 }
+
+/** When a renewal is long overdue; NaN for a certificate that was never issued. */
+export const overdueTime = ({ issuedAt, expiresAt }: Pick<Certificate, 'issuedAt' | 'expiresAt'>): number =>
+  Date.parse(expiresAt) - (Date.parse(expiresAt) - Date.parse(issuedAt)) * OVERDUE
+
+/** In milliseconds since 1970. */
+export interface RenewalWindow { readonly start: number, readonly end: number }
+
+/** When to renew by the window of the CA. A time that is in it stays, so that polls write nothing. */
+export function suggestedTime (
+  certificate: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt' | 'orderedAt' | 'nextAt'>,
+  { start, end }: RenewalWindow
+): number {
+  const { name, issuedAt, orderedAt, nextAt } = certificate
+  const planned = Date.parse(nextAt)
+  if (planned >= start && planned <= end) return planned
+  const earliest = Date.parse(orderedAt || issuedAt) + SUGGESTED_MS_MIN
+  return Math.round(Math.min(overdueTime(certificate), Math.max(earliest, start + (end - start) * shareOf(name))))
+}
+
+/** @param waitMs - as the CA asks; 0 for nothing */
+export const pollDelayMs = (waitMs: number): number =>
+  waitMs === 0 ? POLL_MS : Math.min(POLL_MS_MAX, Math.max(MINUTE_MS, waitMs))
+
+/** @param failures - in a row, from 1 */
+export const failedPollDelayMs = (failures: number, isTemporary: boolean, waitMs: number): number =>
+  pollDelayMs(Math.max(waitMs, isTemporary ? backoffMs(failures, MINUTE_MS, POLL_MS) : POLL_MS))
 
 /** @param failures - in a row, from 1 @param isReached - whether the CA has answered */
 export function retryDelayMs (failures: number, isReached: boolean): number {

@@ -1,9 +1,19 @@
-/** Selects certificates, the hosts that need one, and the balancers that answer the CA. Pure. */
-import { CERTIFICATE, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows } from '@hivemind/contracts'
+/** Selects certificates, the hosts that need one, and the balancers and name servers that answer the CA. Pure. */
+import {
+  CERTIFICATE,
+  type ChallengeReport,
+  NAME_SERVERS,
+  pickFields,
+  publishersOf,
+  ROUTE,
+  ROUTES,
+  readFacts,
+  readRows
+} from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import { type Certificate, covers, isPrivate, nameProblem, readCertificate } from './certificate.ts'
+import { type Certificate, covers, isPrivate, nameProblem, readCertificate, wildcardBases } from './certificate.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
-import { renewalTime } from './timing.ts'
+import { overdueTime, renewalTime } from './timing.ts'
 
 const ROUTE_HOSTS = pickFields(ROUTE, 'host', 'https')
 
@@ -13,6 +23,14 @@ export interface Balancer {
   readonly index: number | null
 }
 
+export interface NameServer {
+  readonly name: string
+  /** Those that the CA may know. Null while it starts, and for one of 0.1.1. */
+  readonly zones: readonly string[] | null
+  /** By the id of the certificate. */
+  readonly challenges: Readonly<Record<string, ChallengeReport>>
+}
+
 export interface View {
   readonly certificates: readonly Certificate[]
   readonly invalid: ReadonlyArray<{ readonly name: string, readonly problem: string }>
@@ -20,6 +38,8 @@ export interface View {
   readonly hosts: readonly string[]
   /** Reachable nodes that answer requests from outside. */
   readonly balancers: readonly Balancer[]
+  /** Reachable nodes with the role `dns`. */
+  readonly nameServers: readonly NameServer[]
 }
 
 export function selectView ({ resources, members, feeds }: RoleState, { directory }: Config): View {
@@ -31,8 +51,19 @@ export function selectView ({ resources, members, feeds }: RoleState, { director
     invalid: rows.flatMap(({ name, read }) => typeof read === 'string' ? [{ name, problem: read }] : []),
     hosts: hostsOf(resources, directory === LETS_ENCRYPT),
     balancers: publishersOf(ROUTES, members).filter(({ reachable }) => reachable)
-      .map(({ id, name }) => ({ name, index: published.get(id)?.facts.certificates.index ?? null })).sort(byName)
+      .map(({ id, name }) => ({ name, index: published.get(id)?.facts.certificates.index ?? null })).sort(byName),
+    nameServers: nameServersOf({ members, feeds }, directory === LETS_ENCRYPT)
   }
+}
+
+function nameServersOf (
+  { members, feeds }: Pick<RoleState, 'members' | 'feeds'>, isPublic: boolean
+): readonly NameServer[] {
+  const published = readFacts(NAME_SERVERS, feeds)
+  return publishersOf(NAME_SERVERS, members).filter(({ reachable }) => reachable).map(({ id, name }) => {
+    const { zones, challenges = {} } = published.get(id)?.facts ?? {}
+    return { name, zones: zones?.filter(zone => !(isPublic && isPrivate(`.${zone}`))) ?? null, challenges }
+  }).sort(byName)
 }
 
 const byName = ({ name: one }: { readonly name: string }, { name: other }: { readonly name: string }): number =>
@@ -48,16 +79,31 @@ function hostsOf (resources: readonly ResourceRow[], isPublic: boolean): readonl
 
 type Rows = Pick<View, 'hosts' | 'certificates'>
 
-/** Hosts that no certificate covers, or only an imported one that nobody has replaced in time. */
+/** Whether it has a wildcard that cannot be ordered, and no time to wait for that. */
+const isStuck = (one: Certificate, now: number): boolean => one.problem !== '' && wildcardBases(one.names).length > 0 &&
+  !(overdueTime(one) > now)
+
+/**
+ * Hosts that no certificate covers, or only an imported one that nobody has replaced in time, or a wildcard that is
+ * stuck. A host waits for a wildcard that is being ordered, or is about to be.
+ */
 export function uncovered ({ hosts, certificates }: Rows, now: number): readonly string[] {
   const lasting = certificates.filter(one => one.source === 'acme' || renewalTime(one) > now)
-  return hosts.filter(host => !lasting.some(({ names }) => names.some(name => covers(name, host))))
+  const isFor = (host: string, one: Certificate): boolean => one.names.some(name => covers(name, host))
+  const missing = hosts.filter(host =>
+    !lasting.some(one => isFor(host, one) && (host.startsWith('*.') || !isStuck(one, now))))
+  return missing.filter(host => !missing.some(other => other !== host && covers(other, host)))
 }
 
 /**
  * Certificates of routes that are gone. They are kept until they would be renewed: the route may return, and a CA gives
- * only a few certificates a week for the same name.
+ * only a few certificates a week for the same name. So are those of hosts that have got a wildcard since.
  */
-export const unneeded = ({ hosts, certificates }: Rows, now: number): readonly Certificate[] =>
-  certificates.filter(({ automatic, names, fingerprint, nextAt }) => automatic &&
-    !names.some(name => hosts.includes(name)) && (fingerprint === '' || !(Date.parse(nextAt) > now)))
+export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
+  const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&
+    one.tags['next-ca'] === undefined && wildcardBases(one.names).length > 0)
+  const isNeeded = (name: string): boolean => hosts.includes(name) &&
+    (name.startsWith('*.') || !wildcards.some(({ names }) => names.some(other => covers(other, name))))
+  return certificates.filter(({ automatic, names, fingerprint, nextAt }) =>
+    automatic && (fingerprint === '' || !(Date.parse(nextAt) > now)) && !names.some(isNeeded))
+}

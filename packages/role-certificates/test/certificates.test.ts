@@ -1,9 +1,25 @@
 /** Which certificates are ordered, and when. */
 import type { RoleState } from '@hivemind/role'
 import t from 'tap'
-import { certificateNameFor, covers, keySecret, NEW, parseHost } from '../src/certificate.ts'
-import { config } from '../src/config.ts'
-import { orderPauseMs, renewalTime, retryDelayMs } from '../src/timing.ts'
+import { followAuthority } from '../src/authority-change.ts'
+import {
+  type Certificate,
+  certificateNameFor,
+  covers,
+  keySecret,
+  NEW,
+  parseHost,
+  replacementNameFor
+} from '../src/certificate.ts'
+import { config, LETS_ENCRYPT } from '../src/config.ts'
+import {
+  failedPollDelayMs,
+  orderPauseMs,
+  pollDelayMs,
+  renewalTime,
+  retryDelayMs,
+  suggestedTime
+} from '../src/timing.ts'
 import { selectView, uncovered, unneeded } from '../src/view.ts'
 
 const DAY_MS = 86_400_000
@@ -21,7 +37,8 @@ const view = (resources: RoleState['resources'], settings = {}) => selectView(
 )
 
 t.test('hosts of routes need certificates, unless a CA or the route rules it out', async t => {
-  const routes = ['shop.example.com', '*.example.com', '*', 'intranet', 'a.test', '10.0.0.5'].map(host => route(host))
+  const routes = ['shop.example.com', '*.example.com', '*', 'intranet', 'a.test', '10.0.0.5', 'tcp:5432']
+    .map(host => route(host))
   const off = route('off.example.com', { https: 'off' })
   t.same(view([...routes, off]).hosts, ['*.example.com', 'shop.example.com'])
   t.ok(view(routes, { directory: 'https://ca.example.com/dir' }).hosts.includes('a.test'), 'a private CA knows it')
@@ -32,6 +49,66 @@ t.test('one certificate for a host is enough, as long as it is replaced in time'
   const rows = [route('a.example.com'), route('a.b.example.com'), certificate(['*.example.com'], wildcard)]
   t.same(uncovered(view(rows), NOW - 10 * DAY_MS), ['a.b.example.com'])
   t.same(uncovered(view(rows), NOW + 1), ['a.b.example.com', 'a.example.com'])
+})
+
+t.test('hosts below a wildcard wait for it, unless it cannot be ordered', async t => {
+  const routes = [route('a.example.com'), route('*.example.com')]
+  const missing = (more: object): readonly string[] =>
+    uncovered(view([...routes, certificate(['*.example.com'], more)]), NOW)
+  const problem = 'it needs a CNAME'
+  t.same(uncovered(view(routes), NOW), ['*.example.com'])
+  t.same(missing({ ordering: true }), [])
+  t.same(missing({ problem }), ['a.example.com'])
+  t.same(missing({ problem, issuedAt: at(-65), expiresAt: at(25) }), [])
+  t.same(missing({ problem, issuedAt: at(-80), expiresAt: at(10) }), ['a.example.com'])
+  t.equal(replacementNameFor('*.example.com'), 'ordered_.wildcard_.example.com')
+})
+
+t.test('the certificate of a host is not renewed once a wildcard covers it', async t => {
+  const own = certificate(['a.example.com'], { automatic: true, fingerprint: 'f', nextAt: at(10) })
+  const gone = (more: object, days: number): number =>
+    unneeded(view([route('a.example.com'), own, certificate(['*.example.com'], more)]), NOW + days * DAY_MS).length
+  const issued = { fingerprint: 'w', issuedAt: at(0), expiresAt: at(90) }
+  t.same([gone(issued, 9), gone(issued, 11), gone({}, 11)], [0, 1, 0])
+})
+
+const ISSUED: Certificate = {
+  ...NEW, id: 'R1', name: 'a.example.com', version: 1, index: 1, tags: {}, fingerprint: 'f', issuer: 'R11',
+  orderedAt: at(0), issuedAt: at(0), expiresAt: at(90), nextAt: at(55)
+}
+
+t.test('a renewal moves into the window of the CA, within limits', async t => {
+  const days = (start: number, end: number): number =>
+    (suggestedTime(ISSUED, { start: NOW + start * DAY_MS, end: NOW + end * DAY_MS }) - NOW) / DAY_MS
+  t.equal(days(50, 60), 55)
+  t.ok(days(60, 62) >= 60 && days(60, 62) <= 62)
+  t.equal(days(-2, -1), 1 / 24, 'not at once after its order')
+  t.equal(days(100, 101), 75, 'not after it has expired')
+  t.same([0, 1, 7_200, 1e9].map(seconds => pollDelayMs(seconds * 1_000) / 60_000), [360, 1, 120, 720])
+  t.same([1, 2, 20].map(count => failedPollDelayMs(count, true, 0) / 60_000), [1, 2, 360])
+  t.equal(failedPollDelayMs(1, false, 0) / 60_000, 360)
+})
+
+t.test('a change of the CA replaces what it has issued', async t => {
+  const staging = 'https://acme-staging-v02.api.letsencrypt.org/directory'
+  const follow = (more: Partial<Certificate>, directory = LETS_ENCRYPT) =>
+    followAuthority({ ...ISSUED, ...more }, directory)
+  const issuer = '(STAGING) Counterfeit Cashew R10'
+  t.strictSame(follow({}), { tags: { ca: LETS_ENCRYPT } }, 'one of 0.1.1 stays')
+  t.strictSame(follow({ issuer }, staging), { tags: { ca: staging } })
+  t.strictSame(follow({ issuer }), { tags: { ca: 'unknown' } }, 'unless it is from a staging CA')
+  for (const ca of ['unknown', staging])
+    t.has(follow({ tags: { ca } }), { nextAt: '', tags: { 'next-ca': LETS_ENCRYPT } })
+  t.equal(follow({ tags: { ca: staging, 'next-ca': LETS_ENCRYPT }, failures: 1 }), null, 'a failed order waits')
+  t.equal(follow({ tags: { ca: LETS_ENCRYPT } }), null)
+  t.equal(follow({ tags: { ca: LETS_ENCRYPT } }, staging), null, 'a staging CA replaces nothing')
+  t.equal(follow({ source: 'imported', issuer }), null)
+  const takenBack = follow({
+    tags: { ca: LETS_ENCRYPT, 'next-ca': 'https://typo.example.com' },
+    failures: 1,
+    nextAt: ''
+  })
+  t.has(takenBack, { failures: 0, nextAt: new Date(renewalTime(ISSUED)).toISOString() })
 })
 
 t.test('the certificate of a removed route is kept until it would be renewed', async t => {

@@ -10,6 +10,7 @@ const valid = (left: number, lifetime = 90) => ({
   issuedAt: at(left - lifetime),
   expiresAt: at(left)
 })
+const wildcard = { names: ['*.test'] }
 const failed = { failures: 2, problem: 'the CA gets 404' }
 
 const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>, RegExp, boolean?]> = [
@@ -18,6 +19,14 @@ const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>
   ['a short-lived one', [valid(3, 6)], /^$/],
   ['a failed order', [failed], /^critical order-failed: .*the CA gets 404$/],
   ['a failed order without a route', [{ ...failed, names: ['other.test'] }], /^warning order-failed/],
+  ['the wildcard of a route, which needs DNS', [{ ...wildcard, automatic: true, problem: 'no CNAME' }], /^$/],
+  ['an added wildcard that needs DNS', [{ ...wildcard, problem: 'no CNAME' }], /^warning order-failed: .*no CNAME$/],
+  ['a wildcard that the CA refuses', [{ ...wildcard, ...failed, automatic: true }], /^warning order-failed/],
+  [
+    'a wildcard that has lost its CNAME',
+    [{ ...wildcard, ...valid(25), problem: 'no CNAME' }],
+    /^warning renewal-failed/
+  ],
   ['a failed renewal', [{ ...valid(25), ...failed }], /^warning renewal-failed: .*the CA gets 404$/],
   [
     'a renewal that has failed for weeks',
@@ -32,7 +41,7 @@ const CASES: ReadonlyArray<readonly [string, ReadonlyArray<Partial<Certificate>>
 for (const [what, overs, expected, agreed = true] of CASES) {
   t.test(what, async t => {
     const certificates = overs.map(over =>
-      ({ ...NEW, id: 'R1', name: 'shop.test', names: ['shop.test'], version: 1, index: 1, ...over }))
+      ({ ...NEW, id: 'R1', name: 'shop.test', names: ['shop.test'], version: 1, index: 1, tags: {}, ...over }))
     const found = certificateProblems({ certificates, invalid: [], hosts: ['shop.test'] }, agreed, NOW)
     t.match(found.map(({ severity, type, cause }) => `${severity} ${type}: ${cause}`).join('\n'), expected)
   })

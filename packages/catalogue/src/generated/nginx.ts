@@ -12,6 +12,7 @@ export const nginx: ShippedRole = {
   settings: [
     {"name":"port","type":"whole number, 1 to 65535","about":"Port for HTTP; by default 80 if the role runs as root, and 8080 otherwise.","required":false},
     {"name":"httpsPort","type":"whole number, 1 to 65535","about":"Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 otherwise.","required":false},
+    {"name":"defaultCertificate","type":"text","about":"Host whose certificate clients get if they name no host, or one without a certificate.","required":false},
     {"name":"grpcPort","type":"whole number, 1 to 65535","about":"Port for gRPC without encryption; by default gRPC needs HTTPS.","required":false},
     {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node.","required":false},
     {"name":"directories","type":"list of text","about":"Directories from which routes may serve files.","required":false,"default":"[\"/srv\",\"/var/www\"]"},

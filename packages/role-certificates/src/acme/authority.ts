@@ -2,9 +2,9 @@
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { Agent } from 'node:https'
-import { getCACertificates } from 'node:tls'
+import { createSecureContext, getCACertificates } from 'node:tls'
 import type { Client } from 'acme-client'
-import type { Config } from './config.ts'
+import type { Config } from '../config.ts'
 
 /**
  * Loading it blocks the process, on a busy machine for seconds. So it begins with the process, before that has a lease
@@ -23,11 +23,14 @@ export class AuthorityError extends Error {
   readonly type: string
   /** How long it asks to wait; 0 for nothing. */
   readonly waitMs: number
+  /** Of its answer; 0 for none. */
+  readonly status: number
 
-  constructor (type: string, message: string, waitMs = 0) {
+  constructor (type: string, message: string, { waitMs = 0, status = 0 } = {}) {
     super(message)
     this.type = type
     this.waitMs = waitMs
+    this.status = status
   }
 }
 
@@ -53,14 +56,10 @@ export function thumbprintOf (key: string): string {
 }
 
 /** Open the account of a key at the CA; it is created if there is none. @throws {AuthorityError} */
-export async function openAccount (
-  { directory, caFile, contact, externalAccount }: Config, accountKey: string, hmacKey: string | null
-): Promise<Client> {
+export async function openAccount (config: Config, accountKey: string, hmacKey: string | null): Promise<Client> {
+  const { directory, contact, externalAccount } = config
   const { default: acme } = await loaded
-  acme.axios.defaults.timeout = TIMEOUT_MS
-  const trust = caFile === undefined ? {} : { ca: [...getCACertificates('default'), readFileSync(caFile, 'utf8')] }
-  acme.axios.defaults.httpsAgent = new Agent(trust)
-  reportProblems(acme.axios)
+  await openHttp(config)
   const external = externalAccount === undefined || hmacKey === null
     ? {} : { externalAccountBinding: { kid: externalAccount, hmacKey: hmacKey.trim() } }
   const client = new acme.Client({ directoryUrl: directory, accountKey, ...external })
@@ -74,6 +73,23 @@ export async function openAccount (
 
 type Http = typeof import('acme-client')['axios']
 
+/** Set up the HTTP client of the library, which all requests to the CA use. */
+export async function openHttp ({ caFile }: Pick<Config, 'caFile'>): Promise<Pick<Http, 'get'>> {
+  const { default: { axios } } = await loaded
+  axios.defaults.timeout = TIMEOUT_MS
+  const ca = caFile === undefined ? null : [...getCACertificates('default'), readFileSync(caFile, 'utf8')]
+  // With `ca`, each connection would parse all root certificates again.
+  axios.defaults.httpsAgent = new Agent(ca === null ? {} : { secureContext: createSecureContext({ ca }) })
+  reportProblems(axios)
+  return axios
+}
+
+/** The header has seconds or a date (RFC 9110 10.2.3). @returns 0 if it is missing or invalid */
+export function retryAfterMs (headers: Readonly<Record<string, unknown>>): number {
+  const text = String(headers['retry-after'] ?? '')
+  return Math.max(0, /^\d{1,9}$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now() || 0)
+}
+
 /** The client retries by itself, and reduces errors to their text. The role retries, and needs their type. */
 function reportProblems (http: Http): void {
   http.interceptors.response.clear()
@@ -82,13 +98,11 @@ function reportProblems (http: Http): void {
     if (response === undefined) throw new AuthorityError(UNREACHABLE, `the CA cannot be reached: ${message || code}`)
     const { type = '', detail = '' } = Object(response.data) as Problem
     if (response.status < 400 || type.endsWith(':badNonce')) return response
-    const retryAfter = String(response.headers['retry-after'] ?? '')
-    const waitMs = Number(retryAfter) * 1_000 || Date.parse(retryAfter) - Date.now() || 0
     const isProblem = type.startsWith(PREFIX)
     throw new AuthorityError(
       isProblem ? type.slice(PREFIX.length) : UNREACHABLE,
       detail || `the CA answered with status ${response.status}`,
-      waitMs
+      { waitMs: retryAfterMs(response.headers), status: response.status }
     )
   })
 }

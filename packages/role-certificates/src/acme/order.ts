@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client, Order } from 'acme-client'
+import { wildcardBases } from '../certificate.ts'
 import { AuthorityError, loaded } from './authority.ts'
 
 /** What is stored in a secret before the CA is told to check anything. */
@@ -15,13 +16,20 @@ export interface OpenOrder {
   readonly key: string
 }
 
+/** What the CA is going to look for. */
+export interface Answers {
+  readonly needsHttp: boolean
+  /** Values of TXT records; a wildcard has the host of its base name. */
+  readonly texts: ReadonlyArray<{ readonly host: string, readonly value: string }>
+}
+
 export interface OrderNeeds {
   readonly client: Client
   readonly signal: AbortSignal
   /** Makes sure that this node still holds the role. */
   readonly confirm: () => Promise<void>
   /** Resolves when the CA will find the answers to its challenges. */
-  readonly prepare: () => Promise<void>
+  readonly prepare: (answers: Answers) => Promise<void>
 }
 
 const POLL_MS = 100
@@ -29,10 +37,30 @@ const POLL_MS_MAX = 5_000
 /** A CA needs seconds. After this time the order is left open, and continued later. */
 const PATIENCE_MS = 90_000
 
+/**
+ * @param replaces - the certificate that it renews (RFC 9773 5), for which a CA may waive its limits
+ * @returns the URL of the order
+ */
+export async function placeOrder (
+  names: readonly string[], replaces: string | null, needs: Pick<OrderNeeds, 'client' | 'confirm'>
+): Promise<string> {
+  const identifiers = names.map(value => ({ type: 'dns', value }))
+  await needs.confirm()
+  try {
+    return (await needs.client.createOrder({ identifiers, ...replaces === null ? {} : { replaces } })).url
+  } catch (error) {
+    // `alreadyReplaced` after an order that was lost; other errors for another account, or from a CA with faults.
+    const isRefused = error instanceof AuthorityError && error.status !== 0 && error.waitMs === 0 &&
+      error.type !== 'rateLimited'
+    if (replaces === null || !isRefused) throw error
+    return await placeOrder(names, null, needs)
+  }
+}
+
 /** @returns the certificate chain in PEM, or null when the CA needs more time */
 export async function completeOrder ({ url, names, key }: OpenOrder, needs: OrderNeeds): Promise<string | null> {
   const { client, signal, confirm } = needs
-  const endMs = performance.now() + PATIENCE_MS
+  let endMs = performance.now() + PATIENCE_MS
   let isChallenged = false
   for (let pollMs = POLL_MS; performance.now() < endMs; pollMs = Math.min(POLL_MS_MAX, pollMs * 1.5)) {
     signal.throwIfAborted()
@@ -40,7 +68,8 @@ export async function completeOrder ({ url, names, key }: OpenOrder, needs: Orde
     if (order.status === 'valid') return await client.getCertificate(order)
     if (order.status === 'invalid') throw await failureOf(order, client)
     if (order.status === 'pending' && !isChallenged) {
-      await answerChallenges(order, needs)
+      await answerChallenges(order, wildcardBases(names), needs)
+      endMs = performance.now() + PATIENCE_MS
       isChallenged = true
     }
     if (order.status === 'ready') {
@@ -53,19 +82,29 @@ export async function completeOrder ({ url, names, key }: OpenOrder, needs: Orde
   return null
 }
 
-/** Tell the CA to check all names. One that it has checked for an earlier order is valid already. */
-async function answerChallenges (order: Order, { client, prepare, confirm }: OrderNeeds): Promise<void> {
+/**
+ * Tell the CA to check all names. One that it has checked for an earlier order is valid already.
+ *
+ * @param byDns - base names of wildcards. They are checked by DNS too, so that they need not lead to a balancer
+ */
+async function answerChallenges (
+  order: Order, byDns: readonly string[], { client, prepare, confirm }: OrderNeeds
+): Promise<void> {
   const open = (await client.getAuthorizations(order)).filter(({ status }) => status === 'pending')
   if (open.length === 0) return
-  await prepare()
-  await confirm()
-  await Promise.all(open.map(async ({ identifier, wildcard, challenges }) => {
-    const type = wildcard === true ? 'dns-01' : 'http-01'
+  const chosen = open.map(({ identifier: { value: host }, challenges }) => {
+    const type = byDns.includes(host) ? 'dns-01' : 'http-01'
     const challenge = challenges.find(one => one.type === type)
     if (challenge === undefined)
-      throw new AuthorityError('unsupported', `the CA offers no challenge ${type} for ${identifier.value}`)
-    if (challenge.status === 'pending') await client.completeChallenge(challenge)
-  }))
+      throw new AuthorityError('unsupported', `the CA offers no challenge ${type} for ${host}`)
+    return { host, challenge }
+  })
+  const texts = await Promise.all(chosen.filter(({ host }) => byDns.includes(host))
+    .map(async ({ host, challenge }) => ({ host, value: await client.getChallengeKeyAuthorization(challenge) })))
+  await prepare({ needsHttp: texts.length < chosen.length, texts })
+  await confirm()
+  await Promise.all(chosen.filter(({ challenge }) => challenge.status === 'pending')
+    .map(async ({ challenge }) => await client.completeChallenge(challenge)))
 }
 
 /** What the CA has found, by name. */

@@ -1,0 +1,74 @@
+/** What the node does that holds the role: it keeps certificates in line with routes and settings, and orders them. */
+import { followAuthority } from './authority-change.ts'
+import { type Certificate, certificateNameFor, replacementNameFor } from './certificate.ts'
+import { Orders } from './orders.ts'
+import { Renewals } from './renewals.ts'
+import { type CertificatesContext, type Change, change, create, remove } from './store.ts'
+import { uncovered, unneeded, type View } from './view.ts'
+
+/** Resources that are written at a time: each one changes the view, so the rest follows. */
+const CHANGES_MAX = 10
+const RETRY_MS = 10_000
+
+interface Work { readonly signal: AbortSignal, readonly orders: Orders, readonly renewals: Renewals }
+
+export class Holder {
+  #work: Work | null = null
+
+  async reconcile (view: View, context: CertificatesContext): Promise<void> {
+    const { config, report } = context
+    report(
+      config.agreed ? `${view.certificates.length} certificates` : 'only imported certificates: "agreed" is not set'
+    )
+    if (!config.agreed) return
+    if (config.automatic) await writeAll(matchRoutes(view, context), context)
+    await writeAll(reviseAll(context), context)
+    this.#workOf(context).orders.startDue(context)
+  }
+
+  async pollRenewals (context: CertificatesContext): Promise<void> {
+    await this.#workOf(context).renewals.poll(context)
+  }
+
+  /** A node that gets the role again begins anew: another one may have ordered meanwhile. */
+  #workOf ({ signal }: CertificatesContext): Work {
+    if (this.#work?.signal !== signal) {
+      const renewals = new Renewals()
+      this.#work = { signal, renewals, orders: new Orders(renewals) }
+    }
+    return this.#work
+  }
+}
+
+async function writeAll (writes: ReadonlyArray<Promise<unknown>>, { log, again }: CertificatesContext): Promise<void> {
+  for (const one of await Promise.allSettled(writes)) {
+    if (one.status === 'fulfilled') continue
+    log('warn', (one.reason as Error).message)
+    again(Date.now() + RETRY_MS)
+  }
+}
+
+/** Routes bring certificates for their hosts, and take them away again. */
+function matchRoutes (view: View, context: CertificatesContext): ReadonlyArray<Promise<unknown>> {
+  const now = Date.now()
+  const names = new Set([...view.certificates, ...view.invalid].map(({ name }) => name))
+  return [
+    ...uncovered(view, now).slice(0, CHANGES_MAX).map(async host => {
+      const name = certificateNameFor(host)
+      await create([host], { automatic: true }, context, names.has(name) ? replacementNameFor(host) : name)
+    }),
+    ...unneeded(view, now).slice(0, CHANGES_MAX).map(async certificate => await remove(certificate, context))
+  ]
+}
+
+const reviseAll = (context: CertificatesContext): ReadonlyArray<Promise<unknown>> => context.view.certificates
+  .flatMap(one => {
+    const revision = followAuthority(one, context.config.directory) ?? forgetRefusal(one)
+    return revision === null ? [] : [{ one, revision }]
+  })
+  .slice(0, CHANGES_MAX).map(async ({ one, revision }) =>
+    await change(one, context, ({ fingerprint }) => fingerprint === one.fingerprint ? revision : {}))
+
+/** 0.1.1 counted it as a failure each time that it declined to order a wildcard. */
+const forgetRefusal = ({ problem }: Certificate): Change | null =>
+  problem.includes('for a wildcard by DNS-01; order it elsewhere') ? { problem: '', failures: 0, nextAt: '' } : null

@@ -1,0 +1,58 @@
+/** Writes the resources of certificates, and their secrets. */
+import { CERTIFICATE, type CertificateDefinition } from '@hivemind/contracts'
+import type { Context, ResourceRow } from '@hivemind/role'
+import { type Certificate, certificateNameFor, keySecret, NEW, orderSecret } from './certificate.ts'
+import type { Config } from './config.ts'
+import type { View } from './view.ts'
+
+export type CertificatesContext = Context<Config, View>
+
+/** Fields and tags that get another value; `undefined` removes one. */
+export interface Change extends Partial<CertificateDefinition> {
+  readonly tags?: Readonly<Record<string, string | undefined>>
+}
+
+export const timeText = (at: number): string => new Date(at).toISOString()
+
+const defined = <Value>(fields: Readonly<Record<string, Value | undefined>>): Record<string, Value> =>
+  Object.fromEntries(Object.entries(fields).filter((entry): entry is [string, Value] => entry[1] !== undefined))
+
+export async function change (
+  { id }: Pick<Certificate, 'id'>, { resources }: Pick<CertificatesContext, 'resources'>,
+  revise: Change | ((present: CertificateDefinition) => Change)
+): Promise<ResourceRow> {
+  return await resources.change({ id }, row => {
+    const { tags, ...fields } = typeof revise === 'function' ? revise({ ...NEW, ...row.definition }) : revise
+    return { definition: defined({ ...row.definition, ...fields }), tags: defined({ ...row.tags, ...tags }) }
+  })
+}
+
+export async function create (
+  names: readonly string[],
+  more: Partial<CertificateDefinition>,
+  { resources }: CertificatesContext,
+  name = certificateNameFor(names[0] ?? '')
+): Promise<ResourceRow> {
+  return await resources.create(CERTIFICATE.name, name, { definition: { ...NEW, names, ...more } })
+}
+
+export async function remove (
+  certificate: Certificate,
+  { resources, removeSecret }: CertificatesContext
+): Promise<void> {
+  await resources.remove(certificate)
+  await removeSecret(keySecret(certificate.name))
+  await removeSecret(orderSecret(certificate.name))
+}
+
+/** @returns null when there is no such secret */
+export async function readOptional (
+  name: string, { secret }: Pick<CertificatesContext, 'secret'>
+): Promise<string | null> {
+  try {
+    return await secret(name)
+  } catch (error) {
+    if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
+    throw error
+  }
+}
