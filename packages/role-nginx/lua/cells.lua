@@ -12,7 +12,9 @@ local FORGET_SECONDS = 60
 
 --- Cells with a change that is not written yet.
 local changed = {}
-local is_worker, is_scheduled = false, false
+--- When a timer was started that writes them; false for none.
+local scheduled_at = false
+local is_worker = false
 local writes, counted_since = 0, 0
 
 local function write(cell)
@@ -26,21 +28,23 @@ end
 
 local function write_changed()
   for _, cell in ipairs(changed) do write(cell) end
-  changed, is_scheduled = {}, false
+  changed, scheduled_at = {}, false
 end
 
 local function note_change(cell, now)
   if now >= counted_since + 1 then writes, counted_since = 0, now end
   writes = writes + 1
   -- A worker that is ending gets no timer.
-  if is_worker and writes > WRITES_MAX and not is_scheduled then
-    is_scheduled = ngx.timer.at(DELAY_SECONDS, write_changed) ~= nil
+  if is_worker and writes > WRITES_MAX and not scheduled_at then
+    scheduled_at = ngx.timer.at(DELAY_SECONDS, write_changed) and now or false
   end
-  if not is_scheduled then return write(cell) end
+  if not scheduled_at then return write(cell) end
   cell.is_changed, changed[#changed + 1] = true, cell
 end
 
 local function read(cell, now)
+  -- nginx drops a timer when it has no connection left for it.
+  if scheduled_at and now > scheduled_at + 1 then write_changed() end
   if not cell.is_changed then cell.value = cell.memory:get(cell.key) or false end
   cell.fresh_until = now + DELAY_SECONDS
 end

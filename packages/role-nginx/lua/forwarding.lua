@@ -51,18 +51,17 @@ local function is_twin(name, headers, written)
   return rawget(headers, hyphenated) ~= nil or (written ~= nil and written[hyphenated])
 end
 
-local headers_type = ffi.typeof('ngx_http_lua_ffi_table_elt_t *')
-local HEADER_BYTES = ffi.sizeof('ngx_http_lua_ffi_table_elt_t')
-local is_truncated = ffi.new('int[1]')
+local HEADERS_MAX = 128
+local raw_headers, is_truncated = ffi.new('ngx_http_lua_ffi_table_elt_t[?]', HEADERS_MAX), ffi.new('int[1]')
 
 --- Most requests have nothing to check. This calls what `ngx.req.get_headers` does, but copies no values.
 local function has_only_plain_headers()
   local request = base.get_request()
   local length = ffi.C.ngx_http_lua_ffi_req_get_headers_count(request, 0, is_truncated)
-  local headers = ffi.cast(headers_type, base.get_string_buf(length * HEADER_BYTES))
-  if length <= 0 or ffi.C.ngx_http_lua_ffi_req_get_headers(request, headers, length, 1) ~= 0 then return false end
+  if length <= 0 or length > HEADERS_MAX then return false end
+  if ffi.C.ngx_http_lua_ffi_req_get_headers(request, raw_headers, length, 1) ~= 0 then return false end
   for at = 0, length - 1 do
-    local name = ffi.string(headers[at].key.data, headers[at].key.len)
+    local name = ffi.string(raw_headers[at].key.data, raw_headers[at].key.len)
     if (kinds[name] or learn_kind(name)) ~= 'plain' then return false end
   end
   return true
@@ -71,7 +70,7 @@ end
 --- Called before each request, with sets of names in lower case, or nil for none.
 --
 -- @param kept forwarding headers that the route reads @param written headers that it sets
--- @return whether the request has been here before, and whether it asks for a websocket or another protocol
+-- @return whether the request has been here before, and whether it asks for a websocket
 function M.check(kept, written)
   if has_only_plain_headers() then return false, false end
   local headers, has_looped = ngx.req.get_headers(0), false
@@ -84,7 +83,7 @@ function M.check(kept, written)
       ngx.req.clear_header(name)
     end
   end
-  return has_looped, ngx.var.hive_connection == 'upgrade'
+  return has_looped, ngx.var.hive_upgrade:lower() == 'websocket'
 end
 
 return M

@@ -37,9 +37,9 @@ local RETURN_SECONDS, RETURN_SHARE = 10, 0.1
 local RETURN_EVIDENCE = THRESHOLD - 4
 local LAST_RESORT = 1e9
 
---- `probe_at` is 0 unless it is ejected; `answers` are those of the route at its last failure.
+--- `probe_at` is 0 unless it is ejected; `answers` are those of the route at its last failure, and `client` had that.
 local Record = ffi.typeof([[struct {
-  double evidence, rate, answers, noted_at, failed_at, probe_at, returned_at; int ejections, status;
+  double evidence, rate, answers, noted_at, failed_at, probe_at, returned_at, client; int ejections, status;
 }]])
 local SIZE = ffi.sizeof(Record)
 
@@ -63,6 +63,11 @@ local function announce(route)
   shared:set(route, math.random(), KEPT_SECONDS)
 end
 
+--- Half of the instances stay, rounded down, and one at least.
+local function ejected_max(instances)
+  return math.min(math.ceil(#instances / 2), #instances - 1)
+end
+
 --- What this worker knows by route: `{ version, instances, read_at, admitted, ejected }`.
 local standings = {}
 local READ_AGAIN_SECONDS = 1
@@ -79,14 +84,11 @@ local function standing_of(route, instances, now)
   known = { version = version, instances = instances, read_at = now, admitted = {}, ejected = {} }
   for _, instance in ipairs(instances) do
     local record = read(route, instance.id, now)
-    if record and record.probe_at > 0 then
-      table.insert(known.ejected, { instance = instance, record = record })
-    else
-      table.insert(known.admitted, instance)
-    end
+    local is_ejected = record and record.probe_at > 0
+    if is_ejected then table.insert(known.ejected, { instance = instance, record = record }) end
+    -- Others may have left the pool since.
+    if not is_ejected or #known.ejected > ejected_max(instances) then table.insert(known.admitted, instance) end
   end
-  -- The others have left the pool since.
-  if #known.admitted == 0 then known.admitted = instances end
   standings[route] = known
   return known
 end
@@ -104,12 +106,19 @@ function M.ejected(route, instances, now)
   return standing and standing.ejected or {}
 end
 
---- The ejected instance that gets this request as its probe; nil for none. @param is_safe whether it may be repeated
-function M.probe(route, instances, is_safe, now)
+--- The ejected instance that gets this request as its probe; nil for none.
+-- @param is_safe whether it may be repeated @param bound the instance that its client stays at; nil for none
+function M.probe(route, instances, is_safe, now, bound)
   for _, one in ipairs(M.ejected(route, instances, now)) do
-    local is_due = now >= one.record.probe_at + (is_safe and 0 or PATIENCE_SECONDS)
-    if is_due and shared:add(route .. '|' .. one.instance.id .. '|probe', true, PROBE_SECONDS) then return one.instance end
+    local instance = one.instance
+    local is_due = now >= one.record.probe_at + (is_safe and 0 or PATIENCE_SECONDS) and (not bound or bound == instance)
+    if is_due and shared:add(route .. '|' .. instance.id .. '|probe', true, PROBE_SECONDS) then return instance end
   end
+end
+
+function M.has_failed_lately(route, id, now)
+  local record = read(route, id, now)
+  return record ~= nil and (record.evidence > 1 or now - record.returned_at < RETURN_SECONDS)
 end
 
 --- By what the cost of an instance is multiplied.
@@ -144,24 +153,22 @@ local function eject(route, id, record, now)
   announce(route)
 end
 
---- Half of the instances stay, rounded down, and one at least.
-local function may_eject(route, instances, now)
-  return #M.ejected(route, instances, now) < math.min(math.ceil(#instances / 2), #instances - 1)
-end
-
---- An instance has failed a request. @param status of its answer, or 502 or 504 for none
-function M.failed(route, id, status, instances, now)
+--- An instance has failed a request.
+--
+-- @param status of its answer, or 502 or 504 for none
+-- @param client a number for one that stays at the instance, and so cannot spread its failures; nil for others
+function M.failed(route, id, status, instances, now, client)
   if #instances < 2 then return end
   local record = read(route, id, now) or Record(0, 0, -1, now, now, 0, now - RETURN_SECONDS)
-  if record.probe_at > 0 then return end
+  if record.probe_at > 0 or record.client == client then return end
   local peer_rate, peer_evidence = peers_of(route, id, instances, now)
   local rate = math.max(peer_rate, status == 404 and MISSING_RATE_MIN or ERROR_RATE_MIN)
   local answers = shared:incr(route .. '|answers', 0, 0)
   -- While no instance answers well, this one is not worse than the others.
   if answers ~= record.answers then record.evidence = record.evidence + math.log((1 + rate) / (2 * rate)) end
   record.rate = record.rate + WEIGHT * (1 - record.rate)
-  record.answers, record.failed_at, record.status = answers, now, status
-  if record.evidence - peer_evidence >= THRESHOLD and may_eject(route, instances, now) then
+  record.answers, record.failed_at, record.status, record.client = answers, now, status, client or 0
+  if record.evidence - peer_evidence >= THRESHOLD and #M.ejected(route, instances, now) < ejected_max(instances) then
     ngx.log(ngx.WARN, 'route ', route, ' ejects instance ', id, ', which fails with status ', status)
     return eject(route, id, record, now)
   end
@@ -184,10 +191,11 @@ end
 --- A probe has ended. @param status if it has failed, false if it has not, and nil if it shows nothing
 function M.probed(route, id, status, now)
   local record = read(route, id, now)
-  if record and status then
+  if not record or record.probe_at == 0 then return end -- A later probe has ended sooner.
+  if status then
     record.status = status
     eject(route, id, record, now)
-  elseif record and status == false then
+  elseif status == false then
     record.probe_at, record.returned_at, record.evidence = 0, now, RETURN_EVIDENCE
     write(route, id, record)
     announce(route)

@@ -68,7 +68,7 @@ end
 local function reset(request, plan, now)
   request.plan, request.route, request.pool, request.slots = plan, plan.route, plan.pool, plan.slots or false
   request.tried, request.attempts, request.instance, request.status, request.now = NOTHING_TRIED, 0, false, false, now
-  request.is_doubtful, request.is_spread, request.idle_seconds = false, false, false
+  request.is_doubtful, request.is_websocket = false, false
   return request
 end
 
@@ -80,7 +80,9 @@ local function judge(request, id, status, now)
     request.is_probe = false
     health.probed(request.route, id, has_failed and status, now)
   elseif has_failed then
-    health.failed(request.route, id, status, instances.of(request.pool), now)
+    local is_bound = request.plan.sticky and status ~= ngx.HTTP_BAD_GATEWAY
+    local client = is_bound and ngx.crc32_short(var.binary_remote_addr) or nil
+    health.failed(request.route, id, status, instances.of(request.pool), now, client)
   elseif status and request.is_doubtful then
     health.answered(request.route, id, now)
   end
@@ -114,14 +116,19 @@ local function without_failed(available, now)
 end
 
 local function choose(request, available)
-  if request.is_spread then return websockets.pick(request, available) end
+  if request.is_websocket and request.plan.spread then return websockets.pick(request, available) end
   return request.plan.sticky and sticky.instance(request, available) or (balancer.pick(request, available))
+end
+
+local function probed_instance(request, available, now)
+  local is_safe = SAFE_METHODS[ngx.req.get_method()] and not request.is_websocket
+  return health.probe(request.route, available, is_safe, now, sticky.instance(request, available))
 end
 
 local function first_instance(request, available, now)
   local admitted, is_doubtful = health.admitted(request.route, available, now)
   request.is_doubtful = is_doubtful
-  local probed = is_doubtful and health.probe(request.route, available, SAFE_METHODS[ngx.req.get_method()], now)
+  local probed = is_doubtful and probed_instance(request, available, now)
   if not probed then return (choose(request, without_failed(admitted, now))) end
   request.is_probe = true
   return probed
@@ -162,9 +169,9 @@ function M.enter(plan_text)
     ended = ended - 1
   end
   reset(request, plan, now)
-  local has_looped, is_upgrade = forwarding.check(plan.kept, plan.written)
+  local has_looped, is_websocket = forwarding.check(plan.kept, plan.written)
   if has_looped then request.status = LOOP_DETECTED end
-  if is_upgrade then request.idle_seconds, request.is_spread = plan.idle or false, plan.spread or false end
+  request.is_websocket = is_websocket
   return id
 end
 
@@ -195,8 +202,15 @@ function M.balance()
   end
   request.instance, request.started_at = instance, now
   balancer.started(request, instance)
-  if request.idle_seconds then ngx_balancer.set_timeouts(nil, nil, request.idle_seconds) end
-  if request.is_spread then websockets.opened(request) end
+  if not request.is_websocket then return end
+  if request.plan.idle then ngx_balancer.set_timeouts(nil, nil, request.plan.idle) end
+  if request.plan.spread then websockets.opened(request) end
+end
+
+--- header_filter_by_lua, for routes whose answers last: a good one counts for its instance as soon as it begins.
+function M.note_head()
+  local request = M.request()
+  if request and request.instance and ngx.status < 400 then judge(request, request.instance.id, ngx.status, clock()) end
 end
 
 --- The status of a request that got no instance, or no further one; nil for others. nginx reports all as 502.

@@ -34,13 +34,14 @@ local function key_of(route, instance)
   return route .. '|' .. instance.id
 end
 
---- The instance with the fewest websockets of the route; nil when all have been tried.
+--- The instance with the fewest websockets of the route, unless it has just failed; nil when all have been tried.
 function M.pick(request, available)
   local best, fewest
   local first = math.random(0, #available)
   for at = 1, #available do
     local instance = available[(first + at) % #available + 1]
     local open = workload.open(key_of(request.route, instance))
+    if request.is_doubtful and health.penalty(request.route, instance.id, request.now) > 1 then open = math.huge end
     if not request.tried[instance.id] and (not best or open < fewest) then best, fewest = instance, open end
   end
   return best
@@ -59,8 +60,13 @@ local function excess_of(route, available)
 end
 
 local function close_some(route, own)
-  local available = health.admitted(route, instances.of(own.pool), time.monotonic_time())
+  local now = time.monotonic_time()
+  local available = health.admitted(route, instances.of(own.pool), now)
   if #available == 0 then return end
+  -- One that refuses websockets has the fewest, and must not get the clients of the others.
+  for _, instance in ipairs(available) do
+    if health.has_failed_lately(route, instance.id, now) then return end
+  end
   local excess, total = excess_of(route, available)
   local left, has_turn = math.max(1, math.floor(total * CLOSED_PART)), false
   for request, fd in pairs(own.sockets) do

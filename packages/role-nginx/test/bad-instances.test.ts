@@ -12,6 +12,7 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
   t.teardown(async () => await nginx.stop())
   await nginx.start([
     ...['errors', 'missing', 'overloaded', 'ending', 'loop', 'left'].map(name => route(name, '/', `service:${name}`)),
+    route('sticky', '/', 'service:sticky', { sticky: 'cookie' }),
     route('hanging', '/', 'service:hanging', { timeoutSeconds: 1 })
   ])
   const [one, two] = [await nginx.serve('one'), await nginx.serve('two')]
@@ -40,6 +41,19 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
       t.same(await ejected(name), [])
     })
   }
+
+  await t.test('a client that stays at an instance does not eject it with a page that fails everywhere', async t => {
+    const all = await Promise.all([1, 2, 3].map(async () =>
+      await nginx.serve('shop', ({ url }, answer) => answer.writeHead(url === '/bug' ? 500 : 200).end())))
+    await nginx.putInstances({ 'service:sticky': all })
+    const cookie = (await nginx.ask('sticky', '/')).headers['set-cookie']?.[0]?.split(';')[0] ?? ''
+    for (let at = 0; at < 20; at++) {
+      const { status, headers } = await nginx.ask('sticky', '/bug', { headers: { cookie } })
+      t.same([status, headers['set-cookie']], [500, undefined])
+      await nginx.ask('sticky', '/')
+    }
+    t.same(await ejected('sticky'), [])
+  })
 
   await t.test('a GET that an instance does not answer in time goes to another one', async t => {
     let asked = 0

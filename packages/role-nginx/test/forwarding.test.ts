@@ -56,6 +56,12 @@ t.test('an instance can trust the host and the forwarding headers', { skip }, as
     )
   })
 
+  await t.test('also among hundreds of headers', async t => {
+    const many = Object.fromEntries(Array.from({ length: 500 }, (_, at) => [`x-${at}`, '1']))
+    const headers = await seen('shop.test', '/', { ...many, Forwarded: 'made-up' })
+    t.same([headers['x-499'], headers.forwarded], ['1', undefined])
+  })
+
   await t.test('it gets the id that the client gets, which is new for each request', async t => {
     const ids = new Set<unknown>()
     for (let at = 0; at < 40; at++) {

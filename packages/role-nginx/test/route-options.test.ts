@@ -24,6 +24,7 @@ t.test('options and targets of routes', { skip }, async t => {
       requestHeaders: [`X-Odd: ${ODD}`, 'Cookie:', 'Host: inner.test'],
       responseHeaders: [`X-Odd: ${ODD}`, 'X-Powered-By:', 'Link: <a>', 'Link: <b>'], hsts: '365d'
     }),
+    route('staff.test', '/open', 'service:app'),
     route('buffers.test', '/', 'service:app', { directives: ['proxy_buffers 4 4k'] }),
     route('www.test', '/', 'redirect:https://app.test'),
     route('www.test', '/old', 'temporary-redirect:http://b.test:81/new'),
@@ -89,6 +90,12 @@ t.test('options and targets of routes', { skip }, async t => {
     await once(server, 'listening')
     chmodSync(socket, 0o666)
     t.equal((await nginx.ask('socket.test', '/')).text, 'by socket')
+  })
+
+  await t.test('a protected path is not reached through an open one', async t => {
+    const paths = ['/users/..%2fopen', '/users/%2E./open/x', '/users/../open', '/open/a..b/..c?/../']
+    const statuses = await Promise.all(paths.map(async path => (await nginx.ask('staff.test', path)).status))
+    t.same(statuses, [400, 400, 400, 200])
   })
 
   await t.test('only users of the secret pass, and nobody without it', async t => {

@@ -18,7 +18,7 @@ async function start (t: Test, proxyProtocol: boolean) {
   const nginx = new Nginx({ listen: [`${ADDRESS}:${port}`], trustedProxies: [PROXY, '10.0.0.0/8'], proxyProtocol })
   t.teardown(async () => await nginx.stop())
   await nginx.start([
-    route('app.test', '/', 'service:app', { hsts: '365d, preload; includesubdomains' }),
+    route('app.test', '/', 'service:app/v2', { hsts: '365d, preload; includesubdomains' }),
     route('office.test', '/', 'service:app', { allow: ['192.0.2.0/24', '2001:db8::1'] }),
     route('limited.test', '/', 'service:app', { rate: '1/h', rateBy: 'address' })
   ])

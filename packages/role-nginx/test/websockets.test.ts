@@ -20,6 +20,7 @@ t.test('websockets', { skip }, async t => {
   })
   const routes = [
     route('chat.test', '/', 'service:chat', { timeoutSeconds: 1 }),
+    route('broken.test', '/', 'service:broken', { spread: true }),
     route('spread.test', '/', 'service:chat', { spread: true })
   ]
   await nginx.start(routes)
@@ -34,8 +35,8 @@ t.test('websockets', { skip }, async t => {
   async function open (host: string): Promise<{ readonly socket: Socket, readonly name: string }> {
     const headers = { host, connection: 'upgrade', upgrade: 'websocket' }
     const asked = request({ socketPath: join(nginx.directory, 'web.sock'), headers, agent: false }).end()
-    const [answer, socket] = await once(asked, 'upgrade')
-    sockets.add(socket.on('error', () => {}))
+    const [answer, socket] = await Promise.race([once(asked, 'upgrade'), once(asked, 'response')])
+    sockets.add((socket ?? answer.socket).on('error', () => {}))
     return { socket, name: answer.headers.name }
   }
   const echo = async (socket: Socket): Promise<string> => await new Promise(resolve => {
@@ -54,6 +55,14 @@ t.test('websockets', { skip }, async t => {
     while ((await workers()).length > cpus().length + 1);
     t.pass('only the worker that has it stays')
     socket.destroy()
+  })
+
+  await t.test('an instance that refuses them does not get all, although it has the fewest', async t => {
+    const broken = await nginx.serve('broken', (_, answer) => answer.writeHead(500).end())
+    await nginx.putInstances({ 'service:chat': [one], 'service:broken': [one, two, broken] })
+    const names: string[] = []
+    for (let at = 0; at < 60; at++) names.push((await open('broken.test')).name)
+    t.ok(names.filter(name => name === undefined).length < 15, names.join())
   })
 
   await t.test('after a pool has grown, a few at a time move, also those of old workers', async t => {

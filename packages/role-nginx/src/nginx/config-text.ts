@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto'
 import { cacheSeconds, cacheStorage } from '../cache/settings.ts'
 import { limitLines } from '../limits/settings.ts'
+import { dotSegmentLines } from '../routes/access.ts'
 import { directiveText } from '../routes/directive.ts'
 import { HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
@@ -151,7 +152,7 @@ function server (host: string, routes: readonly Route[], settings: Settings): st
   return `  server {
 ${listenLines(settings, isDefault)}    server_name ${isDefault ? '_' : host};
     set $hive_route -;
-${limitLines(routes)}${https.server}    ${directiveText(ERROR_PAGE)}
+${dotSegmentLines(routes)}${limitLines(routes)}${https.server}    ${directiveText(ERROR_PAGE)}
     location @hive_error { content_by_lua_block { require('error_page').answer() } }
 ${locations.join('')}${root}  }
 `

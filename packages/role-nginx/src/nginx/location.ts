@@ -3,7 +3,7 @@ import { cacheCheck, cacheDirectives, cacheFilter, cacheSeconds } from '../cache
 import { limitCheck } from '../limits/settings.ts'
 import { accessLines } from '../routes/access.ts'
 import { type Directive, directiveText, type Line } from '../routes/directive.ts'
-import { headerLines } from '../routes/headers.ts'
+import { headerLines, hstsLines } from '../routes/headers.ts'
 import { pathPattern, prefixPattern } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import {
@@ -37,7 +37,8 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = ''): s
 function location (where: string, route: Route, rest: string, first: string): string {
   const all = withCustom([[...accessLines(route), ...targetLines(route, rest)], headerLines(route), route.directives])
   const lines: readonly Line[] = [
-    ['set', '$hive_route', route.name], ...checks(route), ...route.protocol === 'grpc' ? forGrpc(all) : all
+    ['set', '$hive_route', route.name], ...hstsLines(route), ...checks(route),
+    ...route.protocol === 'grpc' ? forGrpc(all) : all
   ]
   const text = lines.map(line => `      ${typeof line === 'string' ? line : directiveText(line)}\n`).join('')
   return `    location ${where} {\n${first}${text}    }\n`
@@ -58,7 +59,11 @@ function checks (route: Route): readonly Line[] {
 
 /** What Lua does with the head of an answer. A location can have only one such block. */
 function filters (route: Route): readonly Line[] {
-  const calls = `${cacheFilter(route)} ${route.sticky === 'cookie' ? "require('sticky').set_cookie()" : ''}`.trim()
+  const lasts = route.spread === true || route.streaming
+  const calls = [
+    lasts ? "require('proxy').note_head()" : '', cacheFilter(route),
+    route.sticky === 'cookie' ? "require('sticky').set_cookie()" : ''
+  ].filter(call => call !== '').join(' ')
   return calls === '' ? [] : [`header_filter_by_lua_block { ${calls} }`]
 }
 

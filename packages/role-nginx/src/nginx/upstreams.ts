@@ -22,12 +22,12 @@ export const UPSTREAM_DEFAULTS: readonly Directive[] = [
   ['proxy_buffers', '16', '8k']
 ]
 
-const BUFFER_DIRECTIVES = ['proxy_buffer_size', 'proxy_buffers', 'proxy_busy_buffers_size', 'proxy_max_temp_file_size']
+const isBufferSize = ([name, size]: Directive): boolean =>
+  /^proxy_(buffer_size|buffers|busy_buffers_size|max_temp_file_size)$/.test(name) && size !== '0'
 
 /** nginx checks these sizes against each other, and people choose theirs to fit its own defaults. */
 export const bufferLines = ({ directives }: Route): readonly Directive[] =>
-  directives.some(([name]) => BUFFER_DIRECTIVES.includes(name))
-    ? [['proxy_buffer_size', '4k'], ['proxy_buffers', '8', '4k']] : []
+  directives.some(isBufferSize) ? [['proxy_buffer_size', '4k'], ['proxy_buffers', '8', '4k']] : []
 
 /** Connections are reused within an upstream. So there is one for each protocol, and each name in certificates. */
 export function upstreamOf (route: Route): string {

@@ -37,3 +37,14 @@ function authLines ({ auth = '', directives }: Access): readonly Directive[] {
     throw new SyntaxError('auth: the directive "return" would override it; remove that')
   return [['auth_basic', 'Restricted'], ['auth_basic_user_file', `${FILES.users}/${auth}`]]
 }
+
+const DOT_SEGMENT = String.raw`^[^?]*(/|%2f)(\.|%2e){2}(/|%2f|\?|$)`
+
+/**
+ * Lines for a server. nginx chooses the route of `/admin/..%2fx` as that of `/x`, and an application may not.
+ *
+ * @param routes - those of its host
+ */
+export const dotSegmentLines = (routes: readonly Access[]): string =>
+  routes.length > 1 && routes.some(route => accessLines(route).length > 0)
+    ? `    if ($request_uri ~* "${DOT_SEGMENT}") { return 400; }\n` : ''

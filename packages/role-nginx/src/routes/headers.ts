@@ -37,12 +37,15 @@ function hstsPolicy (text: string): string {
 
 type Headers = Pick<RouteDefinition, 'requestHeaders' | 'responseHeaders' | 'hsts'>
 
+/** It must come before `rewrite ... break`, after which nginx sets no variables. @throws {SyntaxError} */
+export const hstsLines = ({ hsts = '' }: Headers): readonly Directive[] =>
+  hsts === '' ? [] : [['set', '$hive_hsts_policy', hstsPolicy(hsts)]]
+
 /** @throws {SyntaxError} */
 export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts = '' }: Headers): readonly Directive[] {
   const responses = responseHeaders.map(text => parseHeader('response-header', text))
   if (hsts !== '') responses.push(['Strict-Transport-Security', '$hive_hsts'])
   return [
-    ...hsts === '' ? [] : [['set', '$hive_hsts_policy', hstsPolicy(hsts)] as const],
     ...requestHeaders.map((text): Directive => ['proxy_set_header', ...parseHeader('request-header', text)]),
     ...responses.flatMap(([name, value]): Directive[] =>
       [['proxy_hide_header', name], ['add_header', name, value, 'always']])

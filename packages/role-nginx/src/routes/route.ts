@@ -8,7 +8,7 @@ import { limitCheck } from '../limits/settings.ts'
 import { tlsProblem } from '../tls/settings.ts'
 import { accessLines } from './access.ts'
 import { type Directive, parseDirective } from './directive.ts'
-import { headerLines } from './headers.ts'
+import { headerLines, hstsLines } from './headers.ts'
 import { matchProblem } from './match.ts'
 import { isProxied, parseTarget, type Target, targetsProblem } from './target.ts'
 
@@ -37,7 +37,7 @@ export function readRoute (
   try {
     const targets = rest.to.map(parseTarget)
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
-    for (const read of [limitCheck, accessLines, headerLines]) read(route)
+    for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)
     return targetsProblem(targets) ?? protocolProblem(route) ?? settingsProblem(route) ?? route
   } catch (error) { return (error as Error).message }
 }
