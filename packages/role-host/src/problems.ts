@@ -15,9 +15,13 @@ export const serviceProblems = (services: readonly ServiceSituation[], node: str
     if (state === 'failing') {
       // What a script prints may contain a secret, and problems are sent by mail.
       const why = check?.type === 'script' ? reason.split(': ')[0] : reason
+      // The reason quotes a header that may help.
+      const needsHeader = check?.type === 'http' && /^HTTP \d+; /.test(reason)
       return [{
         ...about, type: 'check-fails', since, cause: `service ${name} on ${node} fails its check: ${why}`,
-        remedy: `Start it, or run there: hivemind service deregister ${name}`
+        remedy: needsHeader
+          ? 'Register it again with the headers that its clients send: --check-header "NAME: VALUE"'
+          : `Start it, or run there: hivemind service deregister ${name}`
       }]
     }
     return refusedAt === null ? [] : [{

@@ -4,6 +4,7 @@
  * Its name is a DNS label (RFC 1035 2.3.1), since DNS names are made from it.
  */
 import { ipFamily, NAMES, parseSelector, selects } from '@hivemind/role'
+import { parseProbeHeaders } from '@hivemind/system'
 import * as z from 'zod'
 
 /** Services of one node. Their facts must fit into the limits of one topic. */
@@ -14,11 +15,18 @@ const port = z.int().min(1).max(65_535)
 const milliseconds = (least: number): z.ZodInt => z.int().min(least).max(3_600_000)
 const isWebAddress = (text: string): boolean => URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)
 
+export const checkHeaders = z.array(z.string().max(1_024)).max(16).superRefine((lines, issues) => {
+  try {
+    parseProbeHeaders(lines)
+  } catch (error) { issues.addIssue(`a header must be ${(error as Error).message}`) }
+})
+
 const check = z.discriminatedUnion('type', [
   /** Passes when the answer has a status of 200 to 299; redirects are not followed. */
   z.strictObject({
     type: z.literal('http'),
-    url: z.string().max(1_024).refine(isWebAddress, 'expected http://… or https://…')
+    url: z.string().max(1_024).refine(isWebAddress, 'expected http://… or https://…'),
+    headers: checkHeaders.optional()
   }),
   /** Passes when a connection opens. */
   z.strictObject({ type: z.literal('tcp'), host: z.string().min(1).max(255).default('127.0.0.1'), port }),

@@ -65,6 +65,31 @@ t.test('services survive a restart, until they are deregistered', async t => {
   await cluster.stop()
 })
 
+t.test('headers of a check survive a restart, outside the file that release 0.1.1 reads', async t => {
+  const cluster = harness(role).grant()
+  await cluster.settled()
+  const web = createHttp(({ headers }, response) => { response.writeHead(headers.host === 'a.test' ? 200 : 400).end() })
+  await new Promise<void>(resolve => { web.listen(0, '127.0.0.1', () => resolve()) })
+  t.teardown(() => web.close())
+  const check = { type: 'http', url: `http://127.0.0.1:${(web.address() as AddressInfo).port}/` }
+  const register = async (headers?: readonly string[]): Promise<unknown> =>
+    await cluster.ask('register', { name: 'shop', port: 80, check: { ...check, ...headers && { headers } } })
+  const checkAfterRestart = async (): Promise<string | undefined> => {
+    cluster.restart()
+    await cluster.settled()
+    await until(cluster, ({ 'service/shop': one }) => one?.health !== 'unknown')
+    return published(cluster)['service/shop']?.health
+  }
+  await t.rejects(register(['Host']), /a header must be "NAME: VALUE"/)
+  await register(['Host: a.test'])
+  t.notMatch(readFileSync('services.json', 'utf8'), /headers/)
+  t.equal(await checkAfterRestart(), 'passing')
+  await register()
+  t.equal(await checkAfterRestart(), 'failing', 'a new registration replaces them')
+  await cluster.ask('deregister', { name: 'shop' })
+  await cluster.stop()
+})
+
 t.test('services are selected by their tags and their fields', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()

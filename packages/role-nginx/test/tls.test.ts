@@ -40,9 +40,9 @@ t.test('instances get encrypted requests, and their certificate is checked by na
   await nginx.putInstances({ 'service:api': [instance] })
   t.match(await nginx.ask('any.test', '/'), { status: 200, text: 'any.test http' })
   t.equal((await nginx.ask('named.test', '/')).status, 502, 'no CA has signed it')
-  const test = { method: 'GET', path: '/', status: 200 }
-  t.ok(await measureInstance(instance, test, 'any.test', { name: null }) > 0, 'its test is encrypted, too')
-  await t.rejects(measureInstance(instance, test, 'named.test', { name: 'api.test' }), /self-signed/)
+  const tested = (tls: string) => route('any.test', '/', 'service:api', { tls, test: 'GET /' })
+  t.ok(await measureInstance(instance, tested('unchecked')) > 0, 'its test is encrypted, too')
+  await t.rejects(measureInstance(instance, tested('api.test')), /self-signed/)
   t.throws(() => route('x.test', '/', 'http://127.0.0.1:1', { tls: 'unchecked' }), { message: /write https:\/\// })
   t.throws(() => route('x.test', '/', 'service:api', { tls: 'a;b' }), { message: /expected a name/ })
 })

@@ -7,7 +7,9 @@
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
 export { ConnectProbes, type Endpoint } from './connect-probes.ts'
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory } from './files.ts'
-export { type Probe, type ProbeOptions, type ProbeResult, parseProbe, runProbe } from './probe.ts'
+export {
+  likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe
+} from './probe.ts'
 export {
   commandLineOf, environmentOf, identityOf, isAlive, type ProcessIdentity, type ProcessStat, processIds, sendSignal,
   statOf, usageOf

@@ -2,7 +2,12 @@
 import { parseHostPort, parsePort } from '@hivemind/base'
 import { sendSignal } from './processes.ts'
 
-type HttpProbe = { readonly type: 'http', readonly url: string }
+type HttpProbe = {
+  readonly type: 'http'
+  readonly url: string
+  /** As `NAME: VALUE`. With HTTPS, `Host` is also the name that the certificate must have. */
+  readonly headers?: readonly string[] | undefined
+}
 type TcpProbe = { readonly type: 'tcp', readonly host: string, readonly port: number }
 type ScriptProbe = { readonly type: 'script', readonly argv: readonly string[] }
 export type Probe = HttpProbe | TcpProbe | ScriptProbe
@@ -34,6 +39,40 @@ export function parseProbe (text: string): HttpProbe | TcpProbe {
   return { type: 'tcp', host, port: parsePort(String(port), 1) }
 }
 
+const HEADER = /^([\w!#$%&'*+.^`|~-]{1,128}):([ -~\t]*)$/
+/** They say where a message ends, and what happens to its connection. */
+const FRAMING = /^(content-length|transfer-encoding|connection|upgrade|expect)$/i
+
+/**
+ * Parse headers of a probe.
+ *
+ * @returns their values by name, in lower case
+ * @throws {SyntaxError} whose message completes "it must be"
+ */
+export function parseProbeHeaders (lines: readonly string[]): Readonly<Record<string, string>> {
+  const headers = new Map<string, string>()
+  for (const line of lines) {
+    const [, name = '', value = ''] = HEADER.exec(line)?.map(part => part.trim()) ?? []
+    if (value === '') throw new SyntaxError(`"NAME: VALUE" on one line of ASCII; found ${JSON.stringify(line.slice(0, 80))}`)
+    if (FRAMING.test(name)) throw new SyntaxError(`another header than ${name}, which the check writes itself`)
+    if (headers.has(name.toLowerCase())) throw new SyntaxError(`given once for each name; found ${name} twice`)
+    headers.set(name.toLowerCase(), value)
+  }
+  return Object.fromEntries(headers)
+}
+
+/**
+ * Why an application that works may answer a check with that status; empty for no idea.
+ *
+ * @param location - that header of the answer
+ * @param host - that header of the request
+ */
+export function likelyCause (status: number, location: string | undefined, host: string): string {
+  if (status === 400 || status === 421) return `it may not accept "Host: ${host}"`
+  const isToHttps = status >= 300 && status < 400 && /^https:/i.test(location ?? '')
+  return isToHttps ? 'it redirects to HTTPS, so it may need to get and trust "X-Forwarded-Proto: https"' : ''
+}
+
 /** Run a probe once. An error, the end of its time or an abort is a failed probe, never an exception. */
 export async function runProbe (
   probe: Probe, { timeoutMs, signal, accepts = status => status >= 200 && status < 300 }: ProbeOptions
@@ -60,16 +99,19 @@ const rejectWhenAborted = (signal: AbortSignal): Promise<never> => new Promise((
   signal.addEventListener('abort', () => reject(new Error('it was aborted')), { once: true })
 })
 
-const request = ({ url }: HttpProbe, signal: AbortSignal, accepts: (status: number) => boolean): Promise<string> =>
+const request = (probe: HttpProbe, signal: AbortSignal, accepts: (status: number) => boolean): Promise<string> =>
   new Promise((resolve, reject) => {
-    const { get } = new URL(url).protocol === 'https:'
+    const url = new URL(probe.url)
+    const headers = { 'user-agent': 'hivemind', host: url.host, ...parseProbeHeaders(probe.headers ?? []) }
+    const { get } = url.protocol === 'https:'
       ? process.getBuiltinModule('node:https')
       : process.getBuiltinModule('node:http')
-    get(url, { signal, agent: false, headers: { 'user-agent': 'hivemind' } }, response => {
+    get(url, { signal, agent: false, headers }, response => {
       const { statusCode = 0 } = response
       response.destroy() // Only the status matters.
+      const cause = likelyCause(statusCode, response.headers.location, headers.host)
       if (accepts(statusCode)) resolve(`HTTP ${statusCode}`)
-      else reject(new Error(`HTTP ${statusCode}`))
+      else reject(new Error(`HTTP ${statusCode}${cause === '' ? '' : `; ${cause}`}`))
     }).on('error', reject)
   })
 

@@ -2,7 +2,7 @@
 import type { Client, Reply } from '@hivemind/api'
 
 export type CheckDefinition =
-  | { readonly type: 'http', readonly url: string }
+  | { readonly type: 'http', readonly url: string, readonly headers?: readonly string[] | undefined }
   | { readonly type: 'tcp', readonly host?: string, readonly port: number }
   | { readonly type: 'script', readonly argv: readonly string[] }
 export interface Service {

@@ -7,13 +7,10 @@ import { readFileSync } from 'node:fs'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../nginx/files.ts'
-import { hostHeader } from '../nginx/location.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
-import { encryptionOf, hasCertificate } from '../tls/settings.ts'
 import type { Instance, Pools } from '../view.ts'
 import { measureInstance, medianOf } from './measurement.ts'
-import { parseTestRequest } from './test-request.ts'
 
 /** Instances that are tested at a time. */
 const RUNNING_MAX = 16
@@ -51,12 +48,6 @@ export interface TestedInstance {
 
 type Measure = (instance: Instance, route: Route) => Promise<number>
 
-const measureRoute: Measure = async (instance, route) => {
-  const { host, test, targets: [target] } = route
-  const name = hasCertificate(target) ? hostHeader(target) : host.includes('*') ? instance.id : host
-  return await measureInstance(instance, parseTestRequest(test), name, encryptionOf(route))
-}
-
 export class InstanceTests {
   readonly #measure: Measure
   readonly #results: Map<string, Result>
@@ -64,7 +55,7 @@ export class InstanceTests {
   #waiting: Test[] = []
   #isSaved = true
 
-  constructor (measure = measureRoute) {
+  constructor (measure: Measure = measureInstance) {
     this.#measure = measure
     this.#results = new Map(Object.entries(readResults()))
   }

@@ -3,10 +3,13 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { type RequestOptions, request as secureRequest } from 'node:https'
+import { likelyCause } from '@hivemind/system'
 import { CERTIFICATES } from '../nginx/files.ts'
-import type { Encryption } from '../tls/settings.ts'
+import type { Route } from '../routes/route.ts'
+import { type Encryption, encryptionOf } from '../tls/settings.ts'
 import type { Instance } from '../view.ts'
-import type { TestRequest } from './test-request.ts'
+import { type Headers, testHeaders } from './test-headers.ts'
+import { parseTestRequest, type TestRequest } from './test-request.ts'
 
 const REQUESTS = 5
 const TIMEOUT_MS = 10_000
@@ -17,21 +20,46 @@ export function medianOf (values: readonly number[]): number | null {
   return low === undefined || high === undefined ? null : (low + high) / 2
 }
 
+/** An instance has answered, and not as the test expects. */
+export class WrongStatus extends Error {
+  readonly status: number
+
+  constructor ({ statusCode = 0, headers }: IncomingMessage, expected: number, host: string) {
+    const cause = likelyCause(statusCode, headers.location, host)
+    super(`status ${statusCode}, expected ${expected}${cause === '' ? '' : `; ${cause}`}`)
+    this.status = statusCode
+  }
+}
+
 /**
  * One request after the other, so that none waits for another one.
  *
- * @param host - name in the header of that name
- * @param encryption - null for none
  * @returns the median of the times in milliseconds
  * @throws when one fails
  */
-export async function measureInstance (
-  instance: Instance, test: TestRequest, host: string, encryption: Encryption | null
-): Promise<number> {
+export async function measureInstance (instance: Instance, route: Route): Promise<number> {
   const times: number[] = []
-  const tls = encryption === null ? null : secureOptions(encryption)
-  while (times.length < REQUESTS) times.push(await timeRequest(instance, test, host, tls))
+  while (times.length < REQUESTS) times.push(await testInstance(instance, route))
   return medianOf(times) ?? 0
+}
+
+/**
+ * Send the test once; with the second set of headers too, if the instance may only dislike the first.
+ *
+ * @returns its time in milliseconds
+ * @throws {WrongStatus} or the error of the connection, for the first set
+ */
+export async function testInstance (instance: Instance, route: Route): Promise<number> {
+  const [test, encryption] = [parseTestRequest(route.test), encryptionOf(route)]
+  const tls = encryption === null ? null : secureOptions(encryption)
+  const [likely, plain] = testHeaders(route, instance)
+  try {
+    return await timeRequest(instance, test, likely, tls)
+  } catch (error) {
+    const isDisliked = error instanceof WrongStatus && error.status < 500
+    if (plain === undefined || !isDisliked) throw error
+    return await timeRequest(instance, test, plain, tls).catch(() => { throw error })
+  }
 }
 
 /** Certificates are checked as nginx does. */
@@ -40,12 +68,11 @@ const secureOptions = ({ name }: Encryption): RequestOptions =>
 
 /** Milliseconds from the end of the connection's start to the first byte of the answer, as nginx counts them. */
 async function timeRequest (
-  { address, port }: Instance, { method, path, status }: TestRequest, host: string, tls: RequestOptions | null
+  { address, port }: Instance, { method, path, status }: TestRequest, headers: Headers, tls: RequestOptions | null
 ): Promise<number> {
   const asked = (tls === null ? request : secureRequest)({
     ...tls,
-    host: address.replace(/^\[(.*)\]$/, '$1'), port, method, path, agent: false, timeout: TIMEOUT_MS,
-    headers: { host, 'user-agent': 'hivemind-route-test' }
+    host: address.replace(/^\[(.*)\]$/, '$1'), port, method, path, agent: false, timeout: TIMEOUT_MS, headers
   })
   let startedMs = performance.now()
   asked.on('socket', socket => {
@@ -56,6 +83,6 @@ async function timeRequest (
   const [answer] = await once(asked, 'response') as [IncomingMessage]
   const ms = performance.now() - startedMs
   asked.on('error', () => {}).destroy() // The body does not matter.
-  if (answer.statusCode !== status) throw new Error(`status ${answer.statusCode}, expected ${status}`)
+  if (answer.statusCode !== status) throw new WrongStatus(answer, status, headers['host'] ?? address)
   return ms
 }

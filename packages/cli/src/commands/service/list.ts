@@ -71,7 +71,7 @@ async function readServices (client: Client, selector: string | undefined, on: s
 function checkText (check: ServiceList['services'][number]['service']['check']): string {
   switch (check?.type) {
     case undefined: return '-'
-    case 'http': return check.url
+    case 'http': return [check.url, ...check.headers ?? []].join(', ')
     case 'tcp': return `tcp:${check.host ?? '127.0.0.1'}:${check.port}`
     case 'script': return check.argv.join(' ')
   }

@@ -1,7 +1,7 @@
 /** `hivemind service register NAME`. */
 import { EXIT, parseJson } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { parseProbe } from '@hivemind/system'
+import { parseProbe, parseProbeHeaders } from '@hivemind/system'
 import { askRole, type CheckDefinition } from '../../agent/role-queries.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
@@ -15,6 +15,7 @@ export const serviceRegister = defineCommand({
     'array of a program and its arguments, run without a shell.',
   examples: [
     'hivemind service register web --port 8080 --check http://127.0.0.1:8080/healthz',
+    'hivemind service register shop --port 8000 --check http://127.0.0.1:8000/ --check-header "Host: shop.example.com"',
     'hivemind service register db --port 5432 --check tcp:5432 --interval 2s --tags primary',
     'hivemind service register queue --port 5672 --address 10.0.0.7 --check \'["/usr/bin/queue-ready","--quiet"]\''
   ],
@@ -36,6 +37,10 @@ export const serviceRegister = defineCommand({
       kind: 'text', value: 'CHECK',
       about: 'Health check: an HTTP URL, tcp:PORT, tcp:HOST:PORT, or a script as a JSON array.'
     },
+    'check-header': {
+      kind: 'text', value: 'HEADER', repeats: true,
+      about: 'Header of an HTTP check, as "NAME: VALUE". With HTTPS, Host is also the name in the certificate.'
+    },
     interval: { kind: 'duration', value: 'TIME', default: '5s', minimum: 100, about: 'Time between checks.' },
     within: { kind: 'duration', value: 'TIME', default: '2s', minimum: 10, about: 'Timeout of a check.' },
     rise: {
@@ -51,7 +56,8 @@ export const serviceRegister = defineCommand({
     const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
     const reply = await askRole<{ readonly replaced: boolean }>(await context.client(), 'host', 'register', {
-      name, port, protocol, intervalMs, timeoutMs, rise, fall, check: check === undefined ? null : checkFrom(check),
+      name, port, protocol, intervalMs, timeoutMs, rise, fall,
+      check: withHeaders(check === undefined ? null : checkFrom(check), options['check-header']),
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
       ...address === undefined ? {} : { address }
     })
@@ -64,6 +70,14 @@ function checkFrom (text: string): CheckDefinition {
   if (/^https?:\/\//.test(text)) return { type: 'http', url: text }
   if (text.startsWith('tcp:')) return parsedBy('--check tcp:', () => parseProbe(text))
   return { type: 'script', argv: wordsFrom(text) }
+}
+
+function withHeaders (check: CheckDefinition | null, headers: readonly string[] | undefined): CheckDefinition | null {
+  if (headers === undefined) return check
+  if (check?.type !== 'http')
+    throw usageError('--check-header needs a check by HTTP', 'Example: --check http://127.0.0.1:8080/healthz.')
+  parsedBy('--check-header', () => parseProbeHeaders(headers))
+  return { ...check, headers }
 }
 
 function wordsFrom (text: string): readonly string[] {
