@@ -5,6 +5,7 @@
  */
 import { Resolver } from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { ROOT } from '../../packaging/assemble.ts'
 import { readManifest } from '../../packaging/dependencies.ts'
@@ -16,6 +17,7 @@ import { oldRelease, PREVIOUS_RELEASE } from '../old-release.ts'
 import { APP_TOKEN, BusyCluster, POOL } from './busy-cluster.ts'
 import { get, SteadyClient, Tunnel } from './clients.ts'
 import type { Release } from './installations.ts'
+import { KINDS, LISTS } from './stored-data.ts'
 
 const missing = guestsUnavailable() || unavailable('nginx', 'sshd', 'ssh', 'openssl', 'unshare')
 const old = missing === false ? oldRelease(PREVIOUS_RELEASE) : null
@@ -29,22 +31,6 @@ type Row = Readonly<Record<string, unknown>>
 const { version: VERSION } = readManifest(ROOT)
 /** What a starting role or a pool may take on a busy machine. */
 const READY_MS = 300_000
-/** Commands that list what is stored, with the fields that must never change. */
-const LISTS: Readonly<Record<string, readonly string[]>> = {
-  'secret list': ['name', 'version', 'roles'],
-  'person list': ['name', 'permission'],
-  'route list': ['name', 'to'],
-  'certificate list': ['name', 'state', 'expires'],
-  'user list': ['name', 'access', 'keys'],
-  'fleet list': ['name', 'pool', 'state'],
-  'vm list': ['name', 'state', 'address'],
-  'image list': ['name', 'format', 'sha256'],
-  'network list': ['name', 'subnet'],
-  'app list': ['name', 'replicas'],
-  'pool list': ['name']
-}
-/** Kinds whose resources no role changes by itself. */
-const KINDS = ['app', 'pool', 'route', 'user', 'image', 'network', 'certificate']
 
 const cleanup = new Cleanup()
 const cluster = new BusyCluster(cleanup)
@@ -136,10 +122,14 @@ async function upgrade (t: Test, node: string): Promise<void> {
   expectOk(await fleet.run(node, ['agent', 'stop']))
   expectOk(await fleet.run(node, ['agent', 'start'], { prefix: fleet.agent(node).prefix }))
   fleet.started(node)
+  await clientsGoOn(t, `the upgrade of ${node}`)
+}
+
+async function clientsGoOn (t: Test, during: string): Promise<void> {
   await rolesReady()
   for (const client of clients) {
     await client.served()
-    t.same(client.failures.splice(0), [], `${client.name} goes on during the upgrade of ${node}`)
+    t.same(client.failures.splice(0), [], `${client.name} goes on during ${during}`)
   }
 }
 
@@ -192,15 +182,10 @@ step('nodes of both releases work together', async t => {
     await hivemind('new', node, ['vm', 'define', 'tried', '--dry-run']).catch(() => {})
     await t.rejects(hosts.guest('tried'), /is not listed/, `a dry run through ${node} changes nothing`)
   }
+  await t.rejects(hivemind('new', upgraded, ['upgrade', 'finish']), /release 0\.1\.1 still runs on /)
   const { address, node } = await hosts.guest('box')
   for (const to of node === upgraded ? [waiting, upgraded] : [upgraded, waiting]) {
-    await hivemind(to === upgraded ? 'old' : 'new', to === upgraded ? upgraded : waiting, [
-      'vm',
-      'migrate',
-      'box',
-      '--to',
-      to
-    ])
+    await hivemind(to === upgraded ? 'old' : 'new', to, ['vm', 'migrate', 'box', '--to', to])
     t.equal((await hosts.guest('box')).node, to, 'a container moves between the releases')
     await hosts.answer('a', address, /hello from a container/)
   }
@@ -238,6 +223,52 @@ step('roles that release 0.1.1 has enabled report their problems and metrics', a
   )
   t.match(await fleet.agent('a').client.call('metrics'), /^hivemind_nginx_requests_total\{route="shop.test"\} [1-9]/m)
   await hivemind('new', 'a', ['route', 'remove', 'empty.test'])
+})
+
+const GUARDED = ['route', 'add', 'guarded.test', '--to', 'service:shop', '--allow', '192.0.2.0/24']
+
+step('a new field of a route waits until the upgrade is finished', async t => {
+  const definition = JSON.stringify({ host: 'guarded.test', to: ['service:shop'], allow: ['192.0.2.0/24'] })
+  for (const words of [
+    GUARDED,
+    [...GUARDED, '--dry-run'],
+    ['resource', 'create', 'route', 'guarded', '-d', definition]
+  ])
+    await t.rejects(hivemind('new', 'a', words), /"allow" of route.* is new in this release.*hivemind upgrade finish/s)
+  await showsAll(t, 'new', 'a', 'nothing has changed')
+  await until('the problem', async () => {
+    const { items = [] } = await json('new', 'c', 'problems')
+    return items.some(({ type, object }) => type === 'upgrade-unfinished' && object === 'role/nginx')
+  })
+})
+
+step('upgrade finish gives the shipped roles their manifests, and clients notice nothing', async t => {
+  const { client } = fleet.agent('a')
+  const roles = async () => (await client.call('role-list')).items
+  const nginxPids = (): readonly string[] =>
+    ['a', 'b'].map(node => readFileSync(join(fleet.agent(node).dataDir, 'roles/nginx/nginx.pid'), 'utf8'))
+  const [before, pids] = [await roles(), nginxPids()]
+  await clientsGoOn(t, 'the steps before')
+  const { item } = await json<{ roles: string[] }>('new', 'b', 'upgrade finish')
+  t.comment(`updated ${item.roles.join(', ')}`)
+  t.ok(item.roles.includes('nginx'))
+  await clientsGoOn(t, 'upgrade finish')
+  t.same(nginxPids(), pids)
+  await showsAll(t, 'new', 'a', 'all data stays')
+  const after = await roles()
+  for (const { name, members, selector, config, revision } of before) {
+    const updates = item.roles.includes(name) ? 1 : 0
+    t.hasStrict(after.find(one => one.name === name), { members, selector, config, revision: revision + updates }, name)
+  }
+  t.notOk(item.roles.includes('app'), 'the role of the team is not touched')
+  t.same((await json('new', 'c', 'upgrade finish')).item['roles'], [], 'it can be repeated')
+  await until(
+    'the end of the problem',
+    async () => !/upgrade-unfinished/.test(await hivemind('new', 'c', ['problems']))
+  )
+  await hivemind('new', 'a', GUARDED)
+  await until('the guarded route', async () =>
+    /^403 /.test(await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'guarded.test' } })))
 })
 
 step('the role of the team keeps its name, its kind and its commands', async t => {

@@ -15,6 +15,12 @@ export { SHIPPED_ROLES }
 export const shippedRoleAt = ({ type, at }: { readonly type: string, readonly at: string }): ShippedRole | undefined =>
   type === 'package' ? SHIPPED_ROLES.find(({ name, module }) => at === name || at === module) : undefined
 
+/** The shipped role that is enabled under a name; undefined for a team's role of that name. */
+export function shippedRoleOf (name: string, source: Parameters<typeof shippedRoleAt>[0]): ShippedRole | undefined {
+  const found = shippedRoleAt(source)
+  return found?.name === name ? found : undefined
+}
+
 /** The command that enables a shipped role; undefined for any other name. */
 export function enableCommandOf (role: string): string | undefined {
   const enabled = SHIPPED_ROLES.find(({ companion }) => companion === role) ??

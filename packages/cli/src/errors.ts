@@ -32,6 +32,11 @@ export const errors = defineErrors({
     hint: 'Add --yes, or type the name when asked.',
     exit: 6, status: 409, changed: 'no', retry: 'no'
   },
+  HIVE_CLI_MIXED_RELEASES: {
+    about: 'An upgrade cannot be finished while nodes run different releases.',
+    hint: 'Upgrade the named nodes, or remove those that are gone: hivemind upgrade status.',
+    exit: 6, status: 409, changed: 'no', retry: 'no'
+  },
   HIVE_CLI_LAB_RUNS: {
     about: 'A lab is already running in the directory.',
     hint: 'Show it with: hivemind lab status; stop it with: hivemind lab down.',

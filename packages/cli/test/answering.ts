@@ -133,6 +133,8 @@ export async function answering (answers: Answers = {}): Promise<Answering> {
     const url = new URL(request.url ?? '/', 'http://agent')
     let text = ''
     request.on('data', chunk => { text += String(chunk) }).on('end', () => {
+      // A client that calls often asks for a faster connection, and does without.
+      if (url.pathname === '/v1/calls') return void response.writeHead(404).end()
       const found = routeOf(request.method ?? '', url.pathname)
       if (found === null) throw new Error(`no route ${request.method} ${url.pathname}`)
       const body = text === '' ? undefined : JSON.parse(text) as unknown

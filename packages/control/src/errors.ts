@@ -190,8 +190,8 @@ export const errors = defineErrors({
   ),
   HIVE_UPGRADE_PENDING: {
     ...conflict(
-      'The command needs a newer release on every node, and some are not upgraded yet.',
-      'Upgrade the named nodes, or remove those that are gone: hivemind upgrade status.'
+      'The command needs a newer release on every node, and the upgrade is not finished yet.',
+      'Upgrade the nodes that hivemind upgrade status names, or remove those that are gone. Then: hivemind upgrade finish.'
     ),
     retry: 'yes'
   },

@@ -7,6 +7,7 @@ import { errorOf, type RouteName, type Written } from '@hivemind/api'
 import { type ErrorCode, HivemindError, type Index, invariant } from '@hivemind/base'
 import { type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, MemberView, ProposeResult, Request } from '@hivemind/kernel'
+import { explainError } from '../roles/manifest-changes.ts'
 import { checkDraft } from './authorisation.ts'
 import type { Call } from './service.ts'
 
@@ -87,7 +88,7 @@ export async function propose (call: AnyCall, drafts: readonly Draft[]): Promise
 export async function proposeOne (call: AnyCall, one: Draft): Promise<Written> {
   const [result] = await propose(call, [one])
   invariant(result !== undefined, 'one draft has one result')
-  if (result.type === 'refused') throw new HivemindError(result.error)
+  if (result.type === 'refused') throw new HivemindError(explainError(call.node.control(), one, result.error))
   const { index, term, epoch, txid } = result
   return { index, term, epoch, txid }
 }
@@ -97,7 +98,7 @@ export async function checkOne (call: AnyCall, one: Draft): Promise<Written> {
   const index = await catchUp(call)
   checkDraft(call.caller, call.node.control(), one)
   const error = call.node.precheck(one)
-  if (error !== null) throw new HivemindError(error)
+  if (error !== null) throw new HivemindError(explainError(call.node.control(), one, error))
   return { index, term: 0, epoch: 0, txid: '', dryRun: true }
 }
 

@@ -1,5 +1,6 @@
 /** Asks the roles that work on this node for their problems and metrics. */
 import { HivemindError } from '@hivemind/base'
+import type { Control, RoleSpec } from '@hivemind/control'
 import {
   LIST_METRICS,
   LIST_PROBLEMS,
@@ -10,9 +11,10 @@ import {
 } from '@hivemind/role/protocol'
 import type { LocalRoleStatus } from '../roles/local-status.ts'
 import type { Finding } from './finding.ts'
-import { roleFindings } from './role-findings.ts'
+import { roleFindings, upgradeFindings } from './role-findings.ts'
 
 export interface ReportingRole {
+  readonly manifest: RoleSpec | null
   localStatus (): LocalRoleStatus
   ask (ask: string, input: unknown, readsOnly: boolean, deadlineMs: number): Promise<unknown>
 }
@@ -24,20 +26,23 @@ const SILENT_MS = 60_000
 export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
+  readonly #control: () => Pick<Control, 'roles' | 'members'>
   /** What each role reported last. It stays while the role does not answer: unknown is not repaired. */
   readonly #reported = new WeakMap<ReportingRole, readonly Finding[]>()
 
   /** @param roles - those that this node holds, by name */
-  constructor (node: string, roles: ReadonlyMap<string, ReportingRole>) {
+  constructor (node: string, roles: ReadonlyMap<string, ReportingRole>, control: () => Readonly<Control>) {
     this.#node = node
     this.#roles = roles
+    this.#control = control
   }
 
   async findings (): Promise<readonly Finding[]> {
     return (await Promise.all([...this.#roles].map(async ([name, role]) => {
       const failure = await this.#refresh(name, role)
       const own = roleFindings(name, this.#node, role.localStatus())
-      return [...own.length > 0 ? own : failure, ...this.#reported.get(role) ?? []]
+      const upgrade = upgradeFindings(this.#control(), name, role.manifest)
+      return [...own.length > 0 ? own : failure, ...upgrade, ...this.#reported.get(role) ?? []]
     }))).flat()
   }
 

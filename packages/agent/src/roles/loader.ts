@@ -15,6 +15,7 @@ import { hasRecords } from './cleanup-records.ts'
 import type { CodeUsage, RoleCode } from './code/role-code.ts'
 import type { EventHistoryNeeds } from './event-history.ts'
 import type { LocalRoleStatus } from './local-status.ts'
+import { explainErrors } from './manifest-changes.ts'
 import { hasPrograms } from './program-file.ts'
 import { ROLE_CALLS } from './reach/call-names.ts'
 import type { HandlerNeeds } from './reach/handlers.ts'
@@ -127,7 +128,7 @@ export class RoleLoader {
     const answer = await runtime.request(request, deadlineMs)
     if (answer.type === 'read-index')
       void runtime.appliedIndex.waitFor(answer.index, deadlineMs).then(() => this.#reconcile())
-    return answer
+    return explainErrors(this.#needs.control(), request, answer)
   }
 
   #reconcile (): void {

@@ -9,6 +9,7 @@ import { type Control, checkWriter, type Draft, errorFromCode, precheck } from '
 import type { Answer, Request } from '@hivemind/kernel'
 import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
 import { actorFor } from './authors.ts'
+import { explainError } from './manifest-changes.ts'
 import type { MembershipNeeds } from './membership.ts'
 import type { RoleRequestHandler } from './role-requests.ts'
 
@@ -148,8 +149,8 @@ export const checkWrites = (
   return facts.map(fact => {
     const draft = draftOf(self, role.id, { fence, fact, cause })
     const error = precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now() as WallMs)
-    return error === null
-      ? { index: control().appliedIndex, term: 0, epoch: 0 }
-      : { code: error.code, message: error.message.slice(0, 1_000) }
+    if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
+    const { code, message } = explainError(control(), draft, error)
+    return { code, message: message.slice(0, 1_000) }
   })
 }

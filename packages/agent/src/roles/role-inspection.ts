@@ -113,7 +113,7 @@ export class RoleInspection {
 type Hello = FromRole & { readonly type: 'hello' }
 
 /** What is empty is left out, since members of an earlier release need the form without it. */
-function descriptionOf ({ manifest, config }: Hello): RoleDescription {
+export function descriptionOf ({ manifest, config }: Hello): RoleDescription {
   const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
   const { publishes, feedKiB, observes, processes, kinds } = manifest
   const { feeds, ...watched } = watches

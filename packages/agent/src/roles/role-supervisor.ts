@@ -4,7 +4,7 @@
  *
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
-import type { Role } from '@hivemind/control'
+import type { Role, RoleSpec } from '@hivemind/control'
 import { type ActionResult, type AskTerms, bootMs, type FromRole, type ReleaseReason } from '@hivemind/role/protocol'
 import { BroadcastDelivery } from './broadcast-delivery.ts'
 import { versionProblem } from './code-version.ts'
@@ -14,6 +14,7 @@ import { LaunchPreparation } from './launch-preparation.ts'
 import { type LocalRoleStatus, type Phase, stateOf } from './local-status.ts'
 import { PendingCalls } from './pending-calls.ts'
 import { RememberedLimits } from './remembered-limits.ts'
+import { descriptionOf } from './role-inspection.ts'
 import { RoleMessages } from './role-messages.ts'
 import { RoleProcess } from './role-process.ts'
 import { RoleProgress } from './role-progress.ts'
@@ -44,6 +45,8 @@ export class RoleSupervisor {
   #stopReason: ReleaseReason | null = null
   /** Why its process has cleaned up last; null since it works again. */
   releasedFor: ReleaseReason | null = null
+  /** The manifest of the code that its process has loaded last. */
+  manifest: RoleSpec | null = null
   readonly #actions = new RunningActions(message => this.#process?.send(message))
 
   constructor (needs: RoleSupervisorNeeds, desired: DesiredState) {
@@ -254,6 +257,7 @@ export class RoleSupervisor {
     if (this.#limits.declare(limits)) return this.#replaceProcess()
     if (unusable !== undefined) this.#warn(this.settings.refuse(unusable))
     this.#phase = 'idle'
+    this.manifest = descriptionOf(hello)
     this.#broadcasts.start(role.id, receives)
     this.#reconcile()
   }

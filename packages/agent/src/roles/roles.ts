@@ -107,8 +107,8 @@ export class Roles {
       actionRunner: role => this.#supervisors.get(role), originOf: task => originOfTask(needs, control(), task)
     })
     this.#secrets = new RoleSecrets(needs)
-    this.reports = new RoleReports(self.name, this.#supervisors)
-    this.#rollingUpdate = new RollingUpdate({ self, request }, RECONCILE_MS)
+    this.reports = new RoleReports(self.name, this.#supervisors, control)
+    this.#rollingUpdate = new RollingUpdate({ ...needs, offered: role => this.#footprint.offered(role) }, RECONCILE_MS)
     this.#held = new HeldRoles(this.#directory('.held'), facts => { if (!this.#stopped) needs.publishFacts(facts) })
     this.#leases = new RoleLeases({
       self: self.id, control, endedGrants: needs.endedGrants, catchUp: needs.catchUp, silentMs: needs.silentMs,

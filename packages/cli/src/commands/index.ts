@@ -102,6 +102,7 @@ export const commands = {
   'cp replace': () => import('./cp/replace.ts').then(({ cpReplace }) => any(cpReplace)),
   'cp transfer': () => import('./cp/transfer.ts').then(({ cpTransfer }) => any(cpTransfer)),
   'upgrade status': () => import('./upgrade/status.ts').then(({ upgradeStatus }) => any(upgradeStatus)),
+  'upgrade finish': () => import('./upgrade/finish.ts').then(({ upgradeFinish }) => any(upgradeFinish)),
   'person add': () => import('./person/add.ts').then(({ personAdd }) => any(personAdd)),
   'person change': () => import('./person/change.ts').then(({ personChange }) => any(personChange)),
   'person link': () => import('./person/link.ts').then(({ personLink }) => any(personLink)),

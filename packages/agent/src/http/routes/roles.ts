@@ -1,6 +1,6 @@
 /** Routes of roles: which are enabled, on which nodes, and their local status. */
 import { errorOf, type Role as Shown } from '@hivemind/api'
-import { canonical, HivemindError, type NodeId } from '@hivemind/base'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource,
@@ -16,6 +16,7 @@ import {
   type RoleUpdate,
   runsOn
 } from '@hivemind/control'
+import { changedParts } from '../../roles/manifest-changes.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
 import { catchUp, checkOne, draft, proposeOne } from '../write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
@@ -134,12 +135,6 @@ export const decideUpdate: Handler<'role-update-decide'> = async call => {
   return one(call, 'RoleUpdateDecided', { ...written, role: decided }, 'linearizable')
 }
 
-/** Fields of the manifest that are compared with the log. `config` includes the defaults that the code fills in. */
-const COMPARED = [
-  'holders', 'performs', 'requires', 'bootstrapRequires', 'degraded', 'watches', 'publishes', 'feedKiB', 'observes',
-  'proposes', 'config', 'actions', 'processes', 'kinds', 'protects'
-] as const
-
 export const describeEnabled: Handler<'role-describe'> = async call => {
   if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
   const role = requireRole(call, call.params.name)
@@ -147,7 +142,7 @@ export const describeEnabled: Handler<'role-describe'> = async call => {
   return one(call, 'RoleDescribed', {
     name: found.name, version: found.version, enabled: role.version,
     fits, undeclared: [...undeclared],
-    differs: COMPARED.filter(part => canonical(found[part] ?? null) !== canonical(role[part] ?? null))
+    differs: changedParts(found, role)
   })
 }
 

@@ -49,7 +49,7 @@ export function planUpgrade (
 }
 
 /** Oldest release first. */
-function groupByVersion (members: readonly Member[]): UpgradePlan['versions'] {
+export function groupByVersion (members: readonly Member[]): UpgradePlan['versions'] {
   const names = new Map<string, string[]>()
   for (const { version, name } of members) names.set(version, [...names.get(version) ?? [], name])
   return [...names].map(([version, nodes]) => ({ version, nodes: nodes.sort(compare) }))

@@ -60,7 +60,7 @@ function planText (plan: UpgradePlan, { heldBack, neededReleases }: Features, st
 }
 
 function nextText ({ target, remaining, next, wait }: UpgradePlan): string {
-  if (remaining.length === 0) return `nothing: all nodes run ${target}`
+  if (remaining.length === 0) return `nothing: all nodes run ${target}; an upgrade ends with: hivemind upgrade finish`
   if (next === null) return `wait: ${wait}`
   const left = remaining.length === 1 ? 'the last one' : `${remaining.length} nodes are left`
   return `upgrade ${next.name} (${next.part}) to ${target}; ${left}`

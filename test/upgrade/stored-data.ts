@@ -1,0 +1,18 @@
+/** What an upgrade must keep. */
+
+/** Commands that list what is stored, with the fields that must never change. */
+export const LISTS: Readonly<Record<string, readonly string[]>> = {
+  'secret list': ['name', 'version', 'roles'],
+  'person list': ['name', 'permission'],
+  'route list': ['name', 'to'],
+  'certificate list': ['name', 'state', 'expires'],
+  'user list': ['name', 'access', 'keys'],
+  'fleet list': ['name', 'pool', 'state'],
+  'vm list': ['name', 'state', 'address'],
+  'image list': ['name', 'format', 'sha256'],
+  'network list': ['name', 'subnet'],
+  'app list': ['name', 'replicas'],
+  'pool list': ['name']
+}
+/** Kinds whose resources no role changes by itself. */
+export const KINDS = ['app', 'pool', 'route', 'user', 'image', 'network', 'certificate']
