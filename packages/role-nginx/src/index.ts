@@ -14,9 +14,10 @@ import {
   ROUTES,
   WAITS
 } from '@hivemind/contracts'
-import { defineRole, SERVICES } from '@hivemind/role'
+import { ADMISSION, defineRole, SERVICES } from '@hivemind/role'
 import { BUCKET_KEYS } from './buckets/bucket-keys.ts'
 import { purgeTopics } from './cache/purge.ts'
+import { admissionAsks } from './commands/admission.ts'
 import { commands, routeAsks } from './commands/routes.ts'
 import { config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
@@ -41,6 +42,7 @@ export const role = defineRole({
   about: 'Web traffic: an nginx on each node sends requests to the services of the cluster.',
   holders: 'every',
   degraded: 'continue',
+  performs: [ADMISSION.capability],
   watches: {
     members: true,
     resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name],
@@ -89,6 +91,6 @@ export const role = defineRole({
   },
   problems: async context => await proxy.problems(context),
   metrics: async context => await proxy.metrics(context),
-  asks: routeAsks(proxy),
+  asks: { ...routeAsks(proxy), ...admissionAsks(proxy) },
   commands
 })

@@ -15,6 +15,7 @@ export type { NewResource, ResourceChange, Resources } from './context/resources
 export type { InstanceInput } from './context/serve.ts'
 export type { WriteOptions } from './context/writes.ts'
 export type { Action } from './definition/actions.ts'
+export { ADMISSION, type Admission, type AdmissionInput } from './definition/admission.ts'
 export {
   type Ask, type AskContext, type AskOptions, type CallableAsk, defineAsk, incomplete, notFound
 } from './definition/asks.ts'

@@ -78,7 +78,7 @@ export class RoleLoader {
     this.#needs = {
       calls, storage: rest.storage, problems: rest.problems, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
-      control: () => kernel.control, now: () => runtime.wallClock.now(),
+      control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),
       ...secretCalls(secrets.ask),
       isBlocked: role => isRoleBlocked(kernel, role),

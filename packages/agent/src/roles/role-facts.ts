@@ -54,6 +54,12 @@ export class RoleFacts {
   /** Roles that offer services. */
   get roles (): readonly string[] { return [...this.#served.values()].map(({ role }) => role) }
 
+  /** The instances of a role that balancers should send traffic to, as soon as their programs run. */
+  offered (role: string): ReadonlyArray<{ readonly service: string, readonly port: number }> {
+    return [...this.#served].flatMap(([service, { role: owner, instance: { accepting, standby, protocol, port } }]) =>
+      owner === role && accepting && !standby && protocol === 'tcp' ? [{ service, port }] : [])
+  }
+
   /** Replace the facts of a role on a topic. */
   publish (role: string, topic: string, facts: Facts): void {
     const roles = this.#facts.get(topic) ?? new Map<string, Facts>()

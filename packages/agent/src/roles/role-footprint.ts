@@ -78,6 +78,8 @@ export class RoleFootprint {
   /** A process of a role that cleans up begins to work. */
   begin (role: Role, fence: Index): void { this.#cleanups.record({ role, fence }) }
 
+  offered (role: string): ReturnType<RoleFacts['offered']> { return this.#facts.offered(role) }
+
   programOutput (role: string): readonly ProgramOutput[] { return this.#programs.outputOf(role) }
 
   /** Why a role that this node lost could not clean up; empty for no reason. */

@@ -16,6 +16,7 @@ import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Logger } from '../logging.ts'
 import { RoleReports } from '../monitoring/role-reports.ts'
+import type { AdmissionNeeds } from './admission.ts'
 import { originOfTask } from './authors.ts'
 import { broadcastRequests } from './broadcast-delivery.ts'
 import { RoleCode } from './code/role-code.ts'
@@ -48,6 +49,7 @@ export interface RolesNeeds
   extends Pick<RoleSecretsNeeds, 'readSecret' | 'writeSecret'>,
     Pick<RoleLeasesNeeds, 'endedGrants' | 'catchUp' | 'silentMs'>,
     Pick<MembershipNeeds, 'now'>,
+    Pick<AdmissionNeeds, 'reach'>,
     EventHistoryNeeds {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string

@@ -36,7 +36,8 @@ export const nginx: ShippedRole = {
     {"name":"route-test","reads":true,"permission":{"needs":"viewer"}},
     {"name":"route-stats","reads":true,"permission":{"needs":"viewer"}},
     {"name":"route-purge","reads":false,"permission":{"needs":"operator"}},
-    {"name":"route-lift-limits","reads":false,"permission":{"needs":"operator"}}
+    {"name":"route-lift-limits","reads":false,"permission":{"needs":"operator"}},
+    {"name":"admission","reads":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [
