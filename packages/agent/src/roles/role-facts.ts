@@ -76,7 +76,7 @@ export class RoleFacts {
       const undeclared = `role ${role.id} does not declare "${SERVICES}" in "publishes"`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_FACTS', undeclared))
     }
-    const owner = this.#ownerOf(service)
+    const owner = instance?.yields === true ? this.#served.get(service)?.role : this.#ownerOf(service)
     if (owner !== undefined && owner !== role.id) {
       const message = `role ${owner} of this node offers service ${service} already; choose another name`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_FACTS', message))
@@ -110,8 +110,11 @@ export class RoleFacts {
   }
 
   #ownerOf (service: string): string | undefined {
-    const published = [...this.#facts.get(SERVICES) ?? []].find(([, facts]) => Object.hasOwn(facts, keyOf(service)))
-    return this.#served.get(service)?.role ?? published?.[0]
+    return this.#served.get(service)?.role ?? this.#publisherOf(service)
+  }
+
+  #publisherOf (service: string): string | undefined {
+    return [...this.#facts.get(SERVICES) ?? []].find(([, facts]) => Object.hasOwn(facts, keyOf(service)))?.[0]
   }
 
   /** @returns the same object when nothing changed */
@@ -131,9 +134,15 @@ export class RoleFacts {
     } catch (error) { log.warn({ file }, `cannot save the services of this node: ${String(error)}`) }
   }
 
+  #servedFacts (): ReadonlyArray<readonly [string, unknown]> {
+    return [...this.#served]
+      .filter(([service, { instance }]) => instance.yields !== true || this.#publisherOf(service) === undefined)
+      .map(factOf)
+  }
+
   /** Of two roles with the same fact, the first one keeps it. */
   #publishTopic (topic: string): void {
-    const merged = new Map<string, unknown>(topic === SERVICES ? [...this.#served].map(factOf) : [])
+    const merged = new Map<string, unknown>(topic === SERVICES ? this.#servedFacts() : [])
     for (const [role, facts] of this.#facts.get(topic) ?? []) {
       for (const [key, value] of Object.entries(facts)) {
         if (!merged.has(key)) merged.set(key, value)

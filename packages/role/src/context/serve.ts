@@ -12,6 +12,8 @@ const servedInstance = z.strictObject({
   accepting: z.boolean().default(true),
   /** It gets traffic only while no other instance accepts. */
   standby: z.boolean().default(false),
+  /** It gives way while another role of the node has a service of that name, such as one that is registered. */
+  yields: z.boolean().optional(),
   /** Its IP address; by default those of the node. */
   address: z.string().refine(text => isIP(text) !== 0, 'expected an IPv4 or IPv6 address').optional(),
   protocol: z.enum(['tcp', 'udp']).default('tcp'),
