@@ -16,7 +16,7 @@ const time = z.iso.datetime()
 /** What users set on a route. */
 export const routeSettings = {
   to: z.array(line).min(1).max(64)
-    .describe('Where requests go: service:NAME, a URL, unix:/SOCKET, redirect:URL, or files:/DIR.'),
+    .describe('Where requests go: service:NAME, a URL, tcp://HOST:PORT, unix:/SOCKET, redirect:URL, or files:/DIR.'),
   sticky: z.enum(['none', 'cookie', 'address'])
     .describe('Send requests of a client to the same instance, by a cookie or by address.').default('none'),
   slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
@@ -68,8 +68,11 @@ export const ROUTE = defineKind('route', {
 })
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
 
-/** Each balancer publishes how many routes it serves, and the log index of the last certificate change that it has. */
+/**
+ * Each balancer publishes how many routes it serves, since 0.1.2 which format of them it reads, and the log index of
+ * the last certificate change that it has.
+ */
 export const ROUTES = defineTopic('routes', z.object({
-  routes: z.object({ served: z.int(), invalid: z.int() }).optional(),
+  routes: z.object({ served: z.int(), invalid: z.int(), format: z.int().optional() }).optional(),
   certificates: z.object({ index: z.number() })
 }))

@@ -42,6 +42,7 @@ t.test('hosts of routes need certificates, unless a CA or the route rules it out
   const off = route('off.example.com', { https: 'off' })
   t.same(view([...routes, off]).hosts, ['*.example.com', 'shop.example.com'])
   t.ok(view(routes, { directory: 'https://ca.example.com/dir' }).hosts.includes('a.test'), 'a private CA knows it')
+  t.same(view([route('tcp:5432')], { directory: 'https://ca.example.com/dir' }).hosts, [], 'a TCP route has no host')
 })
 
 t.test('one certificate for a host is enough, as long as it is replaced in time', async t => {

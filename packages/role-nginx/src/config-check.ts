@@ -1,7 +1,9 @@
-/** Checks settings beyond their schema on a node that runs the role: nginx with its modules, and the port. */
+/** Checks settings beyond their schema on a node that runs the role: nginx with its modules, and the ports. */
 import { existsSync } from 'node:fs'
-import { type ConfigCheck, portProblem } from '@hivemind/role'
+import type { ConfigCheck } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
+import { hostsOf, isWildcard, Ports } from './listeners/ports.ts'
+import { type ListeningSocket, listeningSockets } from './listeners/sockets.ts'
 import { CERTIFICATES, MODULES, NGINX } from './nginx/files.ts'
 import { httpsPortOf } from './tls/listener.ts'
 
@@ -22,9 +24,20 @@ export async function checkConfig (
   if (!runsHere) return null
   const missing = Object.values(REQUIRED).find(path => !existsSync(path))
   if (missing !== undefined) return `${missing} is missing`
-  const isOurs = present !== null && portOf(present) === portOf(config)
-  const { grpcPort } = config
-  const address = addressOf(config, self.name)
-  return await portProblem(portOf(config), address, isOurs) ??
-    (grpcPort === undefined ? null : await portProblem(grpcPort, address, present?.grpcPort === grpcPort))
+  const ports = new Ports(addressOf(config, self.name), false, socketsOf(present, self.name))
+  for (const port of portsOf(config)) {
+    const opened = await ports.open(port)
+    // An address that the node lacks may be a floating one, which only the running role knows.
+    if ('reason' in opened && !opened.isAbsent) return opened.reason
+  }
+  return null
+}
+
+const portsOf = (config: Config): readonly number[] => [portOf(config), config.grpcPort ?? []].flat()
+
+/** Proposed settings are checked outside the directory of the role, so its sockets are known by its present ones. */
+function socketsOf (present: Config | null, node: string): readonly ListeningSocket[] {
+  const isPresent = ({ host, port }: ListeningSocket): boolean => present !== null && portsOf(present).includes(port) &&
+    (isWildcard(host) || hostsOf(addressOf(present, node)).includes(host))
+  return listeningSockets().map(socket => ({ ...socket, isOurs: socket.isOurs || isPresent(socket) }))
 }

@@ -5,6 +5,7 @@
 
 import { fileURLToPath } from 'node:url'
 import {
+  ADDRESS,
   CERTIFICATE,
   CERTIFICATE_KEY_PREFIX,
   logSchemas,
@@ -45,7 +46,7 @@ export const role = defineRole({
   performs: [ADMISSION.capability],
   watches: {
     members: true,
-    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name],
+    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name],
     feeds: [SERVICES, ROUTES.name]
   },
   publishes: [SERVICES, ROUTES.name, WAITS.name],
@@ -81,6 +82,7 @@ export const role = defineRole({
   },
   every: {
     limits: { ms: 250, run: reportAdmitted },
+    instances: { ms: 1_000, run: async context => await proxy.checkInstances(context) },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
     waits: { ms: 2_000, run: async context => await proxy.reportWaits(context) },
     'access-log': {

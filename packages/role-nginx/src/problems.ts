@@ -3,6 +3,7 @@ import type { Problem } from '@hivemind/role'
 import type { Errors } from './monitoring/error-window.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
+import { isTcp } from './tcp/route.ts'
 import type { Instance, InvalidRoute } from './view.ts'
 
 /** A route that nginx serves. */
@@ -38,9 +39,11 @@ export const proxyProblems = (
   { routes, invalid, https, buckets, auth, exaggerating }: Situation
 ): readonly Problem[] => [
   ...routes.flatMap(route => routeProblem(route) ?? []),
-  ...invalid.map(({ name, reason }): Problem => ({
+  ...invalid.map(({ name, match, reason }): Problem => ({
     type: 'route-refused', object: `route/${name}`, severity: 'critical', cause: `the route is left out: ${reason}`,
-    remedy: `Remove it, or correct it: hivemind route change ${name} OPTIONS`
+    remedy: isTcp({ host: match })
+      ? `Remove the cause, or the route, and add one on another port: hivemind route remove ${name}`
+      : `Remove it, or correct it: hivemind route change ${name} OPTIONS`
   })),
   ...ofRole('https-fails', https, 'Check the setting "httpsPort", and the certificates: hivemind certificate list'),
   ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys'),
@@ -71,13 +74,14 @@ type Finding = Omit<Problem, 'object'> | null
 /** Why requests of a route do not even reach an instance. */
 export const outage = (situation: RouteSituation): Finding => noInstance(situation) ?? refusedConnections(situation)
 
-function noInstance ({ route: { name, targets: [target], to }, instances, untested }: RouteSituation): Finding {
+function noInstance ({ route: { name, host, targets: [target], to }, instances, untested }: RouteSituation): Finding {
   if (instances.length > 0 || target === undefined || !isProxied(target)) return null
   const isService = target.type === 'service'
   const why = isService ? `no reachable node has a service ${target.service} that passes its check`
     : `no address is known for ${to.join(', ')}`
+  const effect = isTcp({ host }) ? 'closes connections' : 'answers 503'
   return {
-    type: 'no-instance', severity: 'critical', cause: `the route has no instance, and answers 503: ${untested || why}`,
+    type: 'no-instance', severity: 'critical', cause: `the route has no instance, and ${effect}: ${untested || why}`,
     remedy: isService && untested === ''
       ? 'Start the application, and register it. For the checks of a node: hivemind service list'
       : `See hivemind route show ${name}`

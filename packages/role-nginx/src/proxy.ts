@@ -12,21 +12,26 @@ import { BucketKeySender } from './buckets/bucket-keys.ts'
 import { CachePurge } from './cache/purge.ts'
 import { purgePatterns } from './cache/purge-list.ts'
 import { addressOf, portOf } from './config.ts'
+import { KeptInstances, preferListed } from './instances/kept-instances.ts'
+import { BALANCER_TAG } from './instances/offers.ts'
 import { AdmittedElsewhere } from './limits/shared-limits.ts'
+import { Listeners } from './listeners/listeners.ts'
 import { proxyMetrics } from './metrics.ts'
 import { RouteMonitor } from './monitoring/route-monitor.ts'
 import { ConfigLoader } from './nginx/config-loader.ts'
 import { testConfig } from './nginx/config-test.ts'
-import { renderConfig } from './nginx/config-text.ts'
+import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { FILES } from './nginx/files.ts'
 import { InstanceSender, keepUnknown, readSaved } from './nginx/instance-sender.ts'
 import { ServerAddresses } from './nginx/server-addresses.ts'
 import { proxyProblems, type Situation } from './problems.ts'
-import { readCounts } from './routes/inspection.ts'
+import { ROUTE_FORMAT } from './routes/format.ts'
+import { readCounts, type TcpRoutes } from './routes/inspection.ts'
 import { KEY_PREFIX, keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
+import { isTcp } from './tcp/route.ts'
 import { Https } from './tls/https.ts'
 import { type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
 
@@ -46,6 +51,8 @@ export class WebProxy {
   readonly #bucketKeys = new BucketKeySender()
   readonly #servers = new ServerAddresses(readSaved())
   readonly #loader = new ConfigLoader()
+  readonly #listeners = new Listeners()
+  readonly #kept = new KeptInstances()
   readonly #waits = new WaitReporter()
   readonly #https = new Https()
   /** Whether instances may get traffic, and how long they take. */
@@ -58,7 +65,7 @@ export class WebProxy {
   #hasStarted = false
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
-    const { config, self, serve, signal } = context
+    const { config, self, serve } = context
     const program = context.process(PROGRAM)
     const settings = prepareDirectory(context.config, context.self.name)
     if (!this.#hasStarted && existsSync(FILES.config)) await program.start().catch(error => {
@@ -73,28 +80,46 @@ export class WebProxy {
     await this.send(context)
     this.#test(context)
     this.#authProblems = await writeUserFiles(context)
-    const tls = await this.#https.prepare(context, settings.listen)
     const lookups = this.#servers.refresh(view, false).then(async () => await this.send(context))
     const timer = setInterval(() => void this.send(context).catch(() => {}), SEND_MS)
     try {
       await Promise.race([lookups, delay(LOOKUP_MS, undefined, { ref: false })])
-      const waitMs = await this.#loader.load(view.routes, { ...settings, tls }, program, signal)
-      if (waitMs === null) {
-        this.#instances.loaded(this.poolsOf(view))
-        this.#https.loaded(view)
-        removeOldLua(settings)
-        const retestMs = this.#loader.retestMs()
-        if (retestMs !== null) context.again(Date.now() + retestMs)
-      } else context.again(Date.now() + waitMs)
+      await this.#load(view, context, settings)
     } finally { clearInterval(timer) }
     await this.send(context)
     const address = addressOf(config, self.name)
     await serve(config.service, {
-      port: portOf(config), process: PROGRAM, ...address === undefined ? {} : { address }
+      port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true,
+      ...address === undefined ? {} : { address }
     })
     this.#bucketProblem = await this.#bucketKeys.send(context, (await program.status()).pid)
     this.#report(context)
     await claimKeys(context)
+  }
+
+  async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
+    const { settings, https, inTheWay } = await this.#listeners.plan(view, context, this.tcpRoutes(view).instancesOf)
+    const tls = await this.#https.prepare(context, https)
+    const waitMs = await this.#loader
+      .load(view.routes, { ...prepared, ...settings, tls }, context.process(PROGRAM), context.signal, inTheWay)
+    if (waitMs !== null) return context.again(Date.now() + waitMs)
+    this.#instances.loaded(this.poolsOf(view))
+    this.#https.loaded(view)
+    removeOldLua(prepared)
+    const retestMs = this.#loader.retestMs()
+    if (retestMs !== null) context.again(Date.now() + retestMs)
+  }
+
+  /** Follow what changes instances without changing the view: probes, time limits, tests and names of servers. */
+  async checkInstances (context: ProxyContext): Promise<void> {
+    if (!this.#hasStarted) return
+    if (!this.#kept.isEmpty) {
+      await this.#kept.probe()
+      await this.send(context)
+    }
+    const { view } = context
+    if (view.routes.some(isTcp) && this.#listeners.isOutdated(view, this.tcpRoutes(view).instancesOf))
+      context.again(Date.now())
   }
 
   /** Look up the names of servers again. */
@@ -106,7 +131,7 @@ export class WebProxy {
   /** Routes that are left out, and why. */
   invalidRoutes ({ routes, invalid }: View): readonly InvalidRoute[] {
     return [...invalid, ...routes.flatMap(route => {
-      const reason = this.#loader.refusal(route)
+      const reason = this.#refusal(route)
       return reason === null ? [] : [{ id: route.id, name: route.name, ...definitionText({ ...route }), reason }]
     })]
   }
@@ -134,7 +159,14 @@ export class WebProxy {
   }
 
   #servedRoutes ({ routes }: View): readonly Route[] {
-    return routes.filter(route => this.#loader.refusal(route) === null)
+    return routes.filter(route => this.#refusal(route) === null)
+  }
+
+  #refusal (route: Route): string | null { return this.#loader.refusal(route) ?? this.#listeners.refusal(route) }
+
+  tcpRoutes (view: View): TcpRoutes {
+    const pools = this.#servedPools(view)
+    return { refusal: route => this.#refusal(route), instancesOf: route => preferListed(route, pools, view) }
   }
 
   /** With the instances that nginx keeps of nodes that have not reported yet. */
@@ -147,7 +179,9 @@ export class WebProxy {
   }
 
   /** All instances, also those that have not passed their tests. */
-  candidatesOf (view: View): Pools { return { ...view.services, ...this.#servers.pools(view) } }
+  candidatesOf (view: View): Pools {
+    return { ...this.#kept.pools(view, this.#instances.sent), ...this.#servers.pools(view) }
+  }
 
   /** The instances that get traffic. */
   poolsOf (view: View): Pools {
@@ -176,7 +210,9 @@ export class WebProxy {
   #report ({ view, report, publish, observe }: ProxyContext): void {
     const invalid = this.invalidRoutes(view)
     const served = view.routes.length + view.invalid.length - invalid.length
-    publishFacts({ publish }, ROUTES, { routes: { served, invalid: invalid.length }, certificates: this.#https.facts })
+    publishFacts({ publish }, ROUTES, {
+      routes: { served, invalid: invalid.length, format: ROUTE_FORMAT }, certificates: this.#https.facts
+    })
     observe(Object.fromEntries(invalid.slice(0, OBSERVED_MAX).map(({ id, reason }) =>
       [id, { state: 'left out', reason: reason.slice(0, 120) }])))
     const leftOut = invalid.length === 0 ? '' : `, ${invalid.length} left out: hivemind route list`

@@ -1,15 +1,11 @@
 /** Selects routes and the instances that they send requests to from the state of the cluster. Pure. */
-import { isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readRows } from '@hivemind/contracts'
 import {
-  type Context,
-  instancesByService,
-  ipFamily,
-  missing,
-  type RoleState,
-  SERVICES,
-  type ServiceInstance
-} from '@hivemind/role'
+  ADDRESS, isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows
+} from '@hivemind/contracts'
+import { type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
+import type { Endpoint } from '@hivemind/system'
 import type { Config } from './config.ts'
+import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
 import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, matchText } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
@@ -18,6 +14,7 @@ import { type Certificates, selectCertificates } from './tls/certificates.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'state')
 const POOL_SERVICE = pickFields(POOL, 'service')
+const ADDRESS_IP = pickFields(ADDRESS, 'ip')
 
 /** An instance as the balancer uses it. */
 export interface Instance {
@@ -44,6 +41,19 @@ export interface InvalidRoute {
   readonly reason: string
 }
 
+/** What the nodes say about a service, besides the instances that get traffic. */
+export interface ServiceReport {
+  /** Those that offer it, in whatever state. */
+  readonly nodes: readonly string[]
+  /** Ids of the instances whose agent is away, or has not checked them yet. */
+  readonly unconfirmed: readonly string[]
+  /** Whether no instance is active, so that standbys get the traffic. */
+  readonly isStandby: boolean
+}
+
+/** `boot` is the number of the start whose services are known, or 0. */
+export interface Agent { readonly isReachable: boolean, readonly boot: number }
+
 export interface View extends Certificates {
   /** By host and path. */
   readonly routes: readonly Route[]
@@ -52,44 +62,85 @@ export interface View extends Certificates {
   readonly services: Pools
   /** Instances on machines that are being drained: they only finish their requests. */
   readonly draining: Pools
+  /** By the pool of a service. */
+  readonly reports: Readonly<Record<string, ServiceReport>>
+  /** The agents whose instances may stay while they are away, by name. */
+  readonly agents: Readonly<Record<string, Agent>>
+  /** The services of this node, also failing ones. */
+  readonly ownServices: readonly Instance[]
+  /** The floating addresses of the cluster. */
+  readonly floating: readonly string[]
   /** Services that the role `fleet` scales. */
   readonly scaled: readonly string[]
   /** Servers outside the cluster, by the name of their pool. */
   readonly servers: Readonly<Record<string, readonly Server[]>>
-  /** Nodes whose services are not known yet, such as after a restart. */
+  /** Reachable nodes whose services are not known yet, such as after a restart. */
   readonly unknownNodes: readonly string[]
-  /** Names of the nodes that run the role. */
-  readonly balancers: ReadonlyArray<{ readonly name: string, readonly reachable: boolean }>
+  /** The nodes that run the role, and whether they are known to run release 0.1.1. */
+  readonly balancers: ReadonlyArray<{ readonly name: string, readonly reachable: boolean, readonly isOld: boolean }>
   /** Routes without the unique key of their host and path, if this node is the one that claims it. */
   readonly unclaimed: readonly string[]
 }
 
 export type ProxyContext = Context<Config, View>
 
-export function selectView (state: RoleState, config: LocalPaths): View {
+export function selectView (state: RoleState, config: LocalPaths & OwnOffer): View {
   const { routes, invalid, unclaimed } = selectRoutes(state, config)
-  const running = instancesByService(state)
+  const offers = selectOffers(state, config)
+  const published = readFacts(ROUTES, state.feeds)
+  const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
+  const agents = selectAgents(state)
+  return {
+    routes, invalid, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state),
+    ...selectCertificates(state.resources),
+    ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
+    floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
+    unknownNodes: missing(state, SERVICES)
+      .filter(({ at, name }) => at === null && agents[name]?.isReachable === true).map(({ name }) => name).sort(),
+    balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: isOld(id) })),
+    unclaimed: isClaimant(state) ? unclaimed : []
+  }
+}
+
+function selectPools (
+  state: RoleState, routes: readonly Route[], offers: readonly Offer[]
+): Pick<View, 'services' | 'draining' | 'reports' | 'servers'> {
+  const byService = Map.groupBy(offers, ({ service }) => service)
   const leaving = leavingNodes(state)
   const services: Record<string, readonly Instance[]> = {}
   const draining: Record<string, readonly Instance[]> = {}
+  const reports: Record<string, ServiceReport> = {}
   const servers: Record<string, readonly Server[]> = {}
   for (const { targets } of routes) {
     const proxied = targets.filter(isProxied)
     const [first] = proxied
+    const pool = poolOf(proxied)
     if (first?.type === 'service') {
-      const instances = running.get(first.service)?.filter(usesTcp).map(instanceOf) ?? []
-      services[poolOf(proxied)] = instances.filter(({ node }) => !leaving.has(node))
-      draining[poolOf(proxied)] = instances.filter(({ node }) => leaving.has(node))
-    } else if (first?.type === 'socket') services[poolOf(proxied)] = [socketAt(first.path, state.self.name)]
-    else if (first !== undefined) servers[poolOf(proxied)] = proxied.flatMap(serverOf)
+      const all = byService.get(first.service) ?? []
+      const having = (wanted: Offer['state']): readonly Instance[] =>
+        all.filter(({ state }) => state === wanted).map(instanceOf)
+      const isStandby = having('active').length === 0
+      const instances = having(isStandby ? 'standby' : 'active')
+      services[pool] = instances.filter(({ node }) => !leaving.has(node))
+      draining[pool] = instances.filter(({ node }) => leaving.has(node))
+      const unconfirmed = having('unconfirmed').map(({ id }) => id)
+      reports[pool] = { nodes: all.map(({ node }) => node), unconfirmed, isStandby }
+    } else if (first?.type === 'socket') services[pool] = [socketAt(first.path, state.self.name)]
+    else if (first !== undefined) servers[pool] = proxied.flatMap(serverOf)
   }
-  return {
-    routes, invalid, services, servers, draining, scaled: scaledServices(state),
-    ...selectCertificates(state.resources),
-    unknownNodes: missing(state, SERVICES).filter(({ at }) => at === null).map(({ name }) => name).sort(),
-    balancers: balancersOf(state).map(({ name, reachable }) => ({ name, reachable })),
-    unclaimed: isClaimant(state) ? unclaimed : []
-  }
+  return { services, draining, reports, servers }
+}
+
+/** The agent of a drained node is expected to go, and so are its applications. */
+function selectAgents (state: RoleState): View['agents'] {
+  const { members, feeds, self } = state
+  const leaving = leavingNodes(state)
+  const boots = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(({ origin, boot }) => [origin, boot]))
+  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, publishes }) => {
+    const isReachable = reachable || id === self.id
+    const isGone = leaving.has(name) || (isDraining === true && !isReachable) || publishes?.includes(SERVICES) === false
+    return isGone ? [] : [[name, { isReachable, boot: boots.get(id) ?? 0 }]]
+  }))
 }
 
 /** Nodes that get no new requests, because their machines are being drained or deleted. */
@@ -107,7 +158,6 @@ export function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools):
   return proxied.length === 0 ? [] : pools[poolOf(proxied)] ?? []
 }
 
-const usesTcp = ({ protocol }: ServiceInstance): boolean => protocol === 'tcp'
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
   'host' in target ? [{ host: target.host, port: target.port }] : []
 
@@ -119,8 +169,9 @@ export function instanceAt (host: string, port: number, node: string): Instance 
 export const socketAt = (path: string, node: string): Instance =>
   ({ id: `unix:${path}`, address: `unix:${path}`, port: 0, node })
 
-const instanceOf = ({ addresses, port, node }: ServiceInstance): Instance =>
-  instanceAt(addresses.find(one => ipFamily(one) === 4) ?? addresses[0] ?? '', port, node)
+const instanceOf = ({ host, port, node }: Offer): Instance => instanceAt(host, port, node)
+
+export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
 
 /** The nodes that run the role. */
 const balancersOf = ({ members }: RoleState): RoleState['members'] =>

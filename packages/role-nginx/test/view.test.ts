@@ -21,7 +21,7 @@ function stateWith (resources: readonly ResourceRow[], over: Partial<RoleState> 
   const feeds = ['a', 'b'].map(origin => ({ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts }))
   return { self: { id: 'a', name: 'a' }, members, resources, feeds, degraded: false, ...over }
 }
-const settings = { directories: ['/srv'], sockets: ['/run/shop', '/run/api.sock'] }
+const settings = { directories: ['/srv'], sockets: ['/run/shop', '/run/api.sock'], service: 'web' }
 
 t.test('instances of all nodes are selected, and nodes that are still unknown are named', async t => {
   const rows = [route('r', { host: 'x.test', to: ['service:api'] })]

@@ -8,16 +8,19 @@ import type { Config } from '../config.ts'
 import { routeProblem } from '../problems.ts'
 import type { WebProxy } from '../proxy.ts'
 import { splitDirectives } from '../routes/directive.ts'
-import { explainRequest, readStatistics } from '../routes/inspection.ts'
+import { formatProblem } from '../routes/format.ts'
+import { explainConnection, explainRequest, readStatistics } from '../routes/inspection.ts'
 import { pathProblem } from '../routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from '../routes/match.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
+import { ownPortProblem } from '../tcp/local-port.ts'
+import { isTcp, TCP_IDLE_SECONDS, tcpPortOf } from '../tcp/route.ts'
 import { instancesOf, type ProxyContext, type View } from '../view.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
 import { purgeAsks, purgeCommands } from './purge.ts'
 
-const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api.')
+const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api; or tcp:PORT.')
 
 /** Options of a route: each can be left out. A flag could not be turned off again. */
 const options = z.strictObject({
@@ -55,7 +58,11 @@ async function checkRoute (
 ): Promise<void> {
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
-  const problem = pathProblem(route, context.config) ?? await proxy.testRoute(route, context)
+  const { config, view } = context
+  const port = tcpPortOf(route)
+  // Whether its port is free differs between nodes.
+  const problem = formatProblem(route, view) ?? pathProblem(route, config) ??
+    (port === null ? await proxy.testRoute(route, context) : ownPortProblem(port, config))
   if (problem !== null) throw new Error(problem)
   if (route.auth !== undefined) await readUsers(route.auth, context)
 }
@@ -118,7 +125,8 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ match: text, to, ...rest }, context) => {
       const match = readInput(() => parseMatch(text))
       const name = nameFor(match)
-      const definition = withoutTurnedOff({ ...match, to, ...fieldsFrom(rest) })
+      const defaults = isTcp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
+      const definition = withoutTurnedOff({ ...match, to, ...defaults, ...fieldsFrom(rest) })
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
@@ -155,8 +163,10 @@ function reads (proxy: WebProxy): RouteAsks {
       return { ...describe(row, proxy, context), problem, ...rest, key, ...testsOf(row.name, proxy, context) }
     }, { fromLog: true }),
     'route-test': defineAsk(z.strictObject({
-      url: z.string().min(1).max(8_192).describe('An address, such as http://shop.example.com/api/orders.')
-    }), async ({ url }, context) => await explainRequest(url, context), { reads: true, local: true }),
+      url: z.string().min(1).max(8_192).describe('An address, such as http://shop.example.com/api/orders, or tcp:PORT.')
+    }), async ({ url }, context) => isTcp({ host: url })
+      ? explainConnection(url, context, proxy.tcpRoutes(context.view))
+      : await explainRequest(url, context), { reads: true, local: true }),
     'route-stats': defineAsk(z.strictObject({}), async () => await readStatistics(), { reads: true, local: true })
   }
 }
@@ -175,17 +185,18 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   'route add': {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
     details: 'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
-      'specific one is used. The host can be *.example.com, or * for all others.',
+      'specific one is used. The host can be *.example.com, or * for all others. With tcp:PORT, the route passes on the ' +
+      'connections to that port.',
     arguments: ['match'], columns: row, options: SPELLING,
     examples: [
       `hivemind route add ${EXAMPLE} --to service:api --sticky cookie`,
       'hivemind route add shop.example.com --to http://10.0.0.5:8080,http://10.0.0.6:8080',
       'hivemind route add shop.example.com/assets --to bucket:https://assets.s3.eu-central-1.amazonaws.com/shop',
       'hivemind route add docs.example.com --to files:/srv/docs --directives "expires 1h"',
-      'hivemind route add api.example.com --to service:api --rate 100/s --rate-by address',
-      'hivemind route add shop.example.com/img --to service:images --cache 10m',
+      'hivemind route add api.example.com --to service:api --rate 100/s --rate-by address --cache 10m',
       'hivemind route add www.example.com --to redirect:https://example.com',
-      'hivemind route add admin.example.com --to service:admin --allow 10.0.0.0/8 --auth nginx.staff --hsts 365d'
+      'hivemind route add admin.example.com --to service:admin --allow 10.0.0.0/8 --auth nginx.staff --hsts 365d',
+      'hivemind route add tcp:5432 --to service:postgres --allow 10.0.0.0/8'
     ]
   },
   'route change': {

@@ -4,10 +4,8 @@ import { askNginx } from '../nginx/control-client.ts'
 import { outage, type RouteSituation } from '../problems.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
-import { type Instance, instancesOf, type Pools } from '../view.ts'
+import { endpointOf, instancesOf, type Pools } from '../view.ts'
 import { type Errors, ErrorWindow } from './error-window.ts'
-
-const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: address.replace(/^\[|\]$/g, ''), port })
 
 /** By route and id. */
 type Ejections = Readonly<Record<string, Readonly<Record<string, { status: number, ejections: number }>>>>

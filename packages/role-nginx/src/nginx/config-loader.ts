@@ -3,6 +3,9 @@ import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessControl } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
+import { withoutPorts } from '../listeners/listeners.ts'
+import { waitUntilClosed } from '../listeners/ports.ts'
+import type { ListeningSocket } from '../listeners/sockets.ts'
 import type { Route } from '../routes/route.ts'
 import { testConfig } from './config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from './config-text.ts'
@@ -32,11 +35,13 @@ export class ConfigLoader {
   /**
    * Load the routes that nginx accepts.
    *
+   * @param inTheWay - nginx binds new sockets before it closes old ones, so these need a reload of their own
    * @returns null, or the milliseconds until it may be reloaded again
    * @throws when nginx does not load them; then it goes on with what it had
    */
   async load (
-    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal
+    routes: readonly Route[], settings: Settings, program: ProcessControl, signal: AbortSignal,
+    inTheWay: readonly ListeningSocket[] = []
   ): Promise<number | null> {
     const present = await askGeneration()
     const last = this.#last
@@ -49,9 +54,14 @@ export class ConfigLoader {
       if (waitMs > 0) return waitMs
       await this.#refuseInvalid(routes, settings)
     }
-    const { text, generation } = this.#render(routes, settings)
+    const config = this.#render(routes, settings)
+    const { generation } = config
     if (generation !== present) {
-      await this.#replace(text, generation, program, signal)
+      if (inTheWay.length > 0) {
+        await this.#replace(this.#render(routes, withoutPorts(settings, inTheWay)), program, signal)
+        await waitUntilClosed(inTheWay, signal)
+      }
+      await this.#replace(config, program, signal)
       endOldWorkers()
       this.#nextReloadMs = performance.now() + RELOAD_MS
     }
@@ -73,8 +83,10 @@ export class ConfigLoader {
     if (problem !== null) throw new Error(`nginx refuses its configuration: ${problem}`)
   }
 
-  async #replace (text: string, generation: string, program: ProcessControl, signal: AbortSignal): Promise<void> {
-    const before = existsSync(FILES.config) ? readFileSync(FILES.config, 'utf8') : null
+  async #replace ({ text, generation }: ConfigText, program: ProcessControl, signal: AbortSignal): Promise<void> {
+    // One that does not run may be unable to start with the file that it has, as when a port in it is taken.
+    const before =
+      existsSync(FILES.config) && (await askGeneration()) !== null ? readFileSync(FILES.config, 'utf8') : null
     replaceFileSync(FILES.config, text)
     try {
       if (existsSync(FILES.errorLog)) truncateSync(FILES.errorLog)

@@ -12,6 +12,8 @@ import { directiveText } from '../routes/directive.ts'
 import { HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
+import { STREAM_MODULE, streamPart, type TcpServer } from '../tcp/config-lines.ts'
+import { isTcp } from '../tcp/route.ts'
 import { httpsLines, type TlsSettings, tlsHttpPart } from '../tls/config-lines.ts'
 import { FILES, MODULES } from './files.ts'
 import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
@@ -23,6 +25,10 @@ export interface Settings extends ForwardingSettings {
   readonly listen: readonly string[]
   /** The same for HTTP/2 without encryption, which nginx before 1.25 cannot tell from HTTP/1 on one port. */
   readonly grpcListen: readonly string[]
+  /** Wildcards that nginx binds for a floating address, and at which it serves no other. */
+  readonly closed?: readonly string[]
+  /** The TCP routes that this node serves. */
+  readonly tcp?: readonly TcpServer[]
   /** The account of the workers if nginx runs as root. */
   readonly user: string | null
   /** Directory with the Lua code. */
@@ -41,15 +47,15 @@ const LOG_FORMAT = `'$remote_addr - $remote_user [$time_local] "$request" $statu
 
 export interface ConfigText { readonly text: string, readonly generation: string }
 
-export function renderConfig (routes: readonly Route[], settings: Settings): ConfigText {
-  const hosts = [...Map.groupBy(routes, ({ host }) => host)]
-  const text = `${mainPart(settings)}
-http {
+export function renderConfig (all: readonly Route[], settings: Settings): ConfigText {
+  const routes = all.filter(route => !isTcp(route))
+  const stream = streamPart(all.filter(isTcp), settings.tcp ?? [])
+  const text = `${stream === '' ? '' : `load_module ${STREAM_MODULE};\n`}${mainPart(settings)}
+${stream}http {
 ${httpPart(settings)}
 ${routes.some(({ cache }) => cacheSeconds(cache) > 0) ? cacheStorage(settings.cacheMiB) : ''}${upstreamsPart(routes)}
 ${controlServer()}
-${hosts.some(([host]) => host === '*') ? '' : server('*', [], settings)}${
-  hosts.map(([host, routes]) => server(host, routes, settings)).join('')}}
+${servers(routes, settings)}}
 `
   const generation = createHash('sha256').update(text).digest('hex').slice(0, 16)
   return { text: text.replace(GENERATION, generation), generation }
@@ -140,6 +146,17 @@ function listenLines ({ listen, grpcListen, tls, proxyProtocol }: Settings, isDe
   ]
   const options = isDefault ? ` default_server${proxyProtocol ? ' proxy_protocol' : ''}` : ''
   return ports.map(port => `    listen ${port}${options};\n`).join('')
+}
+
+function servers (routes: readonly Route[], settings: Settings): string {
+  // A server without a port would get port 80.
+  if (listenLines(settings, false) === '') return ''
+  const hosts = Map.groupBy(routes, ({ host }) => host)
+  return [
+    ...(settings.closed ?? []).map(one => `  server { listen ${one}; access_log off; set $hive_route ""; return 444; }\n`),
+    ...hosts.has('*') ? [] : [server('*', [], settings)],
+    ...[...hosts].map(([host, routes]) => server(host, routes, settings))
+  ].join('')
 }
 
 function server (host: string, routes: readonly Route[], settings: Settings): string {

@@ -7,7 +7,7 @@ import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
-import { addressOf, type Config, portOf } from '../config.ts'
+import { type Config, portOf } from '../config.ts'
 import type { Settings } from './config-text.ts'
 import { FILES } from './files.ts'
 
@@ -16,17 +16,16 @@ const LUA = fileURLToPath(new URL('../../lua/', import.meta.url))
 /** The account and group of the workers if nginx runs as root. */
 const WORKERS = 'www-data'
 
+/** @returns settings with which nginx can test routes on any node; `listeners/` chooses where it really listens */
 export function prepareDirectory (config: Config, node: string): Settings {
   const isRoot = process.getuid?.() === 0
   mkdirSync('temp', { recursive: true })
   // nginx lets every account write to its sockets.
   mkdirSync(dirname(FILES.control), { recursive: true, mode: 0o700 })
   if (isRoot) for (const directory of ['.', 'temp']) letWorkersEnter(directory)
-  const listenOn = (port: number | undefined): readonly string[] =>
-    port === undefined ? [] : listenAddresses(addressOf(config, node)).map(address => `${address}:${port}`)
   const { cacheMiB, trustedProxies, proxyProtocol } = config
   return {
-    listen: listenOn(portOf(config)), grpcListen: listenOn(config.grpcPort), user: isRoot ? WORKERS : null,
+    listen: [`127.0.0.1:${portOf(config)}`], grpcListen: [], user: isRoot ? WORKERS : null,
     lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node)
   }
 }
@@ -41,12 +40,6 @@ export function letWorkersEnter (directory: string): void {
   if (gid !== 0 && (mode & 0o777) === 0o710) return
   runSync('chgrp', [WORKERS, directory])
   chmodSync(directory, 0o710)
-}
-
-/** As nginx takes them. It does not start with an IPv6 address on a system without IPv6. */
-function listenAddresses (address: string | undefined): readonly string[] {
-  if (address === undefined) return existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '[::]'] : ['0.0.0.0']
-  return [address.includes(':') ? `[${address}]` : address]
 }
 
 /** A copy for this version, since a running nginx reads its code when it is reloaded or a worker starts. */

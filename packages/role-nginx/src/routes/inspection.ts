@@ -1,8 +1,10 @@
 /** What happens to requests on this node: the route and instance of one, and counts of all. */
 
 import { askNginx } from '../nginx/control-client.ts'
-import type { ProxyContext } from '../view.ts'
+import { isTcp } from '../tcp/route.ts'
+import type { Instance, ProxyContext } from '../view.ts'
 import { findRoute, matchText } from './match.ts'
+import type { Route } from './route.ts'
 import { isProxied, poolOf } from './target.ts'
 
 /** Which instance nginx would choose now, and what each one costs. */
@@ -11,6 +13,28 @@ interface Choice {
   readonly instances: ReadonlyArray<{
     readonly id: string, readonly node: string, readonly cost: number, readonly ejected?: true
   }>
+}
+
+/** What a node does with a TCP route. */
+export interface TcpRoutes {
+  readonly refusal: (route: Route) => string | null
+  readonly instancesOf: (route: Route) => readonly Instance[]
+}
+
+/** Only nginx knows which instance has the fewest connections. @param host - such as `tcp:5432` */
+export function explainConnection (host: string, { view, self: { name: node } }: ProxyContext, tcp: TcpRoutes) {
+  const route = view.routes.filter(isTcp).find(one => one.host === host)
+  if (route === undefined) return { node, route: null, reason: `no route matches ${host.slice(0, 80)}`, instance: null }
+  const found = { node, route: route.name, instance: null }
+  const refusal = tcp.refusal(route)
+  if (refusal !== null) return { ...found, reason: `it is left out: ${refusal}` }
+  const instances = tcp.instancesOf(route).map(({ id, node }) => ({ id, node }))
+  const rule = route.sticky === 'address' ? 'the address of the client chooses the instance'
+    : 'the instance with the fewest connections gets it'
+  return {
+    ...found, reason: instances.length === 0 ? 'there is no instance' : rule,
+    instance: instances.length === 1 ? instances[0]?.id : null, sticky: route.sticky, instances
+  }
 }
 
 /** @throws when the text is no address */

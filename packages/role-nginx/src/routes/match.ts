@@ -1,9 +1,10 @@
 /** Which requests a route matches: a host, and a pattern of the path. Pure. */
 import { createHash } from 'node:crypto'
 import { domainToASCII } from 'node:url'
+import { isTcp, tcpPortOf } from '../tcp/route.ts'
 
 export interface Match {
-  /** A name, `*.` and a name for all below it, or `*` for the hosts without routes of their own. */
+  /** A name, `*.` and a name for all below it, `*` for the hosts without routes of their own, or `tcp:PORT`. */
   readonly host: string
   /** Segments, of which `*` is any one. It matches itself and all below it. */
   readonly path: string
@@ -27,6 +28,10 @@ function decodePath (path: string): string {
 
 /** Why a host or path cannot be matched; null when it can. */
 export function matchProblem ({ host, path }: Match): string | null {
+  if (isTcp({ host }))
+    return tcpPortOf({ host }) !== null && path === '/'
+      ? null
+      : 'expected tcp: and a port up to 65535, such as tcp:5432'
   if (host.length > HOST_MAX || !HOST.test(host))
     return `host "${host.slice(0, 80)}": expected a name in small letters such as shop.example.com, *.example.com or *`
   if (Buffer.byteLength(path) > PATH_MAX || !PATH.test(path) || path.split('/').some(isDots))
@@ -35,7 +40,7 @@ export function matchProblem ({ host, path }: Match): string | null {
 }
 
 /**
- * Parse `shop.example.com/api`. Names in other alphabets are encoded as browsers do.
+ * Parse `shop.example.com/api` or `tcp:5432`. Names in other alphabets are encoded as browsers do.
  *
  * @throws {SyntaxError}
  */
@@ -44,14 +49,15 @@ export function parseMatch (text: string): Match {
   const slash = given.indexOf('/')
   const [name, path] = slash < 0 ? [given, '/'] : [given.slice(0, slash), given.slice(slash)]
   const [, wildcard = '', rest = ''] = /^(\*\.)?(.*)$/s.exec(name) ?? []
-  const host = rest === '*' ? rest : `${wildcard}${domainToASCII(rest) || rest}`.replace(/\.$/, '')
+  const host = rest === '*' ? rest : isTcp({ host: name }) ? name
+    : `${wildcard}${domainToASCII(rest) || rest}`.replace(/\.$/, '')
   const match = { host, path: decodePath(path).replace(/(?<=.)\/$/, '') }
   const problem = matchProblem(match)
   if (problem !== null) throw new SyntaxError(problem)
   return match
 }
 
-export const matchText = ({ host, path }: Match): string => `${host}${path}`
+export const matchText = ({ host, path }: Match): string => isTcp({ host }) ? host : `${host}${path}`
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
 
@@ -68,6 +74,7 @@ export function keyOf (match: Match): string {
 const NAME_MAX = 127
 /** A name for a route: host and path, with `_` for slashes; and a digest if another route could have the same. */
 export function nameFor (match: Match): string {
+  if (isTcp(match)) return match.host.replace(':', '-')
   const text = matchText(match).replace(/\/$/, '')
   const name = text.replace(/^\*\.?/, 'any.').replace(/^_/, 'x').replace(/[^A-Za-z0-9.-]+/g, '_').replace(/\.$/, '')
   if (name.replaceAll('_', '/') === text && name.length <= NAME_MAX) return name

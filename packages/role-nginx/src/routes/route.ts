@@ -5,11 +5,12 @@ import * as z from 'zod'
 import { parseTestRequest } from '../baselines/test-request.ts'
 import { cacheSeconds } from '../cache/settings.ts'
 import { limitCheck } from '../limits/settings.ts'
+import { tcpProblem } from '../tcp/route.ts'
 import { tlsProblem } from '../tls/settings.ts'
 import { accessLines } from './access.ts'
 import { type Directive, parseDirective } from './directive.ts'
 import { headerLines, hstsLines } from './headers.ts'
-import { matchProblem } from './match.ts'
+import { matchProblem, matchText } from './match.ts'
 import { isProxied, parseTarget, type Target, targetsProblem } from './target.ts'
 
 /** What a route may say besides its match, as options of commands. */
@@ -38,7 +39,7 @@ export function readRoute (
     const targets = rest.to.map(parseTarget)
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
     for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)
-    return targetsProblem(targets) ?? protocolProblem(route) ?? settingsProblem(route) ?? route
+    return tcpProblem(route) ?? targetsProblem(targets) ?? protocolProblem(route) ?? settingsProblem(route) ?? route
   } catch (error) { return (error as Error).message }
 }
 
@@ -71,5 +72,6 @@ function settingsProblem ({ sticky, targets, test, cache, streaming, tls }: Rout
 export function definitionText (
   { host, path, to }: ResourceRow['definition']
 ): { readonly match: string, readonly to: string } {
-  return { match: `${host}${path ?? '/'}`, to: Array.isArray(to) ? to.join(', ').slice(0, 200) : '' }
+  const match = matchText({ host: String(host), path: String(path ?? '/') })
+  return { match, to: Array.isArray(to) ? to.join(', ').slice(0, 200) : '' }
 }

@@ -14,6 +14,8 @@ export interface ServerTarget extends Proxied {
   /** A name, or an IP address without brackets. */
   readonly host: string
   readonly port: number
+  /** Whether it is for a TCP route. */
+  readonly tcp?: true
 }
 /** Objects of an S3-compatible store, which everybody may read. */
 export interface BucketTarget extends Omit<ServerTarget, 'type' | 'base'> {
@@ -33,7 +35,7 @@ export interface RedirectTarget extends Proxied {
 export type ProxiedTarget = ServiceTarget | ServerTarget | BucketTarget | SocketTarget
 export type Target = ProxiedTarget | FilesTarget | RedirectTarget
 
-export const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, unix:/SOCKET, ' +
+export const TARGET_FORMS = 'service:NAME, http://HOST:PORT, https://HOST, tcp://HOST:PORT, unix:/SOCKET, ' +
   'bucket:https://HOST/PREFIX, files:/DIRECTORY, redirect:URL or temporary-redirect:URL'
 
 /** Only characters without a meaning for nginx. */
@@ -62,6 +64,7 @@ function readTarget (text: string): Target | null {
     const server = readServer(rest)
     return server === null ? null : { ...server, type: 'bucket', base: server.base ?? '/' }
   }
+  if (scheme === 'tcp') return readTcpServer(rest)
   if (scheme === 'unix') return readSocket(rest)
   if (scheme === 'redirect' || scheme === 'temporary-redirect') {
     const server = readServer(rest)
@@ -75,6 +78,11 @@ function readTarget (text: string): Target | null {
 function readSocket (text: string): SocketTarget | null {
   const [, path = '', base = ''] = /^([^:]*)(?::(\/.*))?$/s.exec(text) ?? []
   return SOCKET.test(path) && !hasDots(path) && isBase(base) ? { type: 'socket', path, base: base || null } : null
+}
+
+function readTcpServer (text: string): ServerTarget | null {
+  const server = /^\/\/[^/]+:[1-9]\d*$/.test(text) ? readServer(`http:${text}`) : null
+  return server === null ? null : { ...server, tcp: true }
 }
 
 const isBase = (path: string): boolean => BASE.test(path) && !hasDots(path)
@@ -116,5 +124,5 @@ export function targetsProblem (targets: readonly Target[]): string | null {
   if (first === undefined) return `expected a target: ${TARGET_FORMS}`
   if (others.length === 0) return null
   const isPlain = (target: Target): boolean => target.type === 'server' && !target.secure && target.base === null
-  return targets.every(isPlain) ? null : 'several targets must all be of the form http://HOST:PORT'
+  return targets.every(isPlain) ? null : 'several targets must all be of the form http://HOST:PORT, or tcp://HOST:PORT'
 }

@@ -10,7 +10,6 @@ const RETRY_MS = 10_000
 
 export class Https {
   readonly #sender = new CertificateSender()
-  #settings: TlsSettings | null = null
   #listenerProblem = ''
   #hasAll = false
   #index = 0
@@ -27,19 +26,16 @@ export class Https {
   /**
    * Send certificates to nginx.
    *
-   * @param listen - the addresses for HTTP, with the port
+   * @param listen - the addresses with the port, or why there are none; null without certificates
    * @returns what the configuration needs for HTTPS; null without certificates
    */
-  async prepare (context: ProxyContext, listen: readonly string[]): Promise<TlsSettings | null> {
+  async prepare (context: ProxyContext, listen: readonly string[] | string | null): Promise<TlsSettings | null> {
     this.#hasAll = await this.#sender.send(context)
-    if (context.view.certificates.length === 0) return null
-    if (this.#settings === null) {
-      const prepared = await prepareTls(context.config, context.self.name, listen)
-      this.#listenerProblem = typeof prepared === 'string' ? prepared : ''
-      if (typeof prepared !== 'string') this.#settings = prepared
-    }
+    const prepared = listen === null ? null : prepareTls(context.config, listen)
+    this.#listenerProblem = typeof prepared === 'string' ? prepared : ''
+    if (prepared === null) return null
     if (this.problem !== '') context.again(Date.now() + RETRY_MS)
-    return this.#settings ?? { listen: [], port: httpsPortOf(context.config) }
+    return typeof prepared === 'string' ? { listen: [], port: httpsPortOf(context.config) } : prepared
   }
 
   /** nginx has loaded a configuration, and the certificates of a view. */

@@ -1,8 +1,7 @@
 /** Where nginx accepts HTTPS, if the cluster has certificates. */
-import { existsSync, readFileSync } from 'node:fs'
-import { portProblem } from '@hivemind/role'
+import { existsSync } from 'node:fs'
 import { runSync } from '@hivemind/system'
-import { addressOf, type Config } from '../config.ts'
+import type { Config } from '../config.ts'
 import { FILES } from '../nginx/files.ts'
 import type { TlsSettings } from './config-lines.ts'
 
@@ -12,20 +11,15 @@ export const httpsPortOf = ({ httpsPort }: Pick<Config, 'httpsPort'>): number =>
   httpsPort ?? (process.getuid?.() === 0 ? 443 : 8_443)
 
 /**
- * @param listen - the addresses for HTTP, with the port
+ * @param listen - the addresses with the port, or why there are none
  * @returns the settings, or why HTTPS cannot be used on this node
  */
-export async function prepareTls (
-  config: Config, node: string, listen: readonly string[]
-): Promise<TlsSettings | string> {
-  const port = httpsPortOf(config)
-  const isOurs = existsSync(FILES.config) && readFileSync(FILES.config, 'utf8').includes(`:${port} ssl`)
-  const problem = await portProblem(port, addressOf(config, node), isOurs)
-  if (problem !== null) return `no HTTPS: ${problem}; the setting "httpsPort" has another port`
+export function prepareTls (config: Config, listen: readonly string[] | string): TlsSettings | string {
+  if (typeof listen === 'string') return `no HTTPS: ${listen}; the setting "httpsPort" has another port`
   try {
     createDefaultCertificate()
   } catch (error) { return `no HTTPS: openssl fails: ${(error as Error).message}` }
-  return { listen: listen.map(one => one.replace(/\d+$/, String(port))), port }
+  return { listen, port: httpsPortOf(config) }
 }
 
 /** nginx needs one for clients that ask for no name, or for one without a certificate. */

@@ -1,0 +1,105 @@
+/**
+ * Keeps instances while only their agent is away or starts: those that get traffic already, for as long as they take
+ * connections, and for a limited time.
+ */
+import { runProbe } from '@hivemind/system'
+import type { Route } from '../routes/route.ts'
+import {
+  type Agent,
+  endpointOf,
+  type Instance,
+  instancesOf,
+  type Pools,
+  type ServiceReport,
+  type View
+} from '../view.ts'
+
+/** Longer than an upgrade of an agent takes. Meanwhile nobody runs the check of the instance. */
+const AWAY_MS = 900_000
+/** An agent that has started publishes the services of its roles one by one. */
+const STARTING_MS = 30_000
+const PROBE_MS = 2_000
+
+type Reports = Pick<View, 'services' | 'reports' | 'agents' | 'unknownNodes'>
+
+/** An instance of a pool, as it was when its agent last confirmed it. */
+interface Known {
+  readonly instance: Instance
+  readonly boot: number | undefined
+  readonly isStandby: boolean
+  /** Since when it is not confirmed, and since when its agent is back without it. */
+  keptSinceMs?: number
+  startingSinceMs?: number
+  isSilent?: boolean
+}
+
+const takesConnections = async (instance: Instance): Promise<boolean> =>
+  (await runProbe({ type: 'tcp', ...endpointOf(instance) }, { timeoutMs: PROBE_MS })).ok
+
+export class KeptInstances {
+  /** By pool and id. */
+  #known: ReadonlyMap<string, ReadonlyMap<string, Known>> = new Map()
+
+  /**
+   * The instances of services, with those that are kept. Those of unknown nodes are left to `keepUnknown`.
+   *
+   * @param present - those that get traffic
+   */
+  pools (view: Reports, present: Pools, nowMs = performance.now()): Pools {
+    const before = this.#known
+    const known = new Map<string, ReadonlyMap<string, Known>>()
+    const pools = Object.entries(view.reports).map(([pool, report]) => {
+      const { isStandby } = report
+      const listed = view.services[pool] ?? []
+      const all = new Map(listed.map((instance): [string, Known] =>
+        [instance.id, { instance, boot: view.agents[instance.node]?.boot, isStandby }]))
+      const absent = (present[pool] ?? []).filter(({ id, node }) => !all.has(id) && !view.unknownNodes.includes(node))
+        .map(instance => before.get(pool)?.get(instance.id) ?? { instance, boot: undefined, isStandby: false })
+      for (const one of absent) all.set(one.instance.id, one)
+      known.set(pool, all)
+      const kept = absent.filter(one => stays(one, report, view.agents[one.instance.node], nowMs))
+      const replacesStandbys = isStandby && kept.some(one => !one.isStandby)
+      return [pool, inOrder([...replacesStandbys ? [] : listed, ...kept.map(({ instance }) => instance)])]
+    })
+    this.#known = known
+    return { ...view.services, ...Object.fromEntries(pools) }
+  }
+
+  /** Connect to each kept instance. One that takes no connection is not kept any more. */
+  async probe (answers = takesConnections): Promise<void> {
+    await Promise.all(this.#kept.map(async kept => { kept.isSilent ||= !await answers(kept.instance) }))
+  }
+
+  get isEmpty (): boolean { return this.#kept.length === 0 }
+
+  get #kept (): readonly Known[] {
+    return [...this.#known.values()].flatMap(all => [...all.values()]).filter(one => one.keptSinceMs !== undefined)
+  }
+}
+
+/** That of the view, so that a kept instance changes nothing for nginx. */
+const inOrder = (instances: readonly Instance[]): readonly Instance[] =>
+  instances.toSorted((one, other) => one.node < other.node ? -1 : 1)
+
+/** Whether an instance stays that is not listed. It notes since when. */
+function stays (known: Known, report: ServiceReport, agent: Agent | undefined, nowMs: number): boolean {
+  known.keptSinceMs ??= nowMs
+  const isReplaced = known.isStandby && !report.isStandby
+  if (agent === undefined || isReplaced || known.isSilent || nowMs - known.keptSinceMs >= AWAY_MS) return false
+  if (report.unconfirmed.includes(known.instance.id)) return true
+  // It fails, or has moved; or the agent that had confirmed it has withdrawn it.
+  if (report.nodes.includes(known.instance.node) || agent.boot === known.boot) return false
+  if (!agent.isReachable) return true
+  known.startingSinceMs ??= nowMs
+  return nowMs - known.startingSinceMs < STARTING_MS
+}
+
+/**
+ * The instances of a TCP route. A kept one counts only while there is no other: it may be the former primary of a
+ * database, which no agent can withdraw.
+ */
+export function preferListed (route: Route, pools: Pools, { services }: Pick<View, 'services'>): readonly Instance[] {
+  const all = instancesOf(route, pools)
+  const listed = all.filter(({ id }) => instancesOf(route, services).some(one => one.id === id))
+  return listed.length > 0 ? listed : all
+}

@@ -1,0 +1,56 @@
+/** The instances that nodes offer, without the balancers themselves. Pure. */
+import { publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
+import {
+  addressesOf,
+  availabilityOf,
+  ipFamily,
+  type MemberRow,
+  type PublishedService,
+  publishedServices,
+  type RoleState,
+  SERVICES,
+  serviceAddresses
+} from '@hivemind/role'
+import { addressOf, type Config, portOf } from '../config.ts'
+
+/** The tag of the instance as which the role offers itself. */
+export const BALANCER_TAG = 'hivemind-balancer'
+
+export type OwnOffer = Pick<Config, 'service' | 'port' | 'address'>
+
+/** A service over TCP on one node. */
+export interface Offer {
+  readonly service: string
+  readonly node: string
+  readonly host: string
+  readonly port: number
+  /** `unconfirmed` while its agent is away, or has not checked it yet; null when it fails. */
+  readonly state: 'active' | 'standby' | 'unconfirmed' | null
+}
+
+/** By the name of their node. */
+export function selectOffers ({ members, feeds, self }: RoleState, config: OwnOffer): readonly Offer[] {
+  const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
+  const formats = readFacts(ROUTES, feeds)
+  const untagged = new Set(
+    publishersOf(ROUTES, members).filter(({ id }) => formats.get(id)?.facts.routes?.format === undefined)
+  )
+  return members.toSorted((one, other) => one.name < other.name ? -1 : 1).flatMap(member => {
+    const isBalancer = (service: PublishedService): boolean =>
+      service.tags.includes(BALANCER_TAG) || (untagged.has(member) && isOldBalancer(service, member, config))
+    // This node can reach itself, whatever others observe.
+    const node = { addresses: addressesOf(member), reachable: member.reachable || member.id === self.id }
+    return publishedServices(rows.get(member.id) ?? { facts: {} }).services
+      .filter(service => service.protocol === 'tcp' && !isBalancer(service))
+      .flatMap((service): readonly Offer[] => {
+        const addresses = serviceAddresses(node, service)
+        const host = addresses.find(one => ipFamily(one) === 4) ?? addresses[0]
+        const state = availabilityOf(node, service) ?? (service.health === 'failing' ? null : 'unconfirmed')
+        return host === undefined ? [] : [{ service: service.name, node: member.name, host, port: service.port, state }]
+      })
+  })
+}
+
+/** One of release 0.1.1 has no tag. */
+const isOldBalancer = ({ name, port, address }: PublishedService, member: MemberRow, config: OwnOffer): boolean =>
+  name === config.service && port === portOf(config) && address === (addressOf(config, member.name) ?? null)

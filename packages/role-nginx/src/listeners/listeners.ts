@@ -1,0 +1,96 @@
+/** All that nginx listens on: HTTP, gRPC, HTTPS, and the ports of TCP routes. */
+import { isDeepStrictEqual } from 'node:util'
+import { addressOf, portOf } from '../config.ts'
+import type { Settings } from '../nginx/config-text.ts'
+import type { Route } from '../routes/route.ts'
+import type { TcpServer } from '../tcp/config-lines.ts'
+import { localProblem } from '../tcp/local-port.ts'
+import { isTcp, tcpPortOf } from '../tcp/route.ts'
+import { httpsPortOf } from '../tls/listener.ts'
+import type { Instance, ProxyContext, View } from '../view.ts'
+import { type Listener, type PortProblem, Ports } from './ports.ts'
+import { canonicalAddress, type ListeningSocket } from './sockets.ts'
+
+/** A port may be free again, or a package installed. */
+const RETRY_MS = 5_000
+
+export interface ListenerPlan {
+  readonly settings: Pick<Settings, 'listen' | 'grpcListen' | 'closed' | 'tcp'>
+  /** Addresses with the port for HTTPS, or why there are none; null without certificates. */
+  readonly https: readonly string[] | string | null
+  /** Sockets that nginx must close first. */
+  readonly inTheWay: readonly ListeningSocket[]
+}
+
+type InstancesOf = (route: Route) => readonly Instance[]
+type Context = Pick<ProxyContext, 'config' | 'self' | 'again'>
+
+export class Listeners {
+  /** Why TCP routes are left out on this node, by their names. */
+  #refusals: ReadonlyMap<string, string> = new Map()
+  #planned: ReadonlyArray<readonly Instance[]> = []
+
+  refusal ({ name }: Route): string | null { return this.#refusals.get(name) ?? null }
+
+  /** Whether instances of TCP routes have changed since the last plan. They are part of the configuration. */
+  isOutdated ({ routes }: View, instancesOf: InstancesOf): boolean {
+    return !isDeepStrictEqual(routes.filter(isTcp).map(instancesOf), this.#planned)
+  }
+
+  /** @throws when nginx could not listen for HTTP or gRPC; then it should keep the configuration that it has */
+  async plan (view: View, context: Context, instancesOf: InstancesOf): Promise<ListenerPlan> {
+    const { config, self } = context
+    const address = addressOf(config, self.name)
+    const isFloating = address !== undefined && view.floating.map(canonicalAddress).includes(canonicalAddress(address))
+    const ports = new Ports(address, isFloating)
+    const http = required(await ports.open(portOf(config), true))
+    const grpc = config.grpcPort === undefined ? NONE : required(await ports.open(config.grpcPort))
+    const https = view.certificates.length === 0 ? null : await ports.open(httpsPortOf(config))
+    const tcp = await this.#planTcp(view, context, ports, instancesOf)
+    if (this.#refusals.size > 0) context.again(Date.now() + RETRY_MS)
+    const closed = [http, grpc, https ?? NONE].flatMap(one => 'reason' in one ? [] : one.closed)
+    return {
+      settings: { listen: http.listen, grpcListen: grpc.listen, closed, tcp },
+      https: https && ('reason' in https ? https.reason : https.listen), inTheWay: ports.inTheWay
+    }
+  }
+
+  async #planTcp (view: View, context: Context, ports: Ports, instancesOf: InstancesOf): Promise<readonly TcpServer[]> {
+    const routes = view.routes.filter(isTcp)
+    const planned = routes.map(instancesOf)
+    const node = {
+      name: context.self.name, hosts: ports.hosts, floating: view.floating,
+      targets: [...view.ownServices, ...planned.flat()]
+    }
+    const refusals = new Map<string, string>()
+    const servers: TcpServer[] = []
+    for (const [at, route] of routes.entries()) {
+      const port = tcpPortOf(route) ?? 0
+      const reason = localProblem(port, context.config, node)
+      const opened = reason === null ? await ports.open(port) : { reason }
+      if ('reason' in opened) refusals.set(route.name, opened.reason)
+      else servers.push({ route: route.name, ...opened, instances: (planned[at] ?? []).map(({ id }) => id) })
+    }
+    this.#refusals = refusals
+    this.#planned = planned
+    return servers
+  }
+}
+
+const NONE: Listener = { listen: [], closed: [] }
+
+function required (opened: Listener | PortProblem): Listener {
+  if (!('reason' in opened)) return opened
+  const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
+  throw new Error(`${opened.reason}${advice}`)
+}
+
+/** The settings without all that listens on the ports of some sockets. Pure. */
+export function withoutPorts (settings: Settings, sockets: readonly ListeningSocket[]): Settings {
+  const stays = (endpoint: string): boolean => !sockets.some(({ port }) => endpoint.endsWith(`:${port}`))
+  const { listen, grpcListen, closed = [], tls = null, tcp = [] } = settings
+  return {
+    ...settings, listen: listen.filter(stays), grpcListen: grpcListen.filter(stays), closed: closed.filter(stays),
+    tls: tls && { ...tls, listen: tls.listen.filter(stays) }, tcp: tcp.filter(({ listen }) => listen.every(stays))
+  }
+}

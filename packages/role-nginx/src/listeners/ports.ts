@@ -1,0 +1,123 @@
+/**
+ * Chooses how nginx listens on a port, so that it can bind what its configuration says. `nginx -t` does not check that.
+ */
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Endpoint } from '@hivemind/system'
+import { serverId } from '../routes/target.ts'
+import { canonicalAddress, type ListeningSocket, listeningSockets } from './sockets.ts'
+
+/** How nginx listens on one port, each as `address:port`. */
+export interface Listener {
+  /** Where clients are served. */
+  readonly listen: readonly string[]
+  /** A wildcard that nginx binds instead of those, and at which it closes the connections to other addresses. */
+  readonly closed: readonly string[]
+}
+
+/** Why nginx cannot listen somewhere. */
+export interface PortProblem {
+  readonly reason: string
+  /** Whether the node does not have the address. */
+  readonly isAbsent: boolean
+}
+
+/** Time in which workers of the configuration before close their listeners. */
+const RELEASE_MS = 5_000
+const POLL_MS = 10
+
+const isIpv6 = (host: string): boolean => host.includes(':')
+export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'
+
+/** @param address - undefined for all. nginx does not start with an IPv6 address on a system without IPv6. */
+export function hostsOf (address: string | undefined): readonly string[] {
+  if (address !== undefined) return [canonicalAddress(address)]
+  return existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '::'] : ['0.0.0.0']
+}
+
+/** Whether only one of two can listen at a time. */
+const overlap = (one: Endpoint, other: Endpoint): boolean =>
+  one.port === other.port && isIpv6(one.host) === isIpv6(other.host) &&
+  (one.host === other.host || isWildcard(one.host) || isWildcard(other.host))
+
+/** The ports for one configuration. */
+export class Ports {
+  readonly #address: string | undefined
+  readonly #isFloating: boolean
+  readonly #sockets: readonly ListeningSocket[]
+  readonly #bound: Endpoint[] = []
+
+  /** @param address - undefined for all */
+  constructor (address: string | undefined, isFloating: boolean, sockets = listeningSockets()) {
+    this.#address = address
+    this.#isFloating = isFloating
+    this.#sockets = sockets
+  }
+
+  /** The addresses at which clients are served. */
+  get hosts (): readonly string[] { return hostsOf(this.#address) }
+
+  /**
+   * A floating address can only be bound while the node has it, so nginx binds the wildcard for it, if that is free.
+   *
+   * @param isChecked - whether the node must reach the port by loopback while another one has the address
+   */
+  async open (port: number, isChecked = false): Promise<Listener | PortProblem> {
+    const at = (hosts: readonly string[]): readonly Endpoint[] => hosts.map(host => ({ host, port }))
+    const served = at(this.hosts)
+    if (!this.#isFloating) return await this.#claim(served) ?? { listen: served.map(serverId), closed: [] }
+    const [wildcard, loopback] = this.hosts.some(isIpv6) ? ['::', '::1'] : ['0.0.0.0', '127.0.0.1']
+    const problem = await this.#claim(at([wildcard]))
+    if (problem !== null)
+      return (await this.#claim(served)) === null ? { listen: served.map(serverId), closed: [] } : problem
+    const listen = new Set([...served, ...at(isChecked ? [loopback] : [])].map(serverId))
+    return { listen: [...listen], closed: at([wildcard]).map(serverId) }
+  }
+
+  /** Sockets that nginx must close before it can bind those that were opened here. */
+  get inTheWay (): readonly ListeningSocket[] {
+    return this.#sockets.filter(socket => this.#bound.some(one => one.host !== socket.host && overlap(one, socket)))
+  }
+
+  async #claim (endpoints: readonly Endpoint[]): Promise<PortProblem | null> {
+    for (const endpoint of endpoints) {
+      const problem = await this.#problemAt(endpoint)
+      if (problem !== null) return problem
+    }
+    this.#bound.push(...endpoints)
+    return null
+  }
+
+  async #problemAt (endpoint: Endpoint): Promise<PortProblem | null> {
+    const others = this.#sockets.filter(socket => overlap(socket, endpoint))
+    const foreign = others.find(({ isOurs }) => !isOurs)
+    const problem = (why: string, isAbsent = false): PortProblem =>
+      ({ reason: `cannot listen on port ${endpoint.port}: ${why}`, isAbsent })
+    if (foreign !== undefined) return problem(`another program listens at ${serverId(foreign)}`)
+    if (others.some(({ host }) => host === endpoint.host)) return null
+    const error = await bindError(endpoint)
+    if (error === null || (error.code === 'EADDRINUSE' && others.length > 0)) return null
+    return error.code === 'EADDRNOTAVAIL'
+      ? problem(`this node does not have the address ${endpoint.host}`, true) : problem(error.message)
+  }
+}
+
+async function bindError (endpoint: Endpoint): Promise<NodeJS.ErrnoException | null> {
+  const server = createServer(socket => socket.destroy())
+  try {
+    await once(server.listen({ ...endpoint, ipv6Only: isIpv6(endpoint.host) }), 'listening')
+    return null
+  } catch (error) {
+    return error as NodeJS.ErrnoException
+  } finally { server.close() }
+}
+
+/** Wait until no process has these sockets. If one keeps them, nginx reports it when it binds. */
+export async function waitUntilClosed (sockets: readonly ListeningSocket[], signal: AbortSignal): Promise<void> {
+  const inodes = new Set(sockets.map(({ inode }) => inode))
+  const endMs = performance.now() + RELEASE_MS
+  while (listeningSockets().some(({ inode }) => inodes.has(inode)) && performance.now() < endMs)
+    await delay(POLL_MS, undefined, { signal })
+}

@@ -1,0 +1,73 @@
+/** The TCP sockets that listen on this node (proc(5)), and which of them are those of the nginx in this directory. */
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
+import { SocketAddress } from 'node:net'
+import { endianness } from 'node:os'
+import { commandLineOf, type Endpoint, processIds } from '@hivemind/system'
+import { FILES, NGINX } from '../nginx/files.ts'
+
+export interface ListeningSocket extends Endpoint {
+  readonly inode: string
+  readonly isOurs: boolean
+}
+
+/** Address, port and inode of a line with the state LISTEN. */
+const LISTENING = /^ *\d+: (\w+):(\w+) \S+ 0A(?: +\S+){5} +(\d+) .*\n/gm
+const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
+
+/** One spelling of each address, also of IPv4 in IPv6. */
+export const canonicalAddress = (address: string): string => address.includes(':')
+  ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
+
+export function listeningSockets (): readonly ListeningSocket[] {
+  const lines = ['/proc/net/tcp', '/proc/net/tcp6'].filter(existsSync).flatMap(path => [
+    ...readHead(path).matchAll(LISTENING)
+  ])
+  const ours = new Set(nginxProcesses().flatMap(openFiles))
+  return lines.map(([, host = '', port = '', inode = '']) =>
+    ({ host: decodeAddress(host), port: Number.parseInt(port, 16), inode, isOurs: ours.has(`socket:[${inode}]`) }))
+}
+
+/** Listeners come first, and a balancer may have a hundred thousand connections. */
+function readHead (path: string): string {
+  const file = openSync(path, 'r')
+  const buffer = Buffer.alloc(4_096)
+  let text = ''
+  try {
+    while (!CONNECTED.test(text)) {
+      const length = readSync(file, buffer)
+      if (length === 0) break
+      text += buffer.toString('latin1', 0, length)
+    }
+    return text
+  } finally { closeSync(file) }
+}
+
+/** The kernel prints words of 32 bits in the order of the machine. */
+function decodeAddress (hex: string): string {
+  const bytes = Buffer.from(hex, 'hex')
+  if (endianness() === 'LE') bytes.swap32()
+  return bytes.length === 4 ? bytes.join('.') : canonicalAddress(bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:'))
+}
+
+/** The master. Without it, one that is starting, and the workers of one that was killed. */
+function nginxProcesses (): readonly number[] {
+  const master = attempt(() => Number(readFileSync(FILES.pid, 'utf8')), 0)
+  return isOurNginx(master) ? [master] : processIds().filter(isOurNginx)
+}
+
+function isOurNginx (pid: number): boolean {
+  const [title = ''] = commandLineOf(pid)
+  return (title === NGINX || title.startsWith('nginx: ')) && linkAt(`/proc/${pid}/cwd`) === process.cwd()
+}
+
+const openFiles = (pid: number): readonly string[] =>
+  attempt(() => readdirSync(`/proc/${pid}/fd`), []).map(number => linkAt(`/proc/${pid}/fd/${number}`))
+
+const linkAt = (path: string): string => attempt(() => readlinkSync(path), '')
+
+/** A process may end at any time, or belong to another account. */
+function attempt<Value> (read: () => Value, otherwise: Value): Value {
+  try {
+    return read()
+  } catch { return otherwise }
+}

@@ -1,0 +1,61 @@
+/**
+ * What TCP routes add to the configuration of nginx. Debian's has no Lua for `stream`, so instances are in it. Pure.
+ */
+import type { Listener } from '../listeners/ports.ts'
+import { FILES, MODULES } from '../nginx/files.ts'
+import { accessLines } from '../routes/access.ts'
+import { directiveText } from '../routes/directive.ts'
+import type { Route } from '../routes/route.ts'
+import { tcpPortOf } from './route.ts'
+
+export const STREAM_MODULE = `${MODULES}/ngx_stream_module.so`
+
+/** A TCP route on this node. */
+export interface TcpServer extends Listener {
+  /** Its name. */
+  readonly route: string
+  /** Each as `address:port`. */
+  readonly instances: readonly string[]
+}
+
+/** A client that has vanished must not keep its locks in a database for a day. */
+const KEEP_ALIVE = 'so_keepalive=60s:10s:6'
+
+/** The columns of the log of HTTP. */
+const LOG_FORMAT = `'$remote_addr - - [$time_local] "TCP $server_port" $status $bytes_sent "-" "-" - $hive_route '
+    '"$upstream_addr" $session_time'`
+
+/**
+ * Empty without servers of these routes. The log has another spelling, so that nginx keeps it apart from HTTP's buffer.
+ */
+export function streamPart (routes: readonly Route[], servers: readonly TcpServer[]): string {
+  const parts = servers.flatMap(server =>
+    routes.filter(({ name }) => name === server.route).map(route => routePart(route, server)))
+  return parts.length === 0 ? '' : `stream {
+  log_format hive ${LOG_FORMAT};
+  access_log ./${FILES.accessLog} hive;
+  proxy_connect_timeout 3s;
+  proxy_next_upstream_tries 3;
+  proxy_socket_keepalive on;
+  proxy_half_close on;
+${parts.join('')}}
+`
+}
+
+function routePart (route: Route, { listen, closed, instances }: TcpServer): string {
+  const upstream = `hive_tcp_${tcpPortOf(route)}`
+  const servers = instances.length === 0 ? ['0.0.0.1:1 down'] : instances.map(id => `${id} fail_timeout=2s`)
+  const lines = [
+    // With an option, nginx would bind an address itself, and not only the wildcard.
+    ...listen.map(one => `listen ${one}${closed.length === 0 ? ` ${KEEP_ALIVE}` : ''};`),
+    ...[['set', '$hive_route', route.name] as const, ...accessLines(route)].map(directiveText),
+    `proxy_timeout ${route.timeoutSeconds}s;`, `proxy_pass ${upstream};`
+  ]
+  return `  upstream ${upstream} {
+    zone hive_tcp 8m;
+    ${route.sticky === 'address' ? 'hash $remote_addr consistent' : 'least_conn'};
+${servers.map(server => `    server ${server};\n`).join('')}  }
+  server {
+${lines.map(line => `    ${line}\n`).join('')}  }
+${closed.map(one => `  server { listen ${one} ${KEEP_ALIVE}; access_log off; return ""; }\n`).join('')}`
+}
