@@ -10,11 +10,15 @@ export interface TableRow<Column extends string> {
   readonly line: number
   /** Values without surrounding spaces; empty for a column that is not in the table. */
   readonly fields: Readonly<Record<Column, string>>
+  /** All values in their order, also those of other columns. */
+  readonly cells: readonly string[]
 }
 
 export interface Table<Column extends string> {
   /** Columns that the header names; null when there is no header. */
   readonly header: readonly Column[] | null
+  /** The header as it is written, so that a caller can say which columns it does not read; empty without one. */
+  readonly headings: readonly string[]
   readonly rows: ReadonlyArray<TableRow<Column>>
 }
 
@@ -39,11 +43,13 @@ export function parseTable<Column extends string> (
       const found = columns.map(column => fields.findIndex(field => names[column].test(field)))
       if (!required.every(column => found[columns.indexOf(column)] !== -1)) continue
       const header = columns.filter((_, column) => found[column] !== -1)
-      return { header, rows: [...rowsOf(plain, separator)].slice(at + 1).map(row => named(row, columns, found)) }
+      const below = [...rowsOf(plain, separator)].slice(at + 1)
+      return { header, headings: fields, rows: below.map(row => named(row, columns, found)) }
     }
   }
   const separator = /^[^#,;\t|\n][^,;\t|\n]*([,;\t|])/m.exec(plain)?.[1] ?? ','
-  return { header: null, rows: [...rowsOf(plain, separator)].map(row => named(row, columns, [...columns.keys()])) }
+  const rows = [...rowsOf(plain, separator)].map(row => named(row, columns, [...columns.keys()]))
+  return { header: null, headings: [], rows }
 }
 
 function firstOf (rows: Generator<Row>): readonly Row[] {
@@ -55,7 +61,7 @@ function firstOf (rows: Generator<Row>): readonly Row[] {
 const named = <Column extends string>(
   { line, fields }: Row, columns: readonly Column[], places: readonly number[]
 ): TableRow<Column> => ({
-  line,
+  line, cells: fields,
   fields: Object.fromEntries(columns.map((column, at) =>
     [column, fields[places[at] ?? -1] ?? ''])) as Record<Column, string>
 })

@@ -21,9 +21,10 @@ t.test('columns are found by their names, whatever is around them', t => {
 t.test('without a header the columns are in their usual order', t => {
   t.same(read('# users\nada;k1;x\nbob;k2'), {
     header: null,
+    headings: [],
     rows: [
-      { line: 2, fields: { name: 'ada', key: 'k1', note: 'x' } },
-      { line: 3, fields: { name: 'bob', key: 'k2', note: '' } }
+      { line: 2, fields: { name: 'ada', key: 'k1', note: 'x' }, cells: ['ada', 'k1', 'x'] },
+      { line: 3, fields: { name: 'bob', key: 'k2', note: '' }, cells: ['bob', 'k2'] }
     ]
   })
   t.end()
