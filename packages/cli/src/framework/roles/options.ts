@@ -128,7 +128,7 @@ function readValue (field: Field, what: string, words: readonly string[]): unkno
   if (field.numbers === true) return words.flatMap(one => jsonArgument(one, what, '[1]'))
   switch (kind) {
     // As curl has it: --user-data @file. A name can begin with @, too.
-    case 'file': return readText(existsSync(word) ? word : word.replace(/^@/, ''))
+    case 'file': return readFileText(existsSync(word) ? word : word.replace(/^@/, ''))
     case 'path': return word === '' || /^https?:\/\//i.test(word) ? word : resolve(word)
     case 'list': return words.flatMap(one => one.startsWith('[') && !/^\[[\da-f]*:/i.test(one)
       ? jsonArgument(one, what, '["a"]')
@@ -139,6 +139,17 @@ function readValue (field: Field, what: string, words: readonly string[]): unkno
     case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what))
     default: return words.join(join)
   }
+}
+
+/** All that a request may have. */
+const FILE_BYTES_MAX = 4 * 1_048_576
+
+function readFileText (path: string): string {
+  const text = readText(path)
+  const bytes = Buffer.byteLength(JSON.stringify(text))
+  if (bytes <= FILE_BYTES_MAX) return text
+  throw usageError('the file is too large; expected less than 4 MiB',
+    'Split it, and give one part after the other. Each part of a table needs the header.')
 }
 
 const isJson = (word: string): boolean => /^\s*[{@]/.test(word)
