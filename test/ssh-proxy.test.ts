@@ -2,14 +2,15 @@
  * Goal: users of the role ssh-proxy reach the permitted targets and nothing else; disabling one ends the sessions of
  * nobody else, and a restart of the agent those of nobody. Method: two nodes with the real sshd, and ssh clients.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { readFileSync, readlinkSync } from 'node:fs'
-import { connect as connectTcp, createServer, type Server } from 'node:net'
+import { connect as connectTcp } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, until } from './fleet.ts'
 import { freePort } from './ports.ts'
+import { Client, serveEcho, serveSink } from './ssh-clients.ts'
 
 const PROGRAMS = ['/usr/sbin/sshd', '/usr/bin/ssh', '/usr/bin/ssh-keygen']
 const skip = spawnSync('ls', PROGRAMS).status !== 0 && 'needs sshd and ssh'
@@ -23,69 +24,18 @@ const OWN_ETC = '[ -d "$0" ] || cp -a /etc "$0"; mount --bind "$0" /etc && exec 
 const fleet: Fleet = new Fleet({}, name => isRoot ? {
   prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', OWN_ETC, join(fleet.directory, `etc-${name}`)]
 } : {})
-const servers: Server[] = []
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill()
-  for (const server of servers) server.close()
   for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
   await fleet.stop()
 })
 
-/** A server that greets, and returns what it gets. */
-async function serveEcho (): Promise<{ readonly port: number, readonly greeted: () => number }> {
-  let count = 0
-  const server = createServer(socket => {
-    count++
-    socket.on('error', () => {}).write('hello\n')
-    socket.pipe(socket)
-  })
-  servers.push(server)
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  return { port: (server.address() as { readonly port: number }).port, greeted: () => count }
-}
-
-interface Sink { readonly port: number, readonly send: (client: Client, bytes: number) => Promise<void> }
-
-/** A server that counts what it gets. */
-async function serveSink (): Promise<Sink> {
-  let received = 0
-  const server = createServer(socket => {
-    socket.on('error', () => {}).on('data', chunk => { received += chunk.length })
-  })
-  servers.push(server)
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  return {
-    port: (server.address() as { readonly port: number }).port,
-    async send ({ child }, bytes) {
-      const all = received + bytes
-      child.stdin?.write(Buffer.alloc(bytes, 'x'))
-      await until(`${bytes} bytes`, async () => received === all)
-    }
-  }
-}
-
 /** An ssh client, with the key of a user. */
-class Client {
-  readonly child: ChildProcess
-  readonly ended: Promise<number | null>
-  output = ''
-
-  constructor (user: string, node: Node, port: number, words: readonly string[], account = login) {
-    const options = ['IdentitiesOnly=yes', 'StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'BatchMode=yes']
-    const given = ['-F', 'none', '-q', '-i', keyOf(user), '-p', String(port), ...options.flatMap(one => ['-o', one])]
-    this.child = spawn('ssh', [...given, ...words, `${account}@${HOSTS[node]}`])
-    this.child.stdout?.on('data', text => { this.output += String(text) })
-    this.child.stdin?.on('error', () => {})
-    this.ended = new Promise(resolve => this.child.on('exit', resolve))
-    clients.push(this)
-  }
-
-  /** Send a line, and wait until it comes back. */
-  async echo (text: string): Promise<void> {
-    this.child.stdin?.write(`${text}\n`)
-    await until(`${text} in ${JSON.stringify(this.output)}`, async () => this.output.endsWith(`${text}\n`))
-  }
+function ssh (user: string, node: Node, port: number, words: readonly string[], account = login): Client {
+  const client = new Client(['-q', '-i', keyOf(user), '-p', String(port), ...words, `${account}@${HOSTS[node]}`])
+  clients.push(client)
+  return client
 }
 
 const keyOf = (user: string): string => join(fleet.directory, `${user}.key`)
@@ -135,7 +85,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   }
   await synced()
   const connect = (user: string, node: Node, to = permitted.port): Client =>
-    new Client(user, node, port, ['-W', `127.0.0.1:${to}`])
+    ssh(user, node, port, ['-W', `127.0.0.1:${to}`])
 
   await t.test('they reach the permitted target, nothing else, and get no shell', async t => {
     const client = connect('ada', 'a')
@@ -145,7 +95,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await client.ended
     t.not(await connect('ada', 'a', other.port).ended, 0)
     t.equal(other.greeted(), 0)
-    const shell = new Client('ada', 'a', port, ['-T'])
+    const shell = ssh('ada', 'a', port, ['-T'])
     t.not(await shell.ended, 0)
     t.equal(shell.output, '')
   })
@@ -278,7 +228,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await hivemind('role', 'update', 'ssh-proxy', '--config', JSON.stringify({ ...settings, accounts: 'system' }), '-y')
     await synced()
     const connectAs = (user: string, account: string): Client =>
-      new Client(user, 'a', port, ['-W', `127.0.0.1:${permitted.port}`], account)
+      ssh(user, 'a', port, ['-W', `127.0.0.1:${permitted.port}`], account)
     const ada = connectAs('ada', 'ada')
     await ada.echo('as ada')
     t.same(accounts(), ['ada', 'bob'])

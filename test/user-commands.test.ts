@@ -3,7 +3,7 @@
  * role accounts, and one proxy.
  */
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, until } from './fleet.ts'
@@ -50,6 +50,15 @@ t.test('commands for users', { skip }, async t => {
       t.equal((await fleet.run('a', ['user', verb, 'eve'])).code, 5, verb)
     const pasted = await fleet.run('a', ['user', 'add', 'eve', '---- BEGIN SSH2 PUBLIC KEY ----\nAAAA'])
     t.match(pasted.stderr, /ssh-keygen -i -f/, 'a key that begins with dashes is no option')
+  })
+
+  await t.test('an import says what it skips, and how to import a file that is too large', async t => {
+    const file = join(fleet.directory, 'users.csv')
+    writeFileSync(file, 'name,Contract ends\neve,2020-01-31\n')
+    t.match((await fleet.run('a', ['user', 'import', file])).stderr, /"Contract ends" may be about access/)
+    t.match(await hivemind('user', 'import', file, '--ignore', 'Contract ends', '--dry-run'), /ignores the column/)
+    writeFileSync(file, `name,key\n${`eve,ssh-rsa ${'A'.repeat(716)}\n`.repeat(6_000)}`)
+    t.match((await fleet.run('a', ['user', 'import', file])).stderr, /Split it/)
   })
 
   await t.test('users are listed while no proxy answers', async t => {

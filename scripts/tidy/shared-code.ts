@@ -34,7 +34,7 @@ const SHARED: readonly SharedCode[] = [
       'role-hypervisor/src/hypervisor/images/tools.ts',
       'role-hypervisor/src/hypervisor/transfer/tree.ts',
       'role-nginx/src/cache/empty-cache.ts',
-      'role-ssh-proxy/src/listener.ts'
+      'role-ssh-proxy/src/ssh-proxy/gate/gate.ts'
     ]
   },
   {

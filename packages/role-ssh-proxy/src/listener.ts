@@ -6,96 +6,35 @@
  *
  * This file must keep its path: the agent restarts a program whose command has changed, which ends all sessions.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
-import { createHash, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { createServer, type Server, type Socket } from 'node:net'
-import { createInterface } from 'node:readline'
+import { createServer, type Server } from 'node:net'
 import { replaceFileSync } from '@hivemind/system'
-import { makeSessionDirectory, recordUser, sessionFile } from './ssh-proxy/accounting-files.ts'
-import { endpointOf, SHELL, sessionArguments } from './ssh-proxy/accounting-session.ts'
+import { makeSessionDirectory } from './ssh-proxy/accounting-files.ts'
+import { Gate, log } from './ssh-proxy/gate/gate.ts'
+import { serveQuestions } from './ssh-proxy/gate/questions.ts'
 import {
-  type Connection,
-  digestOf,
-  endSession,
-  FILES,
-  type ListenerSettings,
-  readState,
-  startOf
+  digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState
 } from './ssh-proxy/sessions.ts'
 
-/** Clients that have not logged in yet; sshd limits them to the same number by default. */
-const PENDING_MAX = 100
-/** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
-const ADOPTED_MS = 1_000
-
-/** What sshd writes when a client has logged in. It escapes line ends in what clients send. */
-const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43})$/
-
-/** Output of a program is kept by the agent. */
-const log = (line: string): void => { process.stdout.write(`${line}\n`) }
-
-/** Lines of authorized_keys by the fingerprint of their key. */
-type Lines = ReadonlyMap<string, string>
-
-/** @param before - the lines that were read last, since most stay as they are */
-function readLines (text: string, before: Lines): Lines {
-  const keys = new Map([...before].map(([key, line]) => [line, key]))
-  const lines = text.split('\n').filter(line => line !== '')
-  return new Map(lines.map(line => [keys.get(line) ?? fingerprintOf(line), line]))
-}
-
-function fingerprintOf (line: string): string {
-  const digest = createHash('sha256').update(Buffer.from(line.split(' ')[2] ?? '', 'base64')).digest('base64')
-  return `SHA256:${digest.replace(/=+$/, '')}`
-}
-
-/** Whether a line still permits a user all that an earlier one did. */
-function permits (now: string | undefined, earlier: string): boolean {
-  if (now === undefined || now.split(' ')[3] !== earlier.split(' ')[3]) return false
-  const options = new Set(now.split(' ')[0]?.split(','))
-  return earlier.split(' ')[0]?.split(',').every(option => options.has(option)) === true
-}
-
 class Listener {
-  #settings: ListenerSettings = { port: 0, connectionsMax: 0 }
-  #lines: Lines = new Map()
+  readonly gate = new Gate(() => this.#save())
   #server: Server | null = null
   /** Those of the server. They differ from the wanted ones while there is a problem. */
   #served: ListenerSettings | null = null
   #applied = ''
   #problem = ''
-  readonly #connections = new Map<number, Connection>()
-
-  /** Continue with the connections of a listener that crashed. Those without a user could not be followed. */
-  adopt (): void {
-    for (const connection of readState()?.connections ?? []) {
-      if (startOf(connection.pid) !== connection.start) continue
-      this.#connections.set(connection.pid, connection)
-      if (connection.user === '') this.#end(connection, 'the listener restarted before the login')
-    }
-    if (this.#connections.size > 0) setInterval(() => this.#dropEnded(), ADOPTED_MS).unref()
-  }
 
   /** Read the files, end what they do not permit any more, and listen where they say. */
   apply (): void {
     const keys = readFileSync(FILES.authorizedKeys, 'utf8')
     const settings = readFileSync(FILES.settings, 'utf8')
-    this.#lines = readLines(keys, this.#lines)
-    for (const connection of this.#connections.values())
-      if (connection.user !== '' && !permits(this.#lines.get(connection.key), connection.line))
-        this.#end(connection, 'access was withdrawn')
+    const wanted = JSON.parse(settings) as ListenerSettings
+    this.gate.apply(keys, wanted)
     this.#applied = digestOf(keys, settings)
-    this.#settings = JSON.parse(settings) as ListenerSettings
-    const { port, address } = this.#settings
-    if (port !== this.#served?.port || address !== this.#served.address) return this.#listen(this.#settings)
+    const { port, address } = wanted
+    if (port !== this.#served?.port || address !== this.#served.address) return this.#listen(wanted)
     this.#problem = ''
     this.#save()
-  }
-
-  /** End all connections. */
-  stop (): void {
-    for (const connection of this.#connections.values()) this.#end(connection, 'the proxy stops')
   }
 
   /**
@@ -107,7 +46,7 @@ class Listener {
    */
   #listen (settings: ListenerSettings, before: ListenerSettings | null = null, problem = ''): void {
     const { port, address } = settings
-    const server = createServer({ pauseOnConnect: true }, socket => this.#accept(socket))
+    const server = createServer({ pauseOnConnect: true }, socket => this.gate.accept(socket))
     server.on('error', (error: NodeJS.ErrnoException) => {
       const served = this.#served
       if (error.code === 'EADDRINUSE' && served?.port === port) {
@@ -136,73 +75,10 @@ class Listener {
     this.#server = this.#served = null
   }
 
-  /** The socket is passed on before anything is read from it. */
-  #accept (socket: Socket): void {
-    const pending = [...this.#connections.values()].filter(({ user }) => user === '').length
-    const { size } = this.#connections
-    const from = socket.remoteAddress ?? ''
-    if (size >= this.#settings.connectionsMax || pending >= PENDING_MAX) {
-      log(`refused ${from}: ${size} connections, ${pending} of them without a login`)
-      socket.destroy()
-      return
-    }
-    const id = randomUUID()
-    const local = endpointOf(socket.localAddress ?? '', socket.localPort ?? 0)
-    const remote = endpointOf(from, socket.remotePort ?? 0)
-    // A process group of its own, which gets the signal that ends the session.
-    const session = spawn(SHELL, sessionArguments(FILES.sshd, FILES.sshdConfig, sessionFile(id)), {
-      stdio: [socket, socket, 'pipe'], detached: true, env: { PATH: process.env['PATH'] }
-    })
-    socket.destroy()
-    session.on('error', error => log(`cannot start ${SHELL}: ${error.message}`))
-    if (session.pid === undefined) return
-    const { pid } = session
-    const start = startOf(pid) ?? ''
-    this.#follow(session, { id, pid, start, from, local, remote, since: Date.now(), user: '', key: '', line: '' })
-  }
-
-  #follow (session: ChildProcess, connection: Connection): void {
-    const { pid } = connection
-    const lines = this.#lines // It may read older ones than those at the time of the login.
-    this.#connections.set(pid, connection)
-    this.#save()
-    session.on('close', () => { // After the last line of its output.
-      this.#connections.delete(pid)
-      this.#save()
-    })
-    if (session.stderr === null) return
-    createInterface({ input: session.stderr }).on('line', text => {
-      log(`${pid}: ${text}`)
-      const [, key] = ACCEPTED.exec(text.trimEnd()) ?? []
-      if (key !== undefined && this.#connections.has(pid)) this.#admit(connection, key, lines.get(key))
-    })
-  }
-
-  #admit (connection: Connection, key: string, earlier: string | undefined): void {
-    if (!this.#lines.has(key)) this.#lines = readLines(readFileSync(FILES.authorizedKeys, 'utf8'), this.#lines)
-    const now = this.#lines.get(key)
-    const line = earlier ?? now
-    if (line === undefined || !permits(now, line)) return this.#end(connection, 'access was withdrawn during the login')
-    const user = line.split(' ')[3] ?? ''
-    recordUser(connection.id, user)
-    this.#connections.set(connection.pid, { ...connection, user, key, line })
-    this.#save()
-  }
-
-  #end (connection: Connection, reason: string): void {
-    const { pid, user } = connection
-    if (endSession(connection)) log(`ended ${pid}${user === '' ? '' : ` of ${user}`}: ${reason}`)
-  }
-
-  #dropEnded (): void {
-    const ended = [...this.#connections.values()].filter(({ pid, start }) => startOf(pid) !== start)
-    for (const { pid } of ended) this.#connections.delete(pid)
-    if (ended.length > 0) this.#save()
-  }
-
   #save (): void {
-    const state = {
-      pid: process.pid, applied: this.#applied, problem: this.#problem, connections: [...this.#connections.values()]
+    const state: ListenerState = {
+      pid: process.pid, version: LISTENER_VERSION, applied: this.#applied, problem: this.#problem,
+      connections: this.gate.connections
     }
     replaceFileSync(FILES.state, JSON.stringify(state), { durable: false })
   }
@@ -211,9 +87,10 @@ class Listener {
 const listener = new Listener()
 process.on('SIGHUP', () => listener.apply())
 process.on('SIGTERM', () => {
-  listener.stop()
+  listener.gate.stop()
   process.exit()
 })
 makeSessionDirectory()
-listener.adopt()
+listener.gate.adopt(readState()?.connections ?? [])
+serveQuestions(listener.gate)
 listener.apply()

@@ -3,7 +3,7 @@ import t from 'tap'
 import { decideAccess, nextChange, userProblem } from '../src/shared/access.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'
 import { addressOf, capacityOf, config, isAccepting } from '../src/ssh-proxy/config.ts'
-import { authorizedKeys, linesOfPresentKeys } from '../src/ssh-proxy/sshd-files.ts'
+import { authorizedKeys, linesOfPresentKeys } from '../src/ssh-proxy/sshd/files.ts'
 import { ADA, BOB } from './keys.ts'
 
 const NOW = Date.parse('2030-01-01T12:00:00Z')

@@ -8,6 +8,7 @@ import { suspensionChange } from '../src/accounts/suspension.ts'
 import { trackAccounts } from '../src/accounts/view.ts'
 import { dayOf, USAGE } from '../src/shared/accounting.ts'
 import { isAdmitted } from '../src/shared/admission.ts'
+import { ALLOWANCES, Allowances } from '../src/shared/allowances.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'
 import { WITHDRAWN } from '../src/shared/withdrawals.ts'
 import { role as proxy } from '../src/ssh-proxy/index.ts'
@@ -88,6 +89,50 @@ t.test('the holder adds up what all nodes report, and suspends with the cause', 
   t.equal(cluster.written.length, 2, 'and not again')
   t.match(await cluster.ask('user-usage', { name: 'ada' }), { used: '1GB', bytes: GB, quota: '1GB/day', left: '0B' })
   t.match(await cluster.ask('user-usage'), [{ name: 'ada' }, { name: 'bob' }])
+})
+
+t.test('proxies report the sooner the less is left, and each report is checked at once', async t => {
+  let now = NOW
+  t.intercept(Date, 'now', { value: () => now })
+  const cluster = harness(role)
+  t.teardown(() => cluster.stop())
+  const ada = row('ada', { quota: '1GB/day' })
+  await cluster.apply({ resources: [ada], members: [member('a')] }).grant().settled()
+  const allowances = new Allowances()
+  const allowanceAfter = async (bytes: number): Promise<number> => {
+    now += 500
+    await cluster.apply({ feeds: [feed('a', bytes)] }).settled()
+    await cluster.run('every.reported')
+    for (const { topic, value } of cluster.broadcasts)
+      if (topic === ALLOWANCES) allowances.receive(value, new Map([[ada.id, ada]]))
+    return allowances.bytesOf(ada)
+  }
+  t.equal(allowances.bytesOf(ada), 0, 'a proxy that has heard nothing reports every byte')
+  t.equal(await allowanceAfter(0.2 * GB), 0.4 * GB)
+  t.equal(await allowanceAfter(0.9 * GB), 0.05 * GB)
+  t.equal(allowances.bytesOf({ ...ada, version: 2 }), 0, 'and so does one whose user has changed')
+  await allowanceAfter(GB)
+  t.match(cluster.resources[0]?.definition['suspended'], /used up/)
+})
+
+t.test('a reset and a new user begin at zero, also after the node and the holder are gone', async t => {
+  t.intercept(Date, 'now', { value: () => NOW })
+  const cluster = harness(role)
+  t.teardown(() => cluster.stop())
+  await cluster.apply({ resources: [row('ada', { quota: '1GB/day' })], members: [member('a')], feeds: [feed('a', GB)] })
+    .grant().settled()
+  t.notMatch(await cluster.ask('user-reset', { name: 'ada' }), { access: /used up/ })
+  await cluster.ask('user-import', { file: 'name,quota\nbob,1GB/day' })
+  await cluster.apply({ feeds: [feed('a', GB + 5)] }).settled()
+  await t.rejects(cluster.ask('user-add', { name: 'bob', groups: ['dba'] }), 'adding him again resets nothing')
+  await cluster.run('every.saved')
+  cluster.apply({ members: [], feeds: [] })
+  cluster.restart()
+  await cluster.settled()
+  await cluster.run('every.usage')
+  for (const name of ['ada', 'bob'])
+    t.match(await cluster.ask('user-usage', { name }), { bytes: 5, 'reported-by': 'a (5B)' }, name)
+  t.same(cluster.resources.filter(({ definition }) => definition['suspended']), [])
 })
 
 t.test('a node that reports more than it can carry blocks nobody before its time, and is named', async t => {

@@ -6,11 +6,21 @@ const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
   ['a proxy that serves', {}, /^$/],
   ['one without a quorum at its start', { isWaiting: true }, /^users-not-applied node\/a: .*quorum/],
   ['one whose port is in use', { failure: 'EADDRINUSE' }, /^users-not-applied node\/a: .*EADDRINUSE$/],
+  ['one with a wrong host key', { hostKey: 'it has a passphrase' }, /^host-key-unusable node\/a: .*passphrase$/],
+  ['one whose guard does not work', { guard: 'seccomp: busy' }, /^targets-unchecked node\/a: .*busy$/],
   ['proxies that are all full', { areAllFull: true }, /^no-room role\/ssh-proxy/]
 ]
 for (const [what, over, expected] of CASES) {
   t.test(what, async t => {
-    const found = proxyProblems({ node: 'a', isWaiting: false, failure: '', areAllFull: false, ...over })
+    const found = proxyProblems({
+      node: 'a',
+      isWaiting: false,
+      failure: '',
+      hostKey: '',
+      guard: '',
+      areAllFull: false,
+      ...over
+    })
     t.match(found.map(({ type, object, cause }) => `${type} ${object}: ${cause}`).join('\n'), expected)
   })
 }

@@ -26,7 +26,8 @@ t.test('what is no public key is refused with the reason', t => {
     ['---- BEGIN SSH2 PUBLIC KEY ----\nAAAA', /ssh-keygen -i -f/],
     ['ssh-dss AAAAB3NzaC1kc3M= old', /no DSA keys/],
     [ADA.slice(0, 50), /incomplete/],
-    [`from="10.0.0.0/8" ${ADA}`, /begins with options/],
+    [`from="10.0.0.0/8",restrict ${ADA}`, /begins with options/],
+    [`from="*.example.org" ${ADA}`, /do not look up the names/],
     [`ssh-rsa ${blob}`, /says that it is ssh-rsa, but contains ssh-ed25519/],
     [`${type} ${blob}AAAA`, /followed by other text/],
     ['ada', /"ada" is no public key/]

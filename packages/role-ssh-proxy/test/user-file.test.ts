@@ -28,7 +28,7 @@ t.test('a table is read under the names that people give its columns', t => {
 t.test('authorized_keys name their users in comments', t => {
   t.same(namesOf(`# team\n${ADA}\r\n\n${plain(BOB)} ada@desk\n${RSA} \n`), [['ada', 2], ['rsa', 1]])
   t.same(namesOf(`${ADA}\n${BOB}`, 'deploy'), [['deploy', 2]])
-  t.match(readUserFile(`${plain(ADA)}\n${plain(BOB)} root@x\nfrom="10.0.0.0/8, !10.0.0.1" ${RSA}`), {
+  t.match(readUserFile(`${plain(ADA)}\n${plain(BOB)} root@x\ncommand="ls -l, -a" ${RSA}`), {
     users: [],
     problems: [
       { line: 1, problem: /no comment/ }, { line: 2, name: 'root', problem: /several people/ },
@@ -50,7 +50,7 @@ fay,,2030-02-30,,,
 gus,,2030-01-01,,,
 GUS,,2030-01-02,,,`),
     {
-      users: [{ line: 9, name: 'gus' }],
+      users: { length: 0 },
       problems: [
         {
           line: 2,
@@ -63,7 +63,8 @@ GUS,,2030-01-02,,,`),
         { line: 6, problem: /incomplete/ },
         { line: 7, problem: /name is missing/ },
         { line: 8, problem: /expected a date/ },
-        { line: 10, name: 'gus', problem: 'line 9 has other expires for this user' }
+        { line: 10, name: 'gus', problem: 'line 9 has other expires for this user' },
+        { line: 9, name: 'gus', problem: /left as it is/ }
       ]
     }
   )

@@ -1,7 +1,9 @@
 /** Suspends users beyond their quota or expiry, and keeps what they have moved in the log. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { RoleFact } from '@hivemind/role'
-import type { DailyBytes } from '../shared/quota.ts'
+import { quotaOf } from '../shared/admission.ts'
+import { ALLOWANCES, shareOf } from '../shared/allowances.ts'
+import { bytesIn, type DailyBytes } from '../shared/quota.ts'
 import { type User, userOf } from '../shared/user.ts'
 import { announceWithdrawn } from '../shared/withdrawals.ts'
 import { suspensionChange } from './suspension.ts'
@@ -22,6 +24,24 @@ export async function checkAll (context: AccountsContext): Promise<void> {
 export async function checkChanged ({ users }: AccountsView, context: AccountsContext): Promise<void> {
   const known = new Set(context.before?.users)
   await checkUsers(users.filter(user => !known.has(user)), context)
+}
+
+/** Check the users whose usage has just been reported, and tell the proxies when to report it next. */
+export async function checkReported (context: AccountsContext): Promise<void> {
+  const { present, allowances, rows } = context.view
+  const users = present.takeReported()
+  if (users.length > 0) await checkUsers(users, context)
+  const now = Date.now()
+  for (const user of users) {
+    const [quota, version] = [quotaOf(user.quota), rows.get(user.id)?.version]
+    if (quota === null || quota === 'invalid' || version === undefined) continue
+    const left = quota.bytes - bytesIn(quota.period, present.usageOf(user), now)
+    allowances.offer({ id: user.id, version, bytes: shareOf(left, present.proxies()) }, now)
+  }
+  const due = allowances.take(now)
+  if (due.length === 0) return
+  await context.broadcast(ALLOWANCES, due)
+    .catch((error: Error) => context.log('debug', `proxies get no allowances: ${error.message}`))
 }
 
 async function checkUsers (users: readonly User[], context: AccountsContext): Promise<void> {
@@ -67,6 +87,18 @@ export async function saveUsage (context: AccountsContext): Promise<void> {
     await nextTurn()
   }
   if (failure !== null) throw failure
+}
+
+/** What was moved under these names until now no longer counts. */
+export async function resetUsage (
+  names: readonly string[],
+  context: AccountsContext & { readonly dryRun: boolean }
+): Promise<void> {
+  if (!context.dryRun)
+    await writeAll(
+      names.flatMap(name => context.view.present.reset(name, Date.now())),
+      context
+    )
 }
 
 export async function compactUsage (context: AccountsContext): Promise<void> {

@@ -7,7 +7,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { UserDefinition } from '@hivemind/contracts'
 import { fieldProblem, keysOf, onlyDisables, ownKeys, problemOfName } from '../shared/access.ts'
-import { parsePublicKeys } from '../shared/public-key.ts'
+import { expiryNotes } from '../shared/expiry.ts'
+import { lineOf, parsePublicKeys } from '../shared/public-key.ts'
 import { NEW_USER, type User } from '../shared/user.ts'
 import type { FileProblem, UserFile } from './user-file.ts'
 
@@ -24,15 +25,20 @@ export interface ImportPlan {
   readonly steps: readonly ImportStep[]
   readonly unchanged: number
   readonly refused: readonly FileProblem[]
+  /** Sentences about what is skipped, joined or removed. */
+  readonly notes: readonly string[]
 }
 
 export function planImport (file: UserFile, present: readonly User[]): ImportPlan {
   const byName = new Map(present.map(user => [user.name, user]))
+  // A row whose name cannot be read may have the key of any user.
+  const unnamed = [...file.problems, ...file.users].find(({ name }) => problemOfName({ name }) !== null)
+  const addsKeys = file.addsKeys || unnamed !== undefined
   const rows = file.users.map(({ line, name, fields: given }) => {
     const user = byName.get(name) ?? null
-    const fields = file.addsKeys && user !== null ? { ...given, keys: allKeys(user, given.keys) } : given
+    const fields = addsKeys && user !== null ? { ...given, keys: allKeys(user, given.keys) } : given
     const next: User = { ...NEW_USER, id: '', ...user, name, ...fields }
-    const problem = problemOfName(next) ?? fieldProblem(next)
+    const problem = problemOfName(next) ?? fieldProblem(next) ?? (file.isByComment ? mergeProblem(next, user) : null)
     return { line, name, user, fields, next, problem }
   })
   const owners = ownersOfKept(present, new Map(rows.flatMap(({ name, next, problem }) =>
@@ -51,13 +57,47 @@ export function planImport (file: UserFile, present: readonly User[]): ImportPla
       else steps.push({ line, name, user, fields: changeOf(changed, user) })
     }
   }
-  return { steps, unchanged, refused: refused.sort((one, other) => one.line - other.line) }
+  const notes = [
+    ...file.notes,
+    ...(unnamed === undefined || file.addsKeys
+      ? []
+      : [`removes no keys, because line ${unnamed.line} has no valid name`]),
+    ...steps.flatMap(({ fields }) => expiryNotes(fields.expires ?? '')).slice(0, 1),
+    ...steps.flatMap(step => keyNotes(step, file.isByComment))
+  ]
+  return { steps, unchanged, refused: refused.sort((one, other) => one.line - other.line), notes }
 }
 
-/** The keys of a user, and those of the file that he does not have yet. */
+const commentsOf = (user: User): readonly string[] => [...new Set(keysOf(user).keys.map(({ comment }) => comment))]
+
+/** Comments that name a person, and not one of his computers: a mail address, or several words. */
+const personsOf = (user: User): readonly string[] => [...new Set(commentsOf(user).flatMap(comment =>
+  /^\S+@\S+\.(?!(?:local|localdomain|lan|home)\b)[a-z]+(?!\S)|^[^@\s]+ .+/.exec(comment.toLowerCase())?.[0] ?? []))]
+
+/** @returns why comments that begin alike must not make one user; null if they may */
+function mergeProblem (next: User, present: User | null): string | null {
+  const persons = personsOf(next)
+  if (persons.length <= Math.max(1, present === null ? 0 : personsOf(present).length)) return null
+  return `"${persons[0]}" and "${persons.at(-1)}" may be different people; name them in a table, or import each with --name`
+}
+
+function keyNotes ({ name, user, fields }: ImportStep, isByComment: boolean): readonly string[] {
+  if (fields.keys === undefined || (user === null && fields.keys.length === 1)) return []
+  const next: User = { ...NEW_USER, id: '', name, ...fields }
+  const comments = commentsOf(next)
+  if (isByComment && comments.length > 1) return [`joins as ${name}: ${comments.join(', ')}`]
+  const left = new Set(keysOf(next).keys.map(({ blob }) => blob))
+  return (user === null ? [] : keysOf(user).keys).filter(({ blob }) => !left.has(blob))
+    .map(({ fingerprint }) => `removes a key of ${name}: ${fingerprint}`)
+}
+
+/** The keys of a user, and those of the file that he does not have yet, or has with another from=. */
 function allKeys (user: User, added: readonly string[] = []): string[] {
-  const present = new Set(keysOf(user).keys.map(({ blob }) => blob))
-  return [...user.keys, ...added.filter(line => !parsePublicKeys(line).some(({ blob }) => present.has(blob)))]
+  const present = new Map(keysOf(user).keys.map(key => [key.blob, key]))
+  const news = added.flatMap(line => parsePublicKeys(line))
+    .filter(({ blob, from }) => !present.has(blob) || (from !== undefined && from !== present.get(blob)?.from))
+  const replaced = new Set(news.flatMap(({ blob }) => present.get(blob) ?? []).map(lineOf))
+  return [...user.keys.filter(line => !replaced.has(line)), ...news.map(lineOf)]
 }
 
 /**

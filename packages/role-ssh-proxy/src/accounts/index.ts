@@ -6,11 +6,12 @@
 import { logSchemas, USER } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { USAGE } from '../shared/accounting.ts'
+import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
-import { checkAll, checkChanged, compactUsage, saveUsage } from './enforcement.ts'
+import { checkAll, checkChanged, checkReported, compactUsage, saveUsage } from './enforcement.ts'
 import { userMetrics } from './metrics.ts'
 import { usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage-log.ts'
@@ -23,13 +24,14 @@ export const role = defineRole({
   holders: 'one',
   watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
-  broadcasts: [WITHDRAWN],
+  broadcasts: [WITHDRAWN, ALLOWANCES],
   protects: { privileged: ['user', 'ssh-usage'] },
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
   config,
   track: trackAccounts,
   reconcile: checkChanged,
   every: {
+    reported: { ms: 200, run: checkReported },
     usage: { ms: 5_000, run: checkAll },
     saved: { ms: 5_000, run: saveUsage },
     compaction: { ms: 600_000, run: compactUsage }

@@ -164,7 +164,7 @@ export function planCompaction (
   return { sums: writes, removals: gone.map(removalOf) }
 }
 
-function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
+export function sumOfDays (all: readonly DailyBytes[]): DailyBytes {
   const sums = new Map<string, number>()
   for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
   return Object.fromEntries(sums)

@@ -4,10 +4,10 @@
  * Pure.
  */
 import type { UserDefinition } from '@hivemind/contracts'
-import { parseTable, type TableRow } from '@hivemind/role'
 import { parseExpiry } from '../shared/expiry.ts'
-import { parsePublicKeys } from '../shared/public-key.ts'
+import { lineOf, parsePublicKeys, withoutRfc4716 } from '../shared/public-key.ts'
 import { parseQuota, quotaText } from '../shared/quota.ts'
+import { readUserTable, type UserRow, type UserTable, withHeading } from './user-table.ts'
 
 export type ImportedFields = Partial<Pick<UserDefinition, 'keys' | 'groups' | 'expires' | 'quota' | 'enabled'>>
 
@@ -20,48 +20,55 @@ export interface UserFile {
   readonly problems: readonly FileProblem[]
   /** Whether users keep their other keys: one authorized_keys of many does not have all. */
   readonly addsKeys: boolean
+  /** Whether the comments of keys have named the users. */
+  readonly isByComment: boolean
+  /** Sentences about what is not read. */
+  readonly notes: readonly string[]
 }
-
-/** Columns by the names that people give them, in the order of a table without a header. */
-const COLUMNS = {
-  name: /^(?:user ?-?_?name|user|name|login|account)$/i,
-  key: /^(?:(?:ssh|public|pub)[ _-]?)*keys?$/i,
-  groups: /^(?:ssh[ _-]?)?(?:groups?|roles?|teams?)$/i,
-  expires: /^(?:expir(?:y|es?|ation)(?:[ _-]?(?:date|at|on|time))?|valid[ _-]?(?:until|to)|until|end(?:[ _-]?date)?)$/i,
-  quota: /^(?:(?:data|traffic|bandwidth)[ _-]?)?(?:quota|limit)$/i,
-  enabled: /^(?:enabled|active|status|state|allowed)$/i
-}
-type Column = keyof typeof COLUMNS
 
 /** A line of authorized_keys: the key is its first word, or follows options or its type. */
-const KEY_LINE = /^(?:(?:[^,;\t|"]|"[^"]*"|,(?! ))*\s)?(?:ssh-|ecdsa-|sk-)\S+\s+AAAA|^AAAA/
+const KEY_LINE = /^(?:(?:[^,;\t|"]|"[^"]*"|,(?! ))*\s)?(?:ssh-|ecdsa-|sk-)\S+\s+AAAA|^AAAA|^-{4} BEGIN SSH2/
 /** Accounts that several people use, so that a comment with them does not tell who has the key. */
 const SHARED = /^(?:root|admin|user|ubuntu|debian|ec2-user)$/
 
-/** @param name - the user of all keys of authorized_keys; by default their comments tell it */
-export function readUserFile (text: string, name?: string): UserFile {
+/** No comment, or the one that PuTTY writes. */
+const UNNAMED = /^(?:|\w+-key-\d{8})$/
+
+/**
+ * @param name - the user of all keys of authorized_keys; by default their comments tell it
+ * @param ignored - headings of unknown columns that may be skipped
+ */
+export function readUserFile (text: string, name?: string, ignored: readonly string[] = []): UserFile {
   const first = text.split(/[\r\n]+/).find(line => !/^\s*(?:#.*)?$/.test(line)) ?? ''
   if (first === '') throw new Error('the file is empty')
   if (KEY_LINE.test(first.trim())) return readAuthorizedKeys(text, name)
   if (name !== undefined) throw new Error('--name is for files with keys only; this one is a table with names')
-  const { header, rows } = parseTable(text, COLUMNS, ['name'])
-  if (rows.length === 0) throw new Error('the file has a header, and no users')
-  if (header === null && !rows.some(({ fields }) => /AAAA/.test(fields.key)))
-    throw new Error('expected lines of authorized_keys, or a table with a header such as "name,key,groups,expires,quota"')
-  return { ...collect(rows, row => row.fields.name.toLowerCase(), row => fieldsOf(row, header)), addsKeys: false }
+  const table = readUserTable(text, ignored)
+  const read = collect(table.rows, row => row.fields.name.toLowerCase(), row => fieldsOf(row, table))
+  return { ...wholeUsers(read), addsKeys: false, isByComment: false, notes: table.notes }
+}
+
+type Collected = Pick<UserFile, 'users' | 'problems'>
+
+/** Without its bad row, a user would lose the key or miss the limit that is in it. */
+function wholeUsers ({ users, problems }: Collected): Collected {
+  const bad = new Map(problems.map(({ name, line }) => [name, line]))
+  const held = users.filter(({ name }) => bad.has(name)).map(({ line, name }) =>
+    ({ line, name, problem: `left as it is, because line ${bad.get(name)} of this user cannot be used` }))
+  return { users: users.filter(({ name }) => !bad.has(name)), problems: [...problems, ...held] }
 }
 
 const readAuthorizedKeys = (text: string, name?: string): UserFile => {
-  const lines = text.split(/\r\n|\r|\n/).map((line, at) => ({ line: at + 1, text: line.trim() }))
+  const lines = withoutRfc4716(text).split(/\r\n|\r|\n/).map((line, at) => ({ line: at + 1, text: line.trim() }))
     .filter(({ text }) => text !== '' && !text.startsWith('#'))
   const read = collect(lines, ({ text }) => name ?? nameIn(text), ({ text }) => {
     if (name === undefined && SHARED.test(nameIn(text)))
       throw new Error(`${nameIn(text)} is an account of several people; name the user of the file with --name`)
-    if (name === undefined && nameIn(text) === '')
+    if (name === undefined && UNNAMED.test(nameIn(text)))
       throw new Error('the key has no comment that names its user; name the user of the file with --name')
     return { keys: linesOf(text) }
   })
-  return { ...read, addsKeys: true }
+  return { ...read, addsKeys: true, isByComment: name === undefined, notes: [] }
 }
 
 /** `ada` in the comment `ada@laptop`. */
@@ -69,13 +76,12 @@ const nameIn = (line: string): string =>
   (/AAAA\S*\s+(\S+)/.exec(line)?.[1] ?? '').replace(/@.*/, '').toLowerCase()
 
 /** Keys as they are stored. */
-export const linesOf = (text: string): string[] =>
-  parsePublicKeys(text).map(({ type, blob, comment }) => `${type} ${blob} ${comment}`.trim())
+export const linesOf = (text: string): string[] => parsePublicKeys(text).map(lineOf)
 
 /** Read each row, and join those of the same user. */
 function collect<Row extends { readonly line: number }> (
   rows: readonly Row[], nameOf: (row: Row) => string, read: (row: Row) => ImportedFields
-): Omit<UserFile, 'addsKeys'> {
+): Collected {
   const users = new Map<string, FileUser>()
   const problems: FileProblem[] = []
   for (const row of rows) {
@@ -96,28 +102,35 @@ function joined ({ line, fields: before }: FileUser, { keys = [], ...others }: I
   const differing = Object.entries(others).find(([field, value]) =>
     JSON.stringify(before[field as keyof ImportedFields] ?? value) !== JSON.stringify(value))
   if (differing !== undefined) throw new Error(`line ${line} has other ${differing[0]} for this user`)
-  return { ...before, ...others, keys: [...new Set([...before.keys ?? [], ...keys])] }
+  const all = [...new Set([...before.keys ?? [], ...keys])]
+  return { ...before, ...others, ...all.length === 0 ? {} : { keys: all } }
 }
 
 /** Columns that the table does not have and empty cells change nothing. */
-function fieldsOf ({ fields: cells }: TableRow<Column>, header: readonly Column[] | null): ImportedFields {
-  const has = (column: Column): boolean => cells[column] !== '' && (header === null || header.includes(column))
+function fieldsOf ({ fields, cells }: UserRow, { width, quotaHeading }: UserTable): ImportedFields {
+  if (cells.slice(width).some(cell => cell !== ''))
+    throw new Error(`the row has more than ${width} values; put one that contains the separator in quotes`)
+  const { key, groups, expires, quota } = fields
+  const states = (['enabled', 'disabled'] as const).filter(column => fields[column] !== '')
+    .map(column => isEnabled(fields[column], column))
   return {
-    ...has('key') ? { keys: linesOf(cells.key) } : {},
-    ...has('groups') ? { groups: groupsOf(cells.groups) } : {},
-    ...has('expires') ? { expires: expected(() => parseExpiry(cells.expires)) } : {},
-    ...has('quota') ? { quota: expected(() => quotaText(parseQuota(cells.quota))) } : {},
-    ...has('enabled') ? { enabled: isEnabled(cells.enabled) } : {}
+    ...key === '' ? {} : { keys: linesOf(key) },
+    ...groups === '' ? {} : { groups: groupsOf(groups) },
+    ...expires === '' ? {} : { expires: expected(() => parseExpiry(expires)) },
+    ...quota === '' ? {} : { quota: expected(() => quotaText(parseQuota(withHeading(quota, quotaHeading)))) },
+    ...states.length === 0 ? {} : { enabled: !states.includes(false) }
   }
 }
 
 const groupsOf = (text: string): string[] =>
   /^(?:-|none)$/i.test(text) ? [] : [...new Set(text.toLowerCase().split(/[\s,;|]+/).filter(group => group !== ''))]
 
-function isEnabled (text: string): boolean {
-  if (/^(?:yes|y|true|1|x|on|enabled?|active|allowed)$/i.test(text)) return true
-  if (/^(?:no|n|false|0|off|disabled?|inactive|blocked|denied)$/i.test(text)) return false
-  throw new Error(`expected yes or no for "enabled"; found "${text.slice(0, 40)}"`)
+function isEnabled (text: string, column: 'enabled' | 'disabled'): boolean {
+  if (/^(?:enabled?|active|allowed)$/i.test(text)) return true
+  if (/^(?:disabled?|inactive|blocked|denied|locked|suspended|banned)$/i.test(text)) return false
+  if (/^(?:yes|y|true|1|x|on)$/i.test(text)) return column === 'enabled'
+  if (/^(?:no|n|false|0|off)$/i.test(text)) return column === 'disabled'
+  throw new Error(`expected yes or no for "${column}"; found "${text.slice(0, 40)}"`)
 }
 
 /** Errors of parsers say what they expect. */

@@ -14,11 +14,13 @@ import {
 import * as z from 'zod'
 import type { TargetSettings } from '../shared/access.ts'
 import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
+import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type Period } from '../shared/quota.ts'
 import { USERS, type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import type { Situation } from './problems.ts'
 import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
+import { expiredResets, planReset, type Reset, readReset, usageSince } from './resets.ts'
 import {
   addUp,
   type Compaction,
@@ -38,6 +40,7 @@ export interface AccountsView {
   readonly rows: ReadonlyMap<string, ResourceRow>
   /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
   readonly present: PresentUsage
+  readonly allowances: AllowanceQueue
 }
 
 export type AccountsContext = Context<unknown, AccountsView>
@@ -47,10 +50,15 @@ export interface Reporter { readonly node: string, readonly bytes: number }
 export interface PresentUsage {
   /** Settings in which the same users have targets as in those of the proxies. */
   readonly targets: () => TargetSettings
-  /** What a user has moved on all nodes, by day. */
+  /** What a user has moved on all nodes since the last reset, by day. */
   readonly usageOf: (user: Pick<User, 'name'>) => DailyBytes
   /** The nodes that have reported it in a period, and their bytes; the one with most first. */
   readonly reportersOf: (user: Pick<User, 'name'>, period: Period, now: number) => readonly Reporter[]
+  /** What to write so that what was moved under a name until now no longer counts. */
+  readonly reset: (name: string, now: number) => readonly RoleFact[]
+  /** The users with a quota about whom a node has reported something since the last call. */
+  readonly takeReported: () => readonly User[]
+  readonly proxies: () => number
   /** Count the reports that were held back, if their time has come. */
   readonly admitHeld: () => void
   readonly situation: () => Situation
@@ -68,6 +76,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #users = new Map<string, User>()
   readonly #rows = new Map<string, ResourceRow>()
   readonly #usage: UsageTable
+  readonly #allowances = new AllowanceQueue()
   #view: AccountsView | null = null
 
   constructor (megabits: number) { this.#usage = new UsageTable(this.#users, megabits) }
@@ -85,7 +94,12 @@ class AccountsTracker implements StateTracker<AccountsView> {
   }
 
   view (): AccountsView {
-    this.#view ??= { users: [...this.#users.values()], rows: this.#rows, present: this.#usage }
+    this.#view ??= {
+      users: [...this.#users.values()],
+      rows: this.#rows,
+      present: this.#usage,
+      allowances: this.#allowances
+    }
     return this.#view
   }
 }
@@ -107,6 +121,10 @@ class UsageTable implements PresentUsage {
   readonly #saved = new Map<string, SavedUsage>()
   /** The same by the name of the user; null when it has changed. */
   #savedByUser: ReadonlyMap<string, readonly SavedUsage[]> | null = null
+  /** By the name of the user. */
+  readonly #resets = new Map<string, Reset>()
+  /** Names of facts that have changed. */
+  readonly #reported = new Set<string>()
   readonly #proxies = new Map<string, FeedRow>()
   #targets: { readonly text: string, readonly settings: TargetSettings } | null = null
   readonly #megabits: number
@@ -126,14 +144,21 @@ class UsageTable implements PresentUsage {
       this.#limit.forget(id)
     }
     for (const row of members.put) this.#members.set(row.id, row)
-    for (const id of resources.drop) if (this.#saved.delete(id)) this.#savedByUser = null
-    for (const row of resources.put) {
-      const saved = row.kind === USAGE_KIND ? readUsage(row) : null
+    this.#applySaved(resources)
+    for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
+  }
+
+  #applySaved ({ put, drop }: StateChanges['resources']): void {
+    for (const id of drop) if (this.#saved.delete(id)) this.#savedByUser = null
+    if (drop.length > 0)
+      for (const { user, row } of this.#resets.values()) if (drop.includes(row.id)) this.#resets.delete(user)
+    for (const row of put.filter(({ kind }) => kind === USAGE_KIND)) {
+      const [saved, reset] = [readUsage(row), readReset(row)]
+      if (reset !== null) this.#resets.set(reset.user, reset)
       if (saved === null) continue
       this.#saved.set(row.id, saved)
       this.#savedByUser = null
     }
-    for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
   }
 
   #admit (row: FeedRow): void {
@@ -144,8 +169,21 @@ class UsageTable implements PresentUsage {
       Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
     const now = Date.now()
-    if (this.#limit.admits(origin, growthOf(before, row.facts, now), savedAt, now)) this.#last.set(origin, row)
+    if (!this.#limit.admits(origin, growthOf(before, row.facts, now), savedAt, now)) return
+    this.#last.set(origin, row)
+    for (const [name, fact] of Object.entries(row.facts)) if (fact !== before[name]) this.#reported.add(name)
   }
+
+  readonly takeReported = (): readonly User[] => {
+    if (this.#reported.size === 0) return []
+    const users = [...this.#users.values()].filter(
+      ({ name, quota }) => quota !== '' && this.#reported.has(usageFact(name))
+    )
+    this.#reported.clear()
+    return users
+  }
+
+  readonly proxies = (): number => this.#proxies.size
 
   readonly admitHeld = (): void => {
     for (const row of this.#heldRows()) this.#admit(row)
@@ -173,11 +211,16 @@ class UsageTable implements PresentUsage {
     return this.#targets.settings
   }
 
-  readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes => addUp(...this.#knownAbout(name))
+  readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes =>
+    usageSince(addUp(...this.#knownAbout(name)), this.#resets.get(name)?.days, Date.now())
+
+  readonly reset = (name: string, now: number): readonly RoleFact[] =>
+    planReset(name, usageByNode(...this.#knownAbout(name)), this.#resets.get(name), now)
 
   readonly reportersOf = ({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] =>
     [...usageByNode(...this.#knownAbout(name))]
-      .map(([node, { days }]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
+      .map(([node, { days }]) => [node, usageSince(days, this.#resets.get(name)?.nodes[node], now)] as const)
+      .map(([node, days]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
       .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
 
   #knownAbout (name: string): Parameters<typeof addUp> {
@@ -229,8 +272,11 @@ class UsageTable implements PresentUsage {
     }
   }
 
-  readonly compaction = (now: number): Compaction =>
-    planCompaction([...this.#saved.values()], node => !this.#members.has(node) && !this.#last.has(node), now)
+  readonly compaction = (now: number): Compaction => {
+    const isGone = (node: string): boolean => !this.#members.has(node) && !this.#last.has(node)
+    const { sums, removals } = planCompaction([...this.#saved.values()], isGone, now)
+    return { sums, removals: [...removals, ...expiredResets(this.#resets.values(), now)] }
+  }
 }
 
 /** The bytes that a report adds to an earlier one, on the days that a quota can still ask for. */

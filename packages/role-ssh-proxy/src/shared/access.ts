@@ -144,7 +144,7 @@ function refusalOf (
 }
 
 /** @returns what is wrong with the name of a user; null for nothing */
-export const problemOfName = ({ name }: User): string | null =>
+export const problemOfName = ({ name }: Pick<User, 'name'>): string | null =>
   NAME.test(name) ? null : `the name "${name}" is invalid; expected lower-case letters, digits, ".", "_" and "-"`
 
 /** Infinity for one that does not end by itself. */
@@ -171,7 +171,8 @@ export function describeUser (
   const isNew = !users.some(({ id }) => id === user.id)
   const all = isNew ? [...users, user] : users.map(one => one.id === user.id ? user : one)
   const access = decideAccess(all, settings, now).find(({ id }) => id === user.id)
-  const keys = access?.keys.map(({ fingerprint, comment }) => `${fingerprint} ${comment}`.trim()) ?? []
+  const keys = access?.keys.map(({ fingerprint, comment, from }) =>
+    `${fingerprint} ${comment}`.trim() + (from === undefined ? '' : ` (from ${from})`)) ?? []
   const { refusal = null, targets = [], problems = [] } = access ?? {}
   return {
     name: user.name, access: refusal ?? 'allowed', groups: user.groups, expires: user.expires,

@@ -36,7 +36,7 @@ export function isAdmitted (
 }
 
 /** Somebody may have written it without the commands. */
-function quotaOf (text: string): ReturnType<typeof parseQuota> | 'invalid' {
+export function quotaOf (text: string): ReturnType<typeof parseQuota> | 'invalid' {
   try {
     return parseQuota(text)
   } catch { return 'invalid' }

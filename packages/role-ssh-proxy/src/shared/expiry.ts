@@ -36,6 +36,11 @@ export function parseExpiry (text: string): string {
   return stored
 }
 
+/** People who type a day often mean its end. @returns a sentence for them, if the stored expiry is a day */
+export const expiryNotes = (stored: string): readonly string[] => stored.length === 10
+  ? [`access ends when ${stored} begins, at 00:00 UTC; to include that day, give "${stored} 24:00"`]
+  : []
+
 type Parts = readonly [year: number, month: number, day: number]
 
 function partsOf (date: string): Parts {

@@ -1,10 +1,12 @@
 /**
- * Reads public keys as people paste them: lines of a `.pub` file or of authorized_keys, without a type, in quotes, or
- * broken by a mail program. The encoding is that of RFC 4253 6.6, RFC 5656 3.1 and OpenSSH's PROTOCOL.u2f.
+ * Reads public keys as people paste them: lines of a `.pub` file or of authorized_keys, without a type, in quotes,
+ * broken by a mail program, or as RFC 4716 has them. The encoding is that of RFC 4253 6.6, RFC 5656 3.1 and OpenSSH's
+ * PROTOCOL.u2f.
  *
  * Pure.
  */
 import { createHash } from 'node:crypto'
+import { invalidOrigin } from './address-ranges.ts'
 
 export interface PublicKey {
   readonly type: string
@@ -13,6 +15,8 @@ export interface PublicKey {
   readonly comment: string
   /** As `ssh-keygen -l` shows it. */
   readonly fingerprint: string
+  /** The addresses from which it may be used, as the option `from=` has them; absent for all. */
+  readonly from?: string
 }
 
 const RSA_BITS_MIN = 2_048
@@ -41,18 +45,33 @@ const curveProblem = ([, curve, point]: readonly Buffer[], name: string, length:
 const OTHERS: ReadonlyArray<readonly [RegExp, string]> = [
   [/PRIVATE KEY-----|PuTTY-User-Key-File/,
     'this is a private key, which nobody else may see: replace it, and give the public one, from the file that ends in .pub'],
-  [/BEGIN SSH2 PUBLIC KEY/, 'this is a key in the format of RFC 4716; convert it: ssh-keygen -i -f FILE'],
+  [/BEGIN SSH2 PUBLIC KEY/, 'this key of RFC 4716 is incomplete; copy all its lines, or convert it: ssh-keygen -i -f FILE'],
   [/BEGIN (RSA )?PUBLIC KEY/, 'this is a key in PEM format; convert it: ssh-keygen -i -m PKCS8 -f FILE'],
   [/(^|\s)ssh-dss\s/, 'OpenSSH accepts no DSA keys any more; make another one: ssh-keygen -t ed25519'],
   [/-cert-v01@openssh\.com/, 'this is a certificate, expected the public key alone']
 ]
+
+const RFC_4716 = /-{4} BEGIN SSH2 PUBLIC KEY -{4}((?:(?!-{4} )[\s\S])*)-{4} END SSH2 PUBLIC KEY -{4}/g
+
+/** Write each key of RFC 4716 on one line. Empty lines replace the others, so that the numbers of lines stay. */
+export const withoutRfc4716 = (text: string): string => text.replace(RFC_4716, (block, inner: string) => {
+  const lines = inner.replace(/\\(?:\r\n?|\n)/g, '').split(/[\r\n]+/).map(line => line.trim())
+  const comment = lines.map(line => /^Comment:\s*"?(.*?)"?$/i.exec(line)?.[1]).find(found => found !== undefined) ?? ''
+  const blob = lines.filter(line => !line.includes(':')).join('').replaceAll(' ', '')
+  return `${blob} ${comment}${'\n'.repeat(block.split(/\r\n?|\n/).length - 1)}`
+})
+
+/** As it is stored. */
+export const lineOf = ({ from, type, blob, comment }: PublicKey): string =>
+  `${from === undefined ? '' : `from="${from}"`} ${type} ${blob} ${comment}`.trim()
 
 /**
  * Read all keys in a text. Empty lines and comments are skipped.
  *
  * @throws {Error} why it contains none, or which one is invalid
  */
-export function parsePublicKeys (text: string): readonly PublicKey[] {
+export function parsePublicKeys (given: string): readonly PublicKey[] {
+  const text = withoutRfc4716(given)
   const other = OTHERS.find(([form]) => form.test(text))
   if (other !== undefined) throw new Error(other[1])
   const lines = text.replace(/^\uFEFF/, '').split(/[\r\n]+/)
@@ -65,18 +84,18 @@ export function parsePublicKeys (text: string): readonly PublicKey[] {
 }
 
 function takeKey (lines: string[]): PublicKey {
-  const line = lines.shift() ?? ''
+  const { line, ...options } = takeOptions(lines.shift() ?? '')
   const words = line.split(/\s+/)
   if (words.length === 1 && Object.hasOwn(TYPES, line) && lines[0] !== undefined) {
     lines[0] = `${line} ${lines[0]}`
-    return takeKey(lines)
+    return { ...takeKey(lines), ...options }
   }
   const at = words.findIndex(word => word.startsWith('AAAA'))
   const shown = line.length > 40 ? `${line.slice(0, 40)}...` : line
   if (at === -1) throw new Error(`"${shown}" is no public key; expected a line such as "ssh-ed25519 AAAA... name"`)
   const [type, ...more] = words.splice(0, at)
   if (more.length > 0 || (type !== undefined && !Object.hasOwn(TYPES, type)))
-    throw new Error(`"${shown}" begins with options, expected the key alone: targets are set for groups of users`)
+    throw new Error(`"${shown}" begins with options other than from=; targets are set for groups of users`)
   const bytes = takeBlob(words, lines)
   const fields = fieldsOf(bytes)
   const found = fields[0]?.toString('latin1') ?? ''
@@ -84,7 +103,26 @@ function takeKey (lines: string[]): PublicKey {
   const problem = TYPES[found]?.[1](fields) ?? null
   if (problem !== null) throw new Error(`the key ${shown} cannot be used: ${problem}`)
   const comment = words.join(' ').replace(/[^\x20-\x7e]/g, '?').slice(0, COMMENT_MAX)
-  return { type: found, blob: bytes.toString('base64'), comment, fingerprint: fingerprintOf(bytes) }
+  return { type: found, blob: bytes.toString('base64'), comment, fingerprint: fingerprintOf(bytes), ...options }
+}
+
+/** `from=`, and options that forbid what a proxy never permits. Dropping any other would give the key more rights. */
+const OPTION = /^(?:from="([^"]*)"|no-(?:pty|agent-forwarding|x11-forwarding|user-rc))(?:,|\s+)/i
+
+function takeOptions (whole: string): { readonly line: string, readonly from?: string } {
+  let line = whole
+  const origins: string[] = []
+  for (let found = OPTION.exec(line); found !== null; found = OPTION.exec(line)) {
+    if (found[1] !== undefined) origins.push(found[1].replace(/\s+/g, ''))
+    line = line.slice(found[0].length)
+  }
+  const [from] = origins
+  if (from === undefined) return { line }
+  if (origins.length > 1) throw new Error('the key has from= twice; expected one list, with commas')
+  const invalid = invalidOrigin(from)
+  if (invalid === undefined) return { line, from }
+  throw new Error(`from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as ` +
+    '192.0.2.0/24, or 192.0.2.*, since proxies do not look up the names of clients')
 }
 
 /** Take words from the line, and from the following ones, until the key is complete. */

@@ -63,6 +63,8 @@ export class Accounting {
   #savedMs = -Infinity
   /** Sessions whose damaged files are reported. */
   readonly #damaged = new Set<string>()
+  /** Sessions that had ended when they were counted last. */
+  #complete: ReadonlySet<string> = new Set()
 
   /** Count what all sessions have moved until now. */
   async count (users: ReadonlySet<string>, now: number, log: Context<unknown>['log']): Promise<Ledger> {
@@ -73,8 +75,24 @@ export class Accounting {
     const ended = ids.filter(id => !connections.has(id))
     const measured = await this.#measure(ids, connections, log)
     this.#ledger = forgetUsers(countUsage(this.#ledger, measured, now), users)
+    this.#complete = new Set(ended)
     if (performance.now() - this.#savedMs >= SAVE_MS) await this.#save(this.#ledger, ended)
     return this.#ledger
+  }
+
+  /** What some users have moved since the last count, by name. It is cheap enough for several times a second. */
+  async uncounted (isWanted: (user: string) => boolean, log: Context<unknown>['log']): Promise<Map<string, number>> {
+    const moved = new Map<string, number>()
+    if (this.#ledger === null) return moved
+    const { counted } = this.#ledger
+    const ids = await readdir(DIRECTORY).catch(() => [])
+    const open = readState()?.connections ?? []
+    const others = new Set(open.filter(({ user }) => !isWanted(user)).map(({ id }) => id))
+    const connections = new Map(open.filter(({ id }) => !others.has(id)).map(one => [one.id, one]))
+    const measured = await this.#measure(ids.filter(id => !this.#complete.has(id) && !others.has(id)), connections, log)
+    for (const { id, user, bytes } of measured)
+      if (isWanted(user)) moved.set(user, (moved.get(user) ?? 0) + Math.max(0, bytes - (counted[id] ?? 0)))
+    return moved
   }
 
   async #save (ledger: Ledger, ended: readonly string[]): Promise<void> {
@@ -96,14 +114,19 @@ export class Accounting {
     const sockets = await measureSockets(ports)
     const measured: Measurement[] = []
     for (const id of ids) {
+      const connection = connections.get(id)
+      const open =
+        connection === undefined ? undefined : sockets.get(connectionName(connection.local, connection.remote))
+      if (open !== undefined && connection !== undefined && connection.user !== '') {
+        measured.push({ id, user: connection.user, bytes: open })
+        continue
+      }
       const { user, bytes, isDamaged } = readRecord(await readFile(sessionFile(id), 'utf8'))
       if (isDamaged && !this.#damaged.has(id)) {
         this.#damaged.add(id)
         log('warn', `${sessionFile(id)} is damaged, so bytes of ${user ?? 'a user'} may be missing`)
       }
-      const connection = connections.get(id)
-      const open = connection === undefined ? 0 : sockets.get(connectionName(connection.local, connection.remote)) ?? 0
-      if (user !== undefined) measured.push({ id, user, bytes: bytes ?? open })
+      if (user !== undefined) measured.push({ id, user, bytes: bytes ?? open ?? 0 })
     }
     return measured
   }

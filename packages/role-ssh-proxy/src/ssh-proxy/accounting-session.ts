@@ -16,15 +16,21 @@ export const SS = '/usr/bin/ss'
 const REPORT = `my ($sent, $received) = unpack 'x120 Q2', getsockopt STDIN, 6, 11;
 print '{"bytes":', $sent + $received, "}\\n"`
 
-/** $1 is sshd, $2 its configuration, $3 the file for the report. The shell outlives the signal that ends sshd. */
+/** $1 is the file for the report, $2 its program, the rest the command. The shell outlives the signal that ends it. */
 const SCRIPT = `trap : TERM
-"$1" -i -e -f "$2"
+file=$1 report=$2
+shift 2
+"$@"
 trap '' TERM
-exec ${PERL} -e "$4" >> "$3"`
+exec ${PERL} -e "$report" >> "$file"`
 
-/** Arguments of a shell that runs sshd for the socket on stdin, and then appends its bytes to a file. */
-export const sessionArguments = (sshd: string, config: string, file: string): string[] =>
-  ['-c', SCRIPT, 'ssh-session', resolve(sshd), resolve(config), resolve(file), REPORT]
+/**
+ * Arguments of a shell that runs sshd for the socket on stdin, and then appends its bytes to a file.
+ *
+ * @param prefix - the command that starts sshd, if any
+ */
+export const sessionArguments = (prefix: readonly string[], sshd: string, config: string, file: string): string[] =>
+  ['-c', SCRIPT, 'ssh-session', resolve(file), REPORT, ...prefix, resolve(sshd), '-i', '-e', '-f', resolve(config)]
 
 /** One end of a connection, in the same form whether Node or `ss` tells it. */
 export const endpointOf = (address: string, port: number | string): string =>

@@ -2,14 +2,12 @@
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
 import { GROUP } from '../shared/access.ts'
+import { DEFAULT_LIMITS, PENDING_MAX } from './gate/limits.ts'
+import { isTarget } from './gate/targets.ts'
 
-/** As `PermitOpen` of sshd_config(5) takes it. Names are compared as the client writes them. */
-const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):(\*|\d{1,5})$/
-const target = z.string().refine(text => {
-  const [, , port] = TARGET.exec(text) ?? []
-  return port === '*' || (Number(port) >= 1 && Number(port) <= 65_535)
-}, {
-  error: ({ input }) => `"${String(input)}" is no target; expected HOST:PORT, such as db.internal:5432 or [fd00::5]:*`
+const target = z.string().refine(isTarget, {
+  error: ({ input }) =>
+    `"${String(input)}" is no target; expected HOST:PORT, such as db.internal:5432, [fd00::5]:* or 10.0.0.0/8:22`
 })
 const targets = z.array(target).max(256).default([])
 
@@ -20,6 +18,8 @@ const address = z.string().refine(
 )
 /** Sessions of a node without a number of its own. */
 const CAPACITY = 50
+/** Enough to touch a security key, or to confirm a host key. */
+export const LOGIN_SECONDS = 15
 const connections = z.int().min(1).max(100_000)
 const megabits = z.number().min(0.001).max(1_000_000)
 
@@ -28,7 +28,8 @@ export const config = z.strictObject({
   address: z.union([address, z.record(z.string(), address)]).optional()
     .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
       'of a node. With `node`, it is the first one that the node advertises.'),
-  targets: targets.describe('`HOST:PORT` that every user may connect to. `*` stands for any host or port.'),
+  targets: targets.describe('`HOST:PORT` that every user may connect to. The host may be a range such as ' +
+    '`10.0.0.0/8`. `*` stands for any public address, or any port.'),
   groups: z.record(z.string().regex(GROUP, 'expected a name such as dba'), targets).default({})
     .describe('Where the users of a group may connect to as well.'),
   admitUnconfirmed: z.boolean().default(false)
@@ -53,10 +54,24 @@ export const config = z.strictObject({
   room: connections.default(10).describe('New clients that the nodes in DNS must have room for.'),
   connectionsMax: connections.default(1_000)
     .describe('Most connections of a node; further ones are closed at once.'),
+  // These have no defaults here, because nodes of release 0.1.1 refuse settings that they do not know.
+  sessionsPerUser: connections.optional()
+    .describe(`Most sessions of one user on a node; by default ${DEFAULT_LIMITS.sessionsPerUser}.`),
+  sessionsPerSource: connections.optional()
+    .describe('Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default ' +
+      `${DEFAULT_LIMITS.sessionsPerSource}.`),
+  pendingPerSource: z.int().min(1).max(PENDING_MAX).optional()
+    .describe(`Most connections of such a source that have not logged in yet; by default ${DEFAULT_LIMITS.pendingPerSource}.`),
+  loginSeconds: z.int().min(1).max(600).optional()
+    .describe(`Time that a client has to log in; by default ${LOGIN_SECONDS}.`),
   service: z.string().regex(NAMES.label.pattern, 'expected a name such as ssh-proxy').default('ssh-proxy')
     .describe('Name of the service in DNS.')
 })
 export type Config = z.output<typeof config>
+
+/** The targets of all users. */
+export const allTargets = ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] =>
+  [...new Set([...targets, ...Object.values(groups).flat()])]
 
 /** Groups that a node publishes; with more of them, all users count as having targets. */
 const GROUPS_PUBLISHED_MAX = 100

@@ -7,6 +7,7 @@ import { CONNECTIONS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/con
 import { defineRole, SERVICES } from '@hivemind/role'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
+import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS, userOf } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { SESSIONS } from './candidates.ts'
@@ -29,7 +30,10 @@ export const role = defineRole({
   degraded: 'continue',
   watches: { members: true, resources: [USER.name, MACHINE.name, POOL.name], feeds: [USERS, SESSIONS] },
   publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
-  receives: { [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) } },
+  receives: {
+    [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) },
+    [ALLOWANCES]: (value, from, context) => { proxy.allow(value, from, context) }
+  },
   secrets: [HOST_KEY_SECRET],
   config,
   checkConfig,
@@ -49,7 +53,7 @@ export const role = defineRole({
   every: {
     sessions: { ms: 1_000, run: async context => await proxy.publishSessions(context) },
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
-    usage: { ms: 5_000, run: async context => await proxy.publishUsage(context) }
+    usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },
   problems: context => proxy.problems(context),
   metrics: () => proxy.metrics(),

@@ -1,4 +1,5 @@
 /** Why users cannot log in at this node. Pure. */
+import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 
 export interface Situation {
@@ -7,17 +8,42 @@ export interface Situation {
   readonly isWaiting: boolean
   /** Why it has not applied the latest users; empty if it has. */
   readonly failure: string
+  /** Why the secret with the host key is not used; empty if it is, or if there is none. */
+  readonly hostKey: string
+  /** Why targets with a pattern cannot be checked; empty if they can, or if there are none. */
+  readonly guard: string
   /** Whether no proxy of the cluster has room for a new client. */
   readonly areAllFull: boolean
 }
 
-export function proxyProblems ({ node, isWaiting, failure, areAllFull }: Situation): readonly Problem[] {
+export function proxyProblems ({
+  node,
+  isWaiting,
+  failure,
+  hostKey,
+  guard,
+  areAllFull
+}: Situation): readonly Problem[] {
   const problems: Problem[] = []
   if (isWaiting || failure !== '') {
     problems.push({
       type: 'users-not-applied', object: `node/${node}`, severity: 'critical',
       cause: `the proxy on ${node} does not have the present users: ${failure || 'it waits for a quorum to confirm them'}`,
       remedy: `See hivemind role logs ssh-proxy --on ${node}`
+    })
+  }
+  if (hostKey !== '') {
+    problems.push({
+      type: 'host-key-unusable', object: `node/${node}`, severity: 'warning',
+      cause: `the proxy on ${node} keeps its host key, and does not use the secret ${HOST_KEY_SECRET}: ${hostKey}`,
+      remedy: `Set a private key without a passphrase: hivemind secret set ${HOST_KEY_SECRET} --file FILE --roles ssh-proxy`
+    })
+  }
+  if (guard !== '') {
+    problems.push({
+      type: 'targets-unchecked', object: `node/${node}`, severity: 'critical',
+      cause: `the proxy on ${node} refuses users who have a target with * or a range as its host: ${guard}`,
+      remedy: 'Name the hosts. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
     })
   }
   if (areAllFull) {

@@ -1,30 +1,24 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
 
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { userInfo } from 'node:os'
-import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Context, Metric, Problem, Self } from '@hivemind/role'
-import { readIfAny, replaceFileSync, run } from '@hivemind/system'
+import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, type Config, groupsWithTargets } from './config.ts'
-import { GREP, SSH_KEYGEN, SSHD } from './config-check.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
-import { digestOf, endSession, FILES, readState } from './sessions.ts'
-import { authorizedKeys, linesOf, linesOfPresentKeys, sshdConfigText } from './sshd-files.ts'
+import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
+import { authorizedKeys, linesOf, linesOfPresentKeys, refusedKeys } from './sshd/files.ts'
+import { SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
-import { loginFor, prepareAccounts, removeAccounts } from './system-accounts/login.ts'
+import { prepareAccounts, removeAccounts } from './system-accounts/login.ts'
+import { removePamService } from './system-accounts/pam.ts'
 import type { View } from './view.ts'
 
-
-/** A directory that sshd needs when it runs as root, and that Debian's unit creates. */
-const RUNTIME_DIRECTORY = '/run/sshd'
 const APPLY_MS = 5_000
 const POLL_MS = 10
 /** When accounts that could not be created are tried again. */
@@ -63,11 +57,11 @@ export class SshProxy {
   /** Whether a quorum has confirmed the users since this process started. */
   #isConfirmed = false
   #facts: SyncFacts = { index: 0, digest: '', users: 0, allowed: 0, problem: '' }
-  #testedFiles = ''
   /** As it was written last. */
   #written: KeysFile = { text: '', lines: [] }
   #joined: KeysFile = { text: '', lines: [] }
   #isServing = false
+  readonly #sshd = new SshdSetup()
   readonly #statistics = new Statistics()
   readonly #withdrawals = new Withdrawals()
 
@@ -91,11 +85,13 @@ export class SshProxy {
     const digest = digestOfAccess(access)
     try {
       const lines = authorizedKeys(access)
+      await replaceOldListener(context)
       await this.#withdraw(lines, context)
       const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
       if (accounts.problem !== '') context.again(now + ACCOUNTS_RETRY_MS)
       const { names } = accounts
-      await this.#apply(names === null ? lines : authorizedKeys(access.filter(({ name }) => names.has(name))), context)
+      const served = names === null ? access : access.filter(({ name }) => names.has(name))
+      await this.#apply(names === null ? lines : authorizedKeys(served), refusedKeys(served), context)
       const allowed = access.filter(({ refusal }) => refusal === null).length
       if (digest !== this.#facts.digest || this.#facts.problem !== accounts.problem)
         this.#facts = { index: context.index, digest, users: users.length, allowed, problem: accounts.problem }
@@ -121,6 +117,11 @@ export class SshProxy {
     again(Date.now()) // So that they cannot come back.
   }
 
+  /** Another proxy could send this too, to delay reports. */
+  allow (value: unknown, from: Self, { view }: ProxyContext): void {
+    if (view.isVoter(from.id)) this.#statistics.allowances.receive(value, view.rows)
+  }
+
   /** Publish how full the node is, once it serves its users. */
   async publishSessions (context: ProxyContext): Promise<void> {
     const { allowed, users } = this.#facts
@@ -135,7 +136,7 @@ export class SshProxy {
     const { load } = this.#statistics
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
-      areAllFull: load !== null && view.candidates(load).length === 0
+      ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0
     })
   }
 
@@ -143,7 +144,9 @@ export class SshProxy {
 
   /** The host key stays, so that clients see no warning when the role is enabled again. */
   async cleanUp (): Promise<void> {
-    for (const file of [FILES.authorizedKeys, FILES.settings, FILES.sshdConfig]) await rm(file, { force: true })
+    for (const file of [FILES.authorizedKeys, FILES.refusedKeys, FILES.settings, FILES.sshdConfig, FILES.socket])
+      await rm(file, { force: true })
+    await removePamService(FILES.sharedSshd)
     await removeAccounts()
   }
 
@@ -159,14 +162,15 @@ export class SshProxy {
     await this.#applyFiles(left, settings, context)
   }
 
-  async #apply (lines: readonly string[], context: ProxyContext): Promise<void> {
+  async #apply (lines: readonly string[], refused: string, context: ProxyContext): Promise<void> {
     const { config, self, view } = context
     const address = addressOf(config, self.name, view.address ?? null)
     if (address === null)
       throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
-    await this.#writeSshdFiles(context)
-    const { port, connectionsMax } = config
-    await this.#applyFiles(lines, JSON.stringify({ port, address, connectionsMax }), context)
+    const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser } = config
+    const settings: ListenerSettings = { port, address, connectionsMax, ...await this.#sshd.write(refused, context) }
+    const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
+    await this.#applyFiles(lines, text, context)
     const problem = readState()?.problem ?? ''
     if (problem !== '') throw new Error(problem)
   }
@@ -195,42 +199,15 @@ export class SshProxy {
       await delay(POLL_MS, undefined, { signal: context.signal })
     }
   }
-
-  async #writeSshdFiles (context: ProxyContext): Promise<void> {
-    const { config, self, view } = context
-    if (userInfo().uid === 0) mkdirSync(RUNTIME_DIRECTORY, { recursive: true, mode: 0o755 })
-    await writeHostKey(context)
-    if (!existsSync(FILES.sshd)) symlinkSync(SSHD, FILES.sshd)
-    if (view.isDraining) replaceFileSync(FILES.notice, noticeText(self.name), { durable: false })
-    const paths = {
-      hostKey: resolve(FILES.hostKey), authorizedKeys: resolve(FILES.authorizedKeys), grep: GREP,
-      notice: view.isDraining ? resolve(FILES.notice) : null
-    }
-    const text = sshdConfigText(config, paths, await loginFor(config), userInfo().username)
-    const files = `${text}${readIfAny(FILES.hostKey)}`
-    if (files === this.#testedFiles) return
-    const next = `${FILES.sshdConfig}.next`
-    replaceFileSync(next, text, { durable: false })
-    await run(SSHD, ['-t', '-f', resolve(next)])
-    replaceFileSync(FILES.sshdConfig, text)
-    await rm(next)
-    this.#testedFiles = files
-  }
 }
 
-/** sshd shows it to clients before they log in. It cannot send a text to those that have. */
-const noticeText = (node: string): string =>
-  `${node} will be switched off. Sessions go on until then; connect again to get another proxy.\n`
-
-/** All nodes have the same host key if there is a secret with one; otherwise each node makes its own. */
-async function writeHostKey ({ secret }: ProxyContext): Promise<void> {
-  const present = readIfAny(FILES.hostKey)
-  try {
-    const shared = `${(await secret(HOST_KEY_SECRET)).trim()}\n`
-    if (shared !== present) replaceFileSync(FILES.hostKey, shared)
-  } catch (error) {
-    if (present !== null) return
-    if ((error as { readonly code?: string }).code !== 'HIVE_SECRET_UNKNOWN') throw error
-    await run(SSH_KEYGEN, ['-q', '-t', 'ed25519', '-N', '', '-C', 'ssh-proxy', '-f', FILES.hostKey])
-  }
+/** A listener that is asked to stop ends its sessions. One that is killed leaves them to the next. */
+async function replaceOldListener ({ process, signal }: ProxyContext): Promise<void> {
+  const state = readState()
+  if (state === null || state.version === LISTENER_VERSION) return
+  const program = process(PROGRAM)
+  if ((await program.status()).pid !== state.pid) return
+  await program.signal('SIGKILL')
+  while ((await program.status()).pid === state.pid) await delay(POLL_MS, undefined, { signal })
+  await program.start()
 }

@@ -1,6 +1,8 @@
 /** Connections of this node, which the listener saves in a file and the role reads. */
 import { createHash } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
 import { readIfAny, sendSignal, statOf } from '@hivemind/system'
+import type { Limits } from './gate/limits.ts'
 
 export interface Connection {
   /** Unique, also over restarts. */
@@ -22,9 +24,14 @@ export interface Connection {
   readonly line: string
 }
 
+/** A listener outlives an update. Raise this when the role must replace those of earlier releases. */
+export const LISTENER_VERSION = 2
+
 export interface ListenerState {
   /** Of the listener. */
   readonly pid: number
+  /** Absent in release 0.1.1. */
+  readonly version?: number
   /** Digest of the files that it has applied. */
   readonly applied: string
   /** Why it does not listen as the settings say; empty when it does. */
@@ -34,7 +41,8 @@ export interface ListenerState {
 
 export const FILES = {
   authorizedKeys: 'authorized_keys', hostKey: 'host_key', settings: 'listener.json', sshdConfig: 'sshd_config',
-  state: 'connections.json', sshd: 'hm-sshd', notice: 'notice'
+  state: 'connections.json', sshd: 'hm-sshd', sharedSshd: 'hm-sshd-shared', notice: 'notice',
+  refusedKeys: 'refused_keys', socket: 'listener.sock', log: 'logins.log'
 } as const
 
 /** Identifies what the listener has read. */
@@ -42,10 +50,19 @@ export const digestOf = (authorizedKeys: string, settings: string): string =>
   createHash('sha256').update(`${authorizedKeys}\0${settings}`).digest('hex')
 
 /** Where and how much the listener accepts. */
-export interface ListenerSettings {
+export interface ListenerSettings extends Partial<Limits> {
   readonly port: number
   readonly address?: string | undefined
   readonly connectionsMax: number
+  /** The link by which sshd is started. Its name is that of the PAM service. */
+  readonly sshd?: string
+  /** False on a machine where no guard works. */
+  readonly canGuard?: boolean
+}
+
+/** sshd needs it when it runs as root. systemd removes it whenever the machine's own sshd stops. */
+export function makeRuntimeDirectory (): void {
+  if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
 }
 
 /** @returns null before the first listener has started */

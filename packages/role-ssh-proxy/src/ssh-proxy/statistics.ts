@@ -2,6 +2,7 @@
 import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
+import { Allowances } from '../shared/allowances.ts'
 import { Accounting } from './accounting-files.ts'
 import { chooseCandidates, type Load, SESSIONS } from './candidates.ts'
 import { addressOf, bandwidthOf, type Config, capacityOf, isAccepting } from './config.ts'
@@ -16,10 +17,18 @@ const BANDWIDTH_MS = 30_000
 /** A node whose bandwidth was used up takes new clients again when it is so many percent below the limit. */
 const BANDWIDTH_HYSTERESIS = 20
 
+/** How often usage is published while nobody is near the end of a quota. */
+const USAGE_MS = 5_000
+
 type ProxyContext = Context<Config, View>
 
+/** Only logins are load: anybody can open connections, and would have the role `fleet` order machines. */
+const countSessions = (): number | undefined => readState()?.connections.filter(({ user }) => user !== '').length
+
 export class Statistics {
+  readonly allowances = new Allowances()
   readonly #accounting = new Accounting()
+  #countedMs = -Infinity
   #hasRoom = true
   #hasBandwidth = true
   #published = ''
@@ -39,7 +48,7 @@ export class Statistics {
   /** Publish how full the node is. A full one gets new clients from DNS only while all are full. */
   async publishSessions (context: ProxyContext, users: string): Promise<void> {
     const { config, self, publish, report, serve, view } = context
-    const used = readState()?.connections.filter(({ user }) => user !== '').length
+    const used = countSessions()
     if (used === undefined) return
     const capacity = capacityOf(config, self.name, view.poolCapacity)
     const megabits = this.#megabits()
@@ -65,7 +74,7 @@ export class Statistics {
 
   /** Report how many sessions there are, also when that has not changed. */
   reportConnections ({ config, self, publish, view }: ProxyContext): void {
-    const active = readState()?.connections.length
+    const active = countSessions()
     if (active === undefined) return
     publishFacts({ publish }, CONNECTIONS, {
       active,
@@ -75,7 +84,10 @@ export class Statistics {
   }
 
   /** Count what the users have moved, and publish it for quotas. */
-  async publishUsage ({ view, publish, log }: ProxyContext): Promise<void> {
+  async publishUsage (context: ProxyContext): Promise<void> {
+    if (performance.now() - this.#countedMs < USAGE_MS && !await this.#isAllowanceUsed(context)) return
+    this.#countedMs = performance.now()
+    const { view, publish, log } = context
     const now = Date.now()
     const ledger = await this.#accounting.count(new Set(view.users.map(({ name }) => name)), now, log)
     this.#addTotal(totalOf(ledger.users))
@@ -84,6 +96,13 @@ export class Statistics {
     if (text === this.#publishedUsage) return
     publish(USAGE, facts)
     this.#publishedUsage = text
+  }
+
+  async #isAllowanceUsed ({ view: { users, rows }, log }: ProxyContext): Promise<boolean> {
+    const limited = new Map(users.filter(({ quota }) => quota !== '').map(({ name, id }) => [name, id]))
+    if (limited.size === 0) return false
+    const moved = await this.#accounting.uncounted(name => limited.has(name), log)
+    return [...moved].some(([name, bytes]) => bytes > this.allowances.bytesOf(rows.get(limited.get(name) ?? '')))
   }
 
   #addTotal (bytes: number): void {

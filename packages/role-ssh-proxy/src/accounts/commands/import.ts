@@ -5,25 +5,28 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { USER } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
+import { resetUsage } from '../enforcement.ts'
 import { type ImportStep, planImport } from '../import-plan.ts'
 import { type FileProblem, readUserFile } from '../user-file.ts'
 import type { AccountsView } from '../view.ts'
 
-/** Refused lines that the answer lists. */
-const REFUSED_MAX = 1_000
+/** Refused lines that the answer lists, and notes. */
+const LISTED_MAX = 1_000
 
 export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
-  file: z.string().max(4_000_000).describe('A table (CSV) or authorized_keys; - for stdin.'),
+  file: z.string().max(4 * 1_048_576).describe('A table (CSV) or authorized_keys; - for stdin.'),
   'name': z.string().max(63).optional().describe('User of all keys in authorized_keys; by default their comments tell it.'),
+  ignore: z.array(z.string().max(200)).max(64).default([]).describe('Headings of unknown columns to skip.'),
   'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
-}), async ({ file, name, 'dry-run': isTrial }, context) => {
+}), async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
   const dryRun = isTrial || context.dryRun
   const { users, rows } = context.view
-  const read = readUserFile(file, name)
+  const read = readUserFile(file, name, ignore)
   await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
   const plan = planImport(read, users)
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
+  if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)
   const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
   const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
   if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
@@ -32,9 +35,11 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
     if (error !== undefined) refused.push({ line, name, problem: error.message })
     else count[user === null ? 'created' : 'changed']++
   }
+  const more = plan.notes.length - LISTED_MAX
   return {
     ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
-    problems: refused.sort((one, other) => one.line - other.line).slice(0, REFUSED_MAX)
+    problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
+    notes: [...plan.notes.slice(0, LISTED_MAX), ...more > 0 ? [`and ${more} more`] : []]
   }
 }, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
 
@@ -54,11 +59,12 @@ function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows'])
 
 export const importCommand: CommandInput = {
   about: 'Import users from a table (CSV) or from authorized_keys.',
-  details: 'A table has the columns name, key, groups, expires, quota and enabled, in any order; only the name is ' +
+  details: 'A table has the columns name, key, groups, expires, quota, and enabled or disabled; only the name is ' +
     'required. What the file does not have, and empty cells, change nothing: write "none" to clear a field. Users that ' +
     'are not in the file stay, and a repeated import changes nothing. A table replaces the keys of its users, and ' +
     'authorized_keys add to them. Lines that cannot be used are listed, and the others imported.',
   arguments: ['file'], files: ['file'], columns: ['created', 'changed', 'unchanged', 'refused'], problems: 'problems',
+  notes: 'notes',
   examples: [
     'hivemind user import users.csv --dry-run', 'hivemind user import ~/.ssh/authorized_keys',
     'hivemind user import deploy.keys --name deploy'

@@ -3,11 +3,12 @@ import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
-import { parseExpiry } from '../../shared/expiry.ts'
+import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
 import { parseQuota, quotaText } from '../../shared/quota.ts'
 import { NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
+import { resetUsage } from '../enforcement.ts'
 import { changeOf } from '../import-plan.ts'
 import { expected, linesOf } from '../user-file.ts'
 import type { AccountsContext, AccountsView } from '../view.ts'
@@ -16,7 +17,9 @@ import { usageAsk, usageCommand } from './usage.ts'
 
 const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub file; several on lines of their own.')
 const groups = z.array(z.string().max(63)).max(64)
-const expires = z.string().max(40).describe('Date or time at which access ends, such as 2030-01-31.')
+const expires = z.string().max(40).describe(
+  'When access ends: at the beginning of a day such as 2030-01-31, or a time such as "2030-01-31 24:00". In UTC.'
+)
 
 async function findUser (name: string, { resources }: AccountsContext) {
   const row = await resources.find(USER.name, name)
@@ -82,14 +85,16 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       const { users } = context.view
       const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
       if (problem !== null) throw new Error(problem)
-      return answerFor(userOf(await context.resources.create(USER.name, name, { definition })), context)
+      if (await context.resources.find(USER.name, name) === null) await resetUsage([name], context)
+      const row = await context.resources.create(USER.name, name, { definition })
+      return { ...answerFor(userOf(row), context), notes: expiryNotes(definition.expires) }
     },
     WRITE
   ),
   'user-enable': defineAsk(
     z.strictObject({ name, expires: expires.optional() }),
-    async ({ name, expires }, context) =>
-      await change(name, context, user => {
+    async ({ name, expires }, context) => {
+      const answer = await change(name, context, user => {
         if (expires === undefined && user.enabled && isSuspended(user, Date.now()))
           throw new Error(
             `${name} is enabled, but suspended: ${user.suspended}; ` +
@@ -97,7 +102,21 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
           )
         const limit = expires === undefined ? {} : { expires: expected(() => parseExpiry(expires)) }
         return changeOf({ enabled: true, ...limit }, user)
-      }),
+      })
+      return { ...answer, notes: expires === undefined ? [] : expiryNotes(answer.expires) }
+    },
+    WRITE
+  ),
+  'user-reset': defineAsk(
+    z.strictObject({ name }),
+    async ({ name }, context) => {
+      await findUser(name, context)
+      await resetUsage([name], context)
+      // Only the suspension of a quota has an end.
+      return await change(name, context, user =>
+        user.suspendedUntil === '' ? {} : { suspended: '', suspendedUntil: '' }
+      )
+    },
     WRITE
   ),
   'user-quota': defineAsk(
@@ -128,7 +147,10 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
         const left = remove === undefined ? keys : keys.filter(line => !fingerprintsOf(line).includes(remove))
         if (remove !== undefined && left.length === keys.length) throw notFound(`${name} has no key ${remove}`)
         const added = key === undefined ? [] : linesOf(key)
-        return { keys: [...new Set([...left, ...added])] }
+        // A key that is given again replaces its line, which may have another from=.
+        const again = new Set(added.flatMap(fingerprintsOf))
+        const kept = left.filter(line => added.includes(line) || !isAmong(fingerprintsOf(line), again))
+        return { keys: [...new Set([...kept, ...added])] }
       }),
     WRITE
   ),
@@ -155,17 +177,20 @@ function fingerprintsOf (line: string): readonly string[] {
   } catch { return [] }
 }
 
+const isAmong = (fingerprints: readonly string[], all: ReadonlySet<string>): boolean =>
+  fingerprints.length > 0 && fingerprints.every(one => all.has(one))
+
 const KEY = '"$(cat ada.pub)"'
 
 export const userCommands: Readonly<Record<string, CommandInput>> = {
   'user add': {
-    about: 'Add a user of the ssh proxies.', arguments: ['name', 'key'], columns: USER_COLUMNS,
+    about: 'Add a user of the ssh proxies.', arguments: ['name', 'key'], columns: USER_COLUMNS, notes: 'notes',
     examples: [`hivemind user add ada ${KEY}`, `hivemind user add ada ${KEY} --groups dba --expires 2030-01-31`]
   },
   'user import': importCommand,
   'user usage': usageCommand,
   'user enable': {
-    about: 'Enable a user again.', arguments: ['name'], columns: USER_COLUMNS,
+    about: 'Enable a user again.', arguments: ['name'], columns: USER_COLUMNS, notes: 'notes',
     examples: ['hivemind user enable ada', 'hivemind user enable ada --expires 2031-01-31']
   },
   'user disable': {
@@ -183,6 +208,10 @@ export const userCommands: Readonly<Record<string, CommandInput>> = {
   'user quota': {
     about: 'Limit what a user may move in a day, week or month.', arguments: ['name', 'quota'], columns: USER_COLUMNS,
     examples: ['hivemind user quota ada 50GB/month', 'hivemind user quota ada none']
+  },
+  'user reset': {
+    about: 'Set the usage of a user to zero, so that the whole quota is left.', arguments: ['name'],
+    columns: USER_COLUMNS, examples: ['hivemind user reset ada']
   },
   'user remove': {
     about: 'Remove a user, and end the sessions.', arguments: ['name'], columns: ['name', 'access'],

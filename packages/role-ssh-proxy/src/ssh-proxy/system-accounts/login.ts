@@ -3,8 +3,9 @@
 import { run } from '@hivemind/system'
 import type { Config } from '../config.ts'
 import { loginOf, SSHD } from '../config-check.ts'
-import type { Login } from '../sshd-files.ts'
-import { PAM_SERVICE, removePamService, writePamService } from './pam.ts'
+import { FILES } from '../sessions.ts'
+import type { Login } from '../sshd/files.ts'
+import { explainsRefusals, removePamService, writePamService } from './pam.ts'
 import { type SyncedAccounts, syncAccounts } from './passwd-sync.ts'
 
 /** Who may log in; `names` is null for everybody. */
@@ -24,17 +25,37 @@ export async function prepareAccounts (
   } catch (error) { return { names: synced?.names ?? null, problem: (error as Error).message } }
 }
 
-/** Leave no account and no file of the role in the system's directories. */
+/** Remove the accounts of users, and their PAM service. */
 export async function removeAccounts (): Promise<void> {
   const { problem } = await syncAccounts([])
   if (problem !== '') throw new Error(`cannot remove the accounts of users: ${problem}`)
   await removePamService()
 }
 
-export async function loginFor (config: Pick<Config, 'accounts' | 'login'>): Promise<Login> {
-  if (config.accounts === 'shared') return { accounts: 'shared', login: loginOf(config) }
+export class Logins {
+  #hasPamSetting: boolean | null = null
+
+  /** A shared account needs PAM only to explain refusals, and does without where the role cannot write its rules. */
+  async prepare (config: Pick<Config, 'accounts' | 'login'>): Promise<Login> {
+    const account = config.accounts === 'shared' ? loginOf(config) : null
+    if (account !== null && !writeSharedService()) return { account, pam: null, explains: false }
+    const service = account === null ? FILES.sshd : FILES.sharedSshd
+    this.#hasPamSetting ??= await hasPamSetting()
+    return { account, pam: { service, hasSetting: this.#hasPamSetting }, explains: explainsRefusals(service) }
+  }
+}
+
+function writeSharedService (): boolean {
+  if (process.getuid?.() !== 0) return false
+  try {
+    writePamService(FILES.sharedSshd)
+    return true
+  } catch { return false }
+}
+
+async function hasPamSetting (): Promise<boolean> {
   // Earlier releases print their version with an error, because they do not know the option.
   const output = await run(SSHD, ['-V']).catch((error: { readonly stderr: string }) => error)
   const [, major = 0, minor = 0] = /OpenSSH_(\d+)\.(\d+)/.exec(output.stderr) ?? []
-  return { accounts: 'system', pamService: PAM_SERVICE, hasServiceSetting: Number(major) * 100 + Number(minor) >= 908 }
+  return Number(major) * 100 + Number(minor) >= 908
 }

@@ -1,38 +1,63 @@
 /**
- * The PAM service of the role's own sshd, so that the rules of the machine's sshd stay as they are and do not apply.
+ * The PAM services of the role's own sshd, so that the rules of the machine's sshd stay as they are and do not apply.
  *
  * Users log in with a key and only forward connections, so no password is asked for and no session is set up.
  */
 import { rm } from 'node:fs/promises'
-import { basename } from 'node:path'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
+import { PERL } from '../accounting-session.ts'
 import { FILES } from '../sessions.ts'
 import { commentOf } from './passwd-sync.ts'
 
 /** sshd takes its own name for that of the service, until release 9.8; since then the name is a setting. */
-export const PAM_SERVICE = basename(FILES.sshd)
-const FILE = `/etc/pam.d/${PAM_SERVICE}`
+export type PamService = typeof FILES.sshd | typeof FILES.sharedSshd
+const fileOf = (service: PamService): string => `/etc/pam.d/${service}`
+
+/**
+ * Asks the listener whether the key may log in. The text of a failed account rule is the only one that sshd shows to a
+ * client after he has proved that he has the key, and without a shell. The leader of sshd's process group works in the
+ * directory of the role.
+ */
+const ASK = [
+  '$session = getpgrp(getppid)',
+  'socket(S, AF_UNIX, SOCK_STREAM, 0)',
+  `connect(S, pack_sockaddr_un("/proc/$session/cwd/${FILES.socket}")) or exit`,
+  String.raw`syswrite(S, "login $session\n")`,
+  '$refusal = <S> or exit', 'print $refusal', 'exit 1'
+].join('; ')
+const EXPLAIN = `account  [system_err=die default=ignore] pam_exec.so quiet stdout ${PERL} -MSocket -e [${ASK}]`
 
 const FIRST_LINE = '# Written by hivemind for its ssh proxies. Without this line, it is left as it is.'
-const RULES = `auth     required pam_deny.so
-password required pam_deny.so
+const NO_PASSWORDS = 'auth     required pam_deny.so\npassword required pam_deny.so'
+const RULES: Readonly<Record<PamService, string>> = {
+  [FILES.sshd]: `${NO_PASSWORDS}
+${EXPLAIN}
 account  required pam_nologin.so
 account  required pam_unix.so
 session  optional pam_loginuid.so
 session  required pam_limits.so
+`,
+  [FILES.sharedSshd]: `${NO_PASSWORDS}
+${EXPLAIN}
+account  required pam_permit.so
+session  required pam_permit.so
 `
+}
 /** The second line names the directory of the role, since several agents of a computer use the same service. */
 const headOf = (): string => `${FIRST_LINE}\n# ${commentOf()}\n`
 
-export function writePamService (): void {
-  const present = readIfAny(FILE)
-  if (present === null || (present.startsWith(FIRST_LINE) && !present.endsWith(RULES)))
-    replaceFileSync(FILE, `${headOf()}${RULES}`)
+export function writePamService (service: PamService = FILES.sshd): void {
+  const present = readIfAny(fileOf(service))
+  if (present === null || (present.startsWith(FIRST_LINE) && !present.endsWith(RULES[service])))
+    replaceFileSync(fileOf(service), `${headOf()}${RULES[service]}`)
 }
 
+/** An admin who has rules of his own may not have this one. */
+export const explainsRefusals = (service: PamService): boolean => readIfAny(fileOf(service))?.includes(EXPLAIN) === true
+
 /** Remove the file if this role has written it. One that it may not read is that of another agent, which is root. */
-export async function removePamService (): Promise<void> {
+export async function removePamService (service: PamService = FILES.sshd): Promise<void> {
   try {
-    if (readIfAny(FILE)?.startsWith(headOf()) === true) await rm(FILE)
+    if (readIfAny(fileOf(service))?.startsWith(headOf()) === true) await rm(fileOf(service))
   } catch (error) { if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error }
 }

@@ -51,7 +51,8 @@ export async function startDemoCluster (
   await enable('dns', ['--on', names.join()], { listen: dns })
   await run('secret', 'set', HOST_KEY_SECRET, '--file', keys.host, '--roles', 'ssh-proxy')
   await enable('ssh-proxy', ['-l', `pool=${POOL}`], {
-    port: sshPort, address: 'node', capacity: plan.capacity, hysteresis: 1, targets: [`${host}:*`], accounts
+    port: sshPort, address: 'node', capacity: plan.capacity, hysteresis: 1, targets: [`${host}:*`], accounts,
+    sessionsPerUser: plan.clients, sessionsPerSource: plan.clients, pendingPerSource: 100 // All clients are one user.
   })
   const user: InputOf<typeof USER> = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
   await run('resource', 'create', USER.name, LOGIN, '-d', JSON.stringify(user))

@@ -1,0 +1,78 @@
+/** Reads the columns of a table of users, and finds those that it would lose. Pure. */
+import { parseTable, type Table, type TableRow } from '@hivemind/role'
+
+const PERIOD = 'daily|weekly|monthly|(?:per|a|/) ?(?:day|week|month)'
+const UNIT = '[KMGT]i?B'
+
+/** Columns by the names that people give them, in the order of a table without a header. */
+const COLUMNS = {
+  name: /^(?:user ?-?_?name|user|name|login|account)$/i,
+  key: /^(?:(?:ssh|public|pub)[ _-]?)*keys?$/i,
+  groups: /^(?:ssh[ _-]?)?(?:groups?|roles?|teams?)$/i,
+  expires: new RegExp('^(?:expir(?:y|es?|ation)(?:[ _-]?(?:date|at|on|time))?|valid[ _-]?(?:until|to)|until|' +
+    String.raw`end(?:[ _-]?date)?)(?:[ _(-]+(?:UTC|GMT)\)?)?$`, 'i'),
+  quota: new RegExp(`^(?:(?:${PERIOD})[ _-]?)?(?:(?:data|traffic|bandwidth)[ _-]?)?(?:quota|limit)` +
+    `(?:[ _()-]*(?:${PERIOD}|${UNIT})){0,2}[ )]*$`, 'i'),
+  enabled: /^(?:is[ _-]?)?(?:enabled|active|status|state|allowed)\??$/i,
+  disabled: /^(?:is[ _-]?)?(?:disabled|inactive|blocked|locked|suspended|banned)\??$/i
+}
+export type Column = keyof typeof COLUMNS
+export type UserRow = TableRow<Column>
+/** A table without a header has no column `disabled`. */
+const PLAIN_WIDTH = 6
+
+/** Headings that may be about access: to skip their column could admit somebody, or take a key away. */
+const IMPORTANT =
+  /expir|valid|until|\bends?\b|quota|limit|abled|activ|status|block|lock|suspend|banned|revok|cancel|delet|key|group/i
+
+export interface UserTable {
+  readonly rows: readonly UserRow[]
+  /** The number of columns. */
+  readonly width: number
+  /** The heading of the quotas, which may have their unit and period. */
+  readonly quotaHeading: string
+  /** Sentences about the columns that are not read. */
+  readonly notes: readonly string[]
+}
+
+/** @param ignored - headings of unknown columns that may be skipped */
+export function readUserTable (text: string, ignored: readonly string[]): UserTable {
+  const table = parseTable(text, COLUMNS, ['name'])
+  const { header, headings, rows } = table
+  if (rows.length === 0) throw new Error('the file has a header, and no users')
+  if (header === null) checkPlain(table)
+  const read = new Set(Object.values(COLUMNS).map(form => headings.findIndex(heading => form.test(heading))))
+  const skipped = [...headings.entries()]
+    .filter(([at]) => !read.has(at) && rows.some(({ cells }) => (cells[at] ?? '') !== ''))
+  const important = skipped.find(([, heading]) =>
+    IMPORTANT.test(heading) && !ignored.some(one => one.toLowerCase() === heading.toLowerCase()))
+  if (important !== undefined) {
+    throw new Error(`the column ${shown(...important)} may be about access, and is unknown or repeats another one. ` +
+      `Name it as one of ${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`)
+  }
+  return {
+    rows, width: header === null ? PLAIN_WIDTH : headings.length,
+    quotaHeading: headings.find(heading => COLUMNS.quota.test(heading)) ?? '',
+    notes: skipped.map(column => `ignores the column ${shown(...column)}`)
+  }
+}
+
+const shown = (at: number, heading: string): string =>
+  heading === '' ? `${at + 1}` : JSON.stringify(heading.slice(0, 60))
+
+/** A header that was not recognised must not have its columns read by their places. */
+function checkPlain ({ rows }: Table<Column>): void {
+  const header = rows.find(({ cells }) => cells.some(cell => COLUMNS.key.test(cell)))
+  if (header !== undefined && !header.fields.key.includes('AAAA'))
+    throw new Error(`line ${header.line} is a header without a column "name", or too far down; nothing was changed`)
+  if (!rows.some(({ fields }) => fields.key.includes('AAAA')))
+    throw new Error('expected lines of authorized_keys, or a table with a header such as "name,key,groups,expires,quota"')
+}
+
+/** Complete `50` or `50GB` with what a heading such as `Monthly quota (GB)` says. */
+export function withHeading (quota: string, heading: string): string {
+  const [unit] = new RegExp(`(?<![a-z])${UNIT}(?![a-z])`, 'i').exec(heading) ?? []
+  const [period] = /daily|day|week|month/i.exec(heading) ?? []
+  const size = unit !== undefined && /^[\d.,]+$/.test(quota) ? `${quota}${unit}` : quota
+  return period !== undefined && /^[\d.,]+\s*[a-z]*$/i.test(size) ? `${size}/${period}` : size
+}

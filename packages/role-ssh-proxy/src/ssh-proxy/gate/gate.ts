@@ -1,0 +1,218 @@
+/** The connections of the listener: who gets an sshd, who may log in and where to, and whose session ends. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import type { Socket } from 'node:net'
+import { createInterface } from 'node:readline'
+import { readIfAny } from '@hivemind/system'
+import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
+import { recordUser, sessionFile } from '../accounting-files.ts'
+import { endpointOf, SHELL, sessionArguments } from '../accounting-session.ts'
+import {
+  type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
+} from '../sessions.ts'
+import { coverNames, mayConnect, ownAddresses } from './destinations.ts'
+import { GUARD_COMMAND } from './guard.ts'
+import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lines.ts'
+import { type Client, DEFAULT_LIMITS, decideEntry, type Limits, sessionRefusal } from './limits.ts'
+import { logLogin } from './login-log.ts'
+import type { Answers } from './questions.ts'
+import { hasPort, isPattern, lostTargets, type Target } from './targets.ts'
+
+/** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
+const ADOPTED_MS = 1_000
+
+/** What sshd writes when a client has logged in. It escapes line ends in what clients send. */
+const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43})$/
+
+/** What it writes before it verifies a signature. PAM is not told the key, so it is the last of these. */
+const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
+
+/** Output of a program is kept by the agent. */
+export const log = (line: string): void => { process.stdout.write(`${line}\n`) }
+
+interface Session extends Connection, Client {
+  /** Whether a guard checks where it connects to. Known only until the listener restarts, which ends all logins. */
+  readonly isGuarded?: boolean
+  /** The fingerprint of the last known key that the client has offered. */
+  offered?: string | undefined
+}
+
+export class Gate implements Answers {
+  #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
+  #sshd: string = FILES.sshd
+  #guards = false
+  #lines: Lines = new Map()
+  readonly #sessions = new Map<number, Session>()
+  /** Connections that were refused or displaced, until their processes have ended. */
+  readonly #dismissed = new Set<number>()
+  readonly #changed: () => void
+
+  constructor (changed: () => void) { this.#changed = changed }
+
+  get connections (): readonly Connection[] { return [...this.#sessions.values()] }
+
+  /** Continue with the connections of an earlier listener. Those without a user could not be followed. */
+  adopt (connections: readonly Connection[]): void {
+    for (const connection of connections) {
+      if (startOf(connection.pid) !== connection.start) continue
+      this.#sessions.set(connection.pid, { ...connection, source: sourceOf(connection.from) })
+      if (connection.user === '') this.#end(connection, 'the listener restarted before the login')
+    }
+    if (this.#sessions.size > 0) setInterval(() => this.#dropEnded(), ADOPTED_MS).unref()
+  }
+
+  /** End what authorized_keys does not permit any more. Lower limits end no session. */
+  apply (keys: string, settings: ListenerSettings): void {
+    this.#limits = { ...DEFAULT_LIMITS, ...settings }
+    this.#sshd = settings.sshd ?? FILES.sshd
+    this.#guards = settings.canGuard !== false && hasPatterns(keys)
+    const before = this.#lines
+    this.#lines = readLines(keys, before)
+    for (const session of this.#sessions.values()) {
+      const line = this.#lines.get(session.key)
+      if (session.user !== '' && (line === undefined || line !== before.get(session.key))) this.#review(session)
+    }
+  }
+
+  stop (): void {
+    for (const session of this.#sessions.values()) this.#end(session, 'the proxy stops')
+  }
+
+  /** The socket is passed on before anything is read from it. */
+  accept (socket: Socket): void {
+    const from = socket.remoteAddress
+    if (from !== undefined && this.#makeRoom(from)) this.#start(socket, from)
+    socket.destroy()
+  }
+
+  readonly login = (pid: number): string | null => {
+    const session = this.#sessions.get(pid)
+    if (session?.offered === undefined) return null
+    const line = this.#lineOf(session.offered)
+    const refusal = line === undefined
+      ? remarkOn(session.offered, readIfAny(FILES.refusedKeys) ?? '') ?? 'this key has no access'
+      : this.#refusalOf(session, line)
+    if (refusal === null) return null
+    this.#dismissed.add(pid)
+    logLogin('refused', session.from, refusal)
+    return `Access refused: ${refusal}.\n`
+  }
+
+  readonly connect = async (pid: number, to: Target): Promise<boolean> => {
+    const session = this.#sessions.get(pid)
+    if (session === undefined || session.user === '') return false
+    // Without a pattern for the port, sshd has found the name among the targets.
+    if (!grantOf(session.line).targets.some(target => isPattern(target) && hasPort(target, to.port))) return true
+    if (await mayConnect(grantOf(this.#lines.get(session.key) ?? '').targets, to)) return true
+    log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: no target names it`)
+    return false
+  }
+
+  #clients (): readonly Session[] { return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid)) }
+
+  #makeRoom (from: string): boolean {
+    const entry = decideEntry(sourceOf(from), this.#clients(), this.#limits)
+    if ('refusal' in entry) logLogin('refused', from, entry.refusal)
+    else if (entry.displaces !== null) this.#dismiss(entry.displaces, 'another client needs the room')
+    return !('refusal' in entry)
+  }
+
+  #start (socket: Socket, from: string): void {
+    const id = randomUUID()
+    const local = endpointOf(socket.localAddress ?? '', socket.localPort ?? 0)
+    const remote = endpointOf(from, socket.remotePort ?? 0)
+    const isGuarded = this.#guards
+    makeRuntimeDirectory()
+    const words = sessionArguments(isGuarded ? GUARD_COMMAND : [], this.#sshd, FILES.sshdConfig, sessionFile(id))
+    // A process group of its own, which gets the signal that ends the session.
+    const child = spawn(SHELL, words, {
+      stdio: [socket, socket, 'pipe'],
+      detached: true,
+      env: { PATH: process.env['PATH'] }
+    })
+    child.on('error', error => log(`cannot start ${SHELL}: ${error.message}`))
+    const { pid } = child
+    if (pid === undefined) return
+    this.#follow(child, {
+      id, pid, start: startOf(pid) ?? '', from, source: sourceOf(from), local, remote, since: Date.now(), isGuarded,
+      user: '', key: '', line: ''
+    })
+  }
+
+  #follow (child: ChildProcess, session: Session): void {
+    const { pid } = session
+    const lines = this.#lines // It may read older ones than those at the time of the login.
+    this.#sessions.set(pid, session)
+    this.#changed()
+    child.on('close', () => { // After the last line of its output.
+      if (!this.#dismissed.delete(pid) && this.#sessions.get(pid)?.user === '')
+        logLogin('failed', session.from, 'closed without a login')
+      this.#sessions.delete(pid)
+      this.#changed()
+    })
+    if (child.stderr === null) return
+    createInterface({ input: child.stderr }).on('line', text => {
+      log(`${pid}: ${text}`)
+      session.offered = FOUND.exec(text)?.[1] ?? session.offered
+      const [, key] = ACCEPTED.exec(text.trimEnd()) ?? []
+      if (key !== undefined && this.#sessions.has(pid)) this.#admit(session, key, lines.get(key))
+    })
+  }
+
+  /** sshd may have read a key of which the listener was not told yet. */
+  #lineOf (key: string): string | undefined {
+    return this.#lines.get(key) ?? readLines(readFileSync(FILES.authorizedKeys, 'utf8'), this.#lines).get(key)
+  }
+
+  #refusalOf (session: Session, line: string): string | null {
+    const { user, targets, from } = grantOf(line)
+    if (from !== null && !isFrom(from, session.from)) return 'this key may not be used from your address'
+    if (session.isGuarded !== true && targets.some(isPattern)) return 'this proxy cannot check your targets'
+    return sessionRefusal({ source: session.source, user }, this.#clients(), this.#limits)
+  }
+
+  /** PAM only explains a refusal, and is not always there. This enforces it. */
+  #admit (pending: Session, key: string, earlier: string | undefined): void {
+    const now = this.#lineOf(key)
+    if (now === undefined) return this.#dismiss(pending, 'this key has no access')
+    const line = earlier ?? now
+    const refusal = this.#refusalOf(pending, now)
+    if (refusal !== null) return this.#dismiss(pending, refusal)
+    const session = { ...pending, user: grantOf(line).user, key, line }
+    recordUser(session.id, session.user)
+    logLogin('accepted', session.from, session.user)
+    this.#sessions.set(session.pid, session)
+    this.#review(session, now)
+    this.#changed()
+  }
+
+  /** End a session unless its key still permits all that it did at the login. */
+  #review (session: Session, line = this.#lines.get(session.key)): void {
+    if (line === session.line) return
+    const withdraw = (): void => this.#end(session, 'access was withdrawn')
+    const { user, targets, from } = grantOf(line ?? '')
+    if (user !== session.user || (from !== null && !isFrom(from, session.from))) return withdraw()
+    const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses())
+    if (lost.length === 0) return
+    if (lost.some(isPattern) || !targets.some(isPattern)) return withdraw()
+    void coverNames(targets, lost).then(isCovered => { if (!isCovered) withdraw() })
+  }
+
+  #dismiss (session: Session, reason: string): void {
+    this.#dismissed.add(session.pid)
+    logLogin('refused', session.from, reason)
+    this.#end(session, reason)
+  }
+
+  #end (connection: Connection, reason: string): void {
+    const { pid, user } = connection
+    if (endSession(connection)) log(`ended ${pid}${user === '' ? '' : ` of ${user}`}: ${reason}`)
+  }
+
+  #dropEnded (): void {
+    const ended = this.connections.filter(({ pid, start }) => startOf(pid) !== start)
+    for (const { pid } of ended) this.#sessions.delete(pid)
+    if (ended.length > 0) this.#changed()
+  }
+}

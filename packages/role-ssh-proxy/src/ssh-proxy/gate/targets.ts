@@ -1,0 +1,66 @@
+/**
+ * Decides which addresses the targets of a user permit.
+ *
+ * sshd compares names as text, and knows nothing of the addresses behind them. So a target that stands for many hosts
+ * (a pattern: `*` or a range) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
+ */
+import { contains, parseRange, type Range } from '../../shared/address-ranges.ts'
+
+export interface Target {
+  /** A name, an address or a range without brackets, or `*`. */
+  readonly host: string
+  /** A number, or `*`. */
+  readonly port: string
+}
+
+const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\])(\/\d{1,3})?:(\*|\d{1,5})$/
+
+export function parseTarget (text: string): Target {
+  const colon = text.lastIndexOf(':')
+  const port = text.slice(colon + 1)
+  return { host: text.slice(0, colon).replace(/[[\]]/g, ''), port: port === '*' ? port : String(Number(port)) }
+}
+
+export function isTarget (text: string): boolean {
+  const [, , length, port] = TARGET.exec(text) ?? []
+  if (length !== undefined && parseRange(parseTarget(text).host) === null) return false
+  return port === '*' || (Number(port) >= 1 && Number(port) <= 65_535)
+}
+
+export const isPattern = ({ host }: Target): boolean => host === '*' || host.includes('/')
+
+/** As `PermitOpen` of sshd_config(5) takes it. */
+export const permitOpenOf = (text: string): string => text.includes('/') ? `*:${parseTarget(text).port}` : text
+
+export const hasPort = (target: Target, port: string): boolean => target.port === '*' || target.port === port
+
+/** The machine itself, networks behind it, and the metadata services of providers (RFC 6890). */
+const CLOSED_IPV4 = [
+  '0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '168.63.129.16/32', '169.254.0.0/16', '172.16.0.0/12',
+  '192.0.0.0/24', '192.168.0.0/16', '198.18.0.0/15', '224.0.0.0/3'
+]
+const CLOSED: ReadonlyArray<Range | null> = [
+  ...CLOSED_IPV4,
+  // The same through a NAT64 gateway (RFC 6052).
+  ...CLOSED_IPV4.map(range => `64:ff9b::${range.replace(/\d+$/, bits => String(Number(bits) + 96))}`),
+  '::/96', '64:ff9b:1::/48', '2002::/16', 'fc00::/7', 'fe80::/10', 'fec0::/10', 'ff00::/8'
+].map(parseRange)
+
+/**
+ * Whether `*`, a range or an address among the targets permits an address, or all of a range. Names permit nothing
+ * here: the caller resolves them.
+ *
+ * @param own - the addresses of this machine: from inside, they bypass the firewall of a provider
+ */
+export function permits (targets: readonly Target[], { host, port }: Target, own: readonly string[]): boolean {
+  const wanted = parseRange(host)
+  const isPublic = wanted !== null &&
+    ![...CLOSED, ...own.map(parseRange)].some(closed => contains(closed, wanted) || contains(wanted, closed))
+  return targets.some(target =>
+    hasPort(target, port) && (target.host === '*' ? isPublic : contains(parseRange(target.host), wanted)))
+}
+
+/** The earlier targets that the present ones do not contain, as far as that is known without resolving names. */
+export const lostTargets = (now: readonly Target[], earlier: readonly Target[], own: readonly string[]): Target[] =>
+  earlier.filter(one =>
+    !now.some(target => target.host === one.host && hasPort(target, one.port)) && !permits(now, one, own))

@@ -1,0 +1,130 @@
+/**
+ * Contents of the files of the role's own sshd.
+ *
+ * Pure.
+ */
+import type { Access } from '../../shared/access.ts'
+import { permitOpenOf } from '../gate/targets.ts'
+
+export interface SshdPaths {
+  readonly hostKey: string
+  readonly authorizedKeys: string
+  readonly refusedKeys: string
+  readonly grep: string
+  /** A text that clients see when they connect; null for none. */
+  readonly notice: string | null
+}
+
+/** How users log in. */
+export interface Login {
+  /** The account of all users; null if each has his own. */
+  readonly account: string | null
+  /** Null without PAM. Some releases of sshd have a setting for the name of the service. */
+  readonly pam: { readonly service: string, readonly hasSetting: boolean } | null
+  /** Whether PAM tells the owner of a key why he is refused. */
+  readonly explains: boolean
+}
+
+/** What sshd permits at all. */
+export interface SshdRules { readonly targets: readonly string[], readonly loginSeconds: number }
+
+/** An agent offers all its keys, one after the other. sshd would give up after six. */
+const KEYS_OFFERED_MAX = 32
+
+/** A change of one user must not cost writing the lines of thousands. */
+const written = new WeakMap<Access, string>()
+
+/**
+ * The lines of authorized_keys, for each user one text: options, type, key, user, and a space that ends the name.
+ * Forwarding to the user's targets is all that they permit. sshd knows no ranges, so these follow for the listener.
+ */
+export const authorizedKeys = (access: readonly Access[]): readonly string[] => access.map(one => {
+  const before = written.get(one)
+  if (before !== undefined) return before
+  const { name, keys, targets, refusal } = one
+  const permitted = new Set(targets.map(target => `permitopen="${permitOpenOf(target)}"`))
+  const remark = targets.some(target => target !== permitOpenOf(target)) ? targets.join() : ''
+  const lines = refusal !== null ? '' : keys.map(({ type, blob, from }) => {
+    const options = ['restrict', 'port-forwarding', ...permitted, ...from === undefined ? [] : [`from="${from}"`]]
+    return `${options.join()} ${type} ${blob} ${name} ${remark}\n`
+  }).join('')
+  written.set(one, lines)
+  return lines
+})
+
+/**
+ * Lines that permit nothing, with the reason as their remark. With them sshd has a client prove that he has the key,
+ * before PAM tells him the reason. A key with `from=` has one too, which counts when he comes from elsewhere.
+ */
+export const refusedKeys = (access: readonly Access[]): string => access.flatMap(({ name, keys, refusal }) => keys
+  .filter(({ from }) => (refusal !== null || from !== undefined) && !/[^\w.-]/.test(name))
+  .map(({ type, blob }) => `restrict ${type} ${blob} ${name} ${reasonFor(name, refusal)}\n`)).join('')
+
+/** Without what is meant for admins: their notes, their settings, and the names of nodes. */
+function reasonFor (name: string, refusal: string | null): string {
+  const [known] = /^(?:disabled|expired on [\w:.+-]+|quota of [\w./]+ used up|has no target)/.exec(refusal ?? '') ?? []
+  return `user ${name}: ${known ?? 'no access'}`
+}
+
+/** Those of the next lines whose keys the same users have in the present ones; the same list if these are all. */
+export function linesOfPresentKeys (next: readonly string[], present: readonly string[]): readonly string[] {
+  const [before, after] = [new Set(present), new Set(next)]
+  const replaced = new Set(present.filter(lines => !after.has(lines)).flatMap(lines => linesOf(lines).map(keyAndUser)))
+  const left = next.map(lines => before.has(lines)
+    ? lines
+    : linesOf(lines).filter(line => replaced.has(keyAndUser(line))).join(''))
+  return left.every((lines, at) => lines === next[at]) ? next : left
+}
+
+export const linesOf = (text: string): readonly string[] => text.split(/(?<=\n)/)
+const keyAndUser = (line: string): string => line.split(' ').slice(2, 4).join(' ')
+
+/**
+ * sshd_config(5). The account that users log in as cannot read the role's directory, so a command prints the line of
+ * the key. It also spares sshd reading thousands of lines.
+ *
+ * @param owner - the account that may read the files
+ */
+export const sshdConfigText = (
+  { targets, loginSeconds }: SshdRules, paths: SshdPaths, login: Login, owner: string
+): string => `HostKey "${paths.hostKey}"
+AuthorizedKeysFile none
+AuthorizedKeysCommand ${paths.grep} -hF -- ${patternFor(login)} ${keyFiles(paths)}
+AuthorizedKeysCommandUser ${owner}
+${loginLines(login)}
+AuthenticationMethods publickey
+PasswordAuthentication no
+KbdInteractiveAuthentication no
+PermitRootLogin no
+MaxSessions 0
+PermitTTY no
+PermitUserRC no
+AllowTcpForwarding local
+PermitOpen ${[...new Set(targets.map(permitOpenOf))].join(' ') || 'none'}
+PermitListen none
+AllowStreamLocalForwarding no
+AllowAgentForwarding no
+X11Forwarding no
+PermitTunnel no
+GatewayPorts no
+LoginGraceTime ${loginSeconds}
+MaxAuthTries ${KEYS_OFFERED_MAX}
+ClientAliveInterval 30
+ClientAliveCountMax 3
+LogLevel VERBOSE
+UseDNS no
+PidFile none
+Banner ${paths.notice === null ? 'none' : `"${paths.notice}"`}
+`
+
+const keyFiles = ({ authorizedKeys, refusedKeys }: SshdPaths): string =>
+  [authorizedKeys, refusedKeys].map(path => `"${path.replaceAll('%', '%%')}"`).join(' ')
+
+/** With accounts of their own, a key opens only that of its user. */
+const patternFor = ({ account }: Login): string => account === null ? '"%k %u "' : '%k'
+
+const loginLines = ({ account, pam }: Login): string => [
+  ...account === null ? [] : [`AllowUsers ${account}`],
+  `UsePAM ${pam === null ? 'no' : 'yes'}`,
+  ...pam?.hasSetting === true ? [`PAMServiceName ${pam.service}`] : []
+].join('\n')
