@@ -100,8 +100,9 @@ export class WebProxy {
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
     const { settings, https, inTheWay } = await this.#listeners.plan(view, context, this.tcpRoutes(view).instancesOf)
     const tls = await this.#https.prepare(context, https)
+    const routes = [...view.routes, ...view.closed]
     const waitMs = await this.#loader
-      .load(view.routes, { ...prepared, ...settings, tls }, context.process(PROGRAM), context.signal, inTheWay)
+      .load(routes, { ...prepared, ...settings, tls }, context.process(PROGRAM), context.signal, inTheWay)
     if (waitMs !== null) return context.again(Date.now() + waitMs)
     this.#instances.loaded(this.poolsOf(view))
     this.#https.loaded(view)

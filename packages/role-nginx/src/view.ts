@@ -6,6 +6,7 @@ import { type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import type { Config } from './config.ts'
 import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
+import { closedRoute } from './routes/closed-route.ts'
 import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, matchText } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
@@ -58,6 +59,8 @@ export interface View extends Certificates {
   /** By host and path. */
   readonly routes: readonly Route[]
   readonly invalid: readonly InvalidRoute[]
+  /** What stands in for invalid routes that not everybody may use. */
+  readonly closed: readonly Route[]
   /** Instances of services, and unix sockets. */
   readonly services: Pools
   /** Instances on machines that are being drained: they only finish their requests. */
@@ -85,13 +88,13 @@ export interface View extends Certificates {
 export type ProxyContext = Context<Config, View>
 
 export function selectView (state: RoleState, config: LocalPaths & OwnOffer): View {
-  const { routes, invalid, unclaimed } = selectRoutes(state, config)
+  const { routes, invalid, closed, unclaimed } = selectRoutes(state, config)
   const offers = selectOffers(state, config)
   const published = readFacts(ROUTES, state.feeds)
   const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
   const agents = selectAgents(state)
   return {
-    routes, invalid, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state),
+    routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state),
     ...selectCertificates(state.resources),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
@@ -189,19 +192,20 @@ function readRow (row: Row): Route | string {
   return route
 }
 
-interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'unclaimed'> {}
+interface SelectedRoutes extends Pick<View, 'routes' | 'invalid' | 'closed' | 'unclaimed'> {}
 
 /** Of several routes for the same requests, the one that holds their unique key is used. */
 function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: LocalPaths): SelectedRoutes {
   const invalid: InvalidRoute[] = []
   const unclaimed: string[] = []
-  const routes = new Map<string, Route>()
+  const [routes, closed] = [new Map<string, Route>(), new Map<string, Route>()]
   for (const row of resources.filter(({ kind }) => kind === ROUTE.name).sort(byKeyAndName)) {
     const shown = { id: row.id, name: row.name, ...definitionText(row.definition) }
     const route = readRow(row)
     const problem = typeof route === 'string' ? route : pathProblem(route, config)
     if (typeof route === 'string' || problem !== null) {
       invalid.push({ ...shown, reason: problem ?? '' })
+      for (const one of closedRoute(row.id, row.name, row.definition)) closed.set(matchText(one), one)
       continue
     }
     const match = matchText(route)
@@ -213,7 +217,8 @@ function selectRoutes ({ resources }: Pick<RoleState, 'resources'>, config: Loca
     }
   }
   const sorted = [...routes].sort(([one], [other]) => one < other ? -1 : 1)
-  return { routes: sorted.map(([, route]) => route), invalid, unclaimed }
+  for (const match of routes.keys()) closed.delete(match)
+  return { routes: sorted.map(([, route]) => route), invalid, closed: [...closed.values()], unclaimed }
 }
 
 type Row = RoleState['resources'][number]

@@ -6,7 +6,8 @@ import { findRefused } from '../src/nginx/config-test.ts'
 import { keepUnknown, UnusedPools } from '../src/nginx/instance-sender.ts'
 import { RefusedRoutes } from '../src/nginx/refused-routes.ts'
 import { ServerAddresses } from '../src/nginx/server-addresses.ts'
-import { readRoute } from '../src/routes/route.ts'
+import { closedInstead } from '../src/routes/closed-route.ts'
+import { type Route, readRoute } from '../src/routes/route.ts'
 import { instanceAt, selectView } from '../src/view.ts'
 
 const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow =>
@@ -65,6 +66,16 @@ t.test('files are only served from the directories of the settings', async t => 
     route(`r${at}`, { host: `${at}`, to: [`files:${directory}`] }))
   const { routes, invalid } = selectView(stateWith(rows), settings)
   t.same([routes.length, invalid.length], [1, 2])
+})
+
+t.test('a protected route that is left out is closed, so that no other route serves its path', async t => {
+  const rows = [{ auth: 'nginx.staff' }, { directives: ['deny all'] }, { later: true }, {}]
+    .map((fields, at) => route(`r${at}`, { host: 'a.test', path: `/${at}`, to: ['files:/etc'], ...fields }))
+  const { closed } = selectView(stateWith(rows), settings)
+  t.same(closed.map(({ path, maintenance }) => [path, maintenance !== '']), [['/0', true], ['/1', true], ['/2', true]])
+  const refused = (fields: object) =>
+    closedInstead(readRoute(route('r', { host: 'a.test', to: ['service:api'], ...fields })) as Route).length
+  t.same([refused({ allow: ['::1'] }), refused({ directives: ['deny all'] }), refused({})], [1, 1, 0])
 })
 
 t.test('only the unix sockets of the settings get requests', async t => {

@@ -6,6 +6,7 @@ import { replaceFileSync } from '@hivemind/system'
 import { withoutPorts } from '../listeners/listeners.ts'
 import { waitUntilClosed } from '../listeners/ports.ts'
 import type { ListeningSocket } from '../listeners/sockets.ts'
+import { closedInstead } from '../routes/closed-route.ts'
 import type { Route } from '../routes/route.ts'
 import { testConfig } from './config-test.ts'
 import { type ConfigText, renderConfig, type Settings } from './config-text.ts'
@@ -71,7 +72,7 @@ export class ConfigLoader {
 
   /** The configuration without the routes that nginx refuses. */
   #render (routes: readonly Route[], settings: Settings): ConfigText {
-    return renderConfig(routes.filter(route => this.refusal(route) === null), settings)
+    return renderConfig(routes.flatMap(route => this.refusal(route) === null ? route : closedInstead(route)), settings)
   }
 
   /** Find the routes that nginx refuses. */
