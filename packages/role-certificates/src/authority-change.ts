@@ -19,14 +19,17 @@ const isStaging = (text: string): boolean => /\bstaging\b/i.test(text)
 const FRESH = { failures: 0, problem: '', ordering: false } as const
 
 /**
- * The tag `ca` is the CA that has issued a certificate, and `next-ca` the one that is to replace it.
+ * The tag `ca` is the CA that has issued a certificate, and `next-ca` the one that is to replace it, or at
+ * which its first order has failed.
  *
  * @returns null if nothing needs to change
  */
 export function followAuthority (certificate: Certificate, directory: string): Change | null {
   const { source, fingerprint, issuer, tags: { ca, 'next-ca': next } } = certificate
-  if (source !== 'acme' || fingerprint === '') return null
+  if (source !== 'acme') return null
   const present = authorityTag(directory)
+  if (fingerprint === '')
+    return next === undefined || next === present ? null : { ...FRESH, nextAt: '', tags: { 'next-ca': undefined } }
   // 0.1.1 did not record it. Most likely it is the present one.
   if (ca === undefined) return { tags: { ca: isStaging(issuer) === isStaging(directory) ? present : 'unknown' } }
   // Whoever tries something out at a staging CA keeps the certificates that clients trust.

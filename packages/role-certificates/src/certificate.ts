@@ -40,11 +40,24 @@ export const wildcardBases = (names: readonly string[]): readonly string[] =>
 export const isOptional = ({ automatic, names, fingerprint }: CertificateDefinition): boolean =>
   automatic && fingerprint === '' && wildcardBases(names).length > 0
 
-const OPTIONAL_ORDERS_MAX = 3
+/** After so many refusals, nobody waits for a wildcard any more. */
+export const REFUSALS_MAX = 3
+
+/** How many of its failures in a row were refusals. It is a tag for the same reason as `ca`. */
+export const refusalsOf = ({ failures, tags }: Pick<Certificate, 'failures' | 'tags'>): number =>
+  Math.min(failures, Number(tags['refusals']) || 0)
+
+/** 0.1.1 counted it as a failure each time that it declined to order a wildcard. */
+export const wasDeclined = ({ problem }: CertificateDefinition): boolean =>
+  problem.includes('for a wildcard by DNS-01; order it elsewhere')
+
+/** The problem of a wildcard while nobody can tell whether it can be ordered. */
+export const ZONES_UNKNOWN = 'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
+  'upgraded and needs: hivemind upgrade finish'
 
 /** Whether it has no next attempt until `certificate renew`. */
 export const isGivenUp = (one: CertificateDefinition): boolean =>
-  isOptional(one) && one.failures >= OPTIONAL_ORDERS_MAX && one.nextAt === ''
+  isOptional(one) && one.failures >= REFUSALS_MAX && one.nextAt === ''
 
 /** What a certificate is now, in a word. */
 export function stateOf (

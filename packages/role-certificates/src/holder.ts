@@ -1,6 +1,6 @@
 /** What the node does that holds the role: it keeps certificates in line with routes and settings, and orders them. */
 import { followAuthority } from './authority-change.ts'
-import { type Certificate, certificateNameFor, replacementNameFor } from './certificate.ts'
+import { type Certificate, certificateNameFor, replacementNameFor, wasDeclined } from './certificate.ts'
 import { Orders } from './orders.ts'
 import { Renewals } from './renewals.ts'
 import { type CertificatesContext, type Change, change, create, remove } from './store.ts'
@@ -69,6 +69,5 @@ const reviseAll = (context: CertificatesContext): ReadonlyArray<Promise<unknown>
   .slice(0, CHANGES_MAX).map(async ({ one, revision }) =>
     await change(one, context, ({ fingerprint }) => fingerprint === one.fingerprint ? revision : {}))
 
-/** 0.1.1 counted it as a failure each time that it declined to order a wildcard. */
-const forgetRefusal = ({ problem }: Certificate): Change | null =>
-  problem.includes('for a wildcard by DNS-01; order it elsewhere') ? { problem: '', failures: 0, nextAt: '' } : null
+const forgetRefusal = (one: Certificate): Change | null =>
+  wasDeclined(one) ? { problem: '', failures: 0, nextAt: '' } : null

@@ -11,14 +11,16 @@ import {
   EXTERNAL_ACCOUNT_SECRET,
   isGivenUp,
   keySecret,
-  orderSecret
+  orderSecret,
+  ZONES_UNKNOWN
 } from './certificate.ts'
 import { findRecordNames, type RecordNames, sharedZones } from './challenges/delegation.ts'
 import { prepareAnswers } from './challenges/readiness.ts'
+import { afterFailure, isAnswer } from './failure.ts'
 import { readCertificateFile } from './pem.ts'
 import type { Renewals } from './renewals.ts'
 import { type CertificatesContext, change, readOptional, timeText } from './store.ts'
-import { orderPauseMs, renewalTime, retryDelayMs } from './timing.ts'
+import { orderPauseMs, renewalTime } from './timing.ts'
 
 /** Orders at a time. */
 const ORDERS_MAX = 4
@@ -97,12 +99,17 @@ export class Orders {
 
   /** @returns null when the CA could not check a wildcard. Then it is not asked, and the log gets the reason once */
   async #findRecordNames (certificate: Certificate, context: CertificatesContext): Promise<RecordNames | null> {
-    const zones = sharedZones(context.view.nameServers)
+    const { nameServers } = context.view
+    const zones = sharedZones(nameServers)
     const found = await findRecordNames(certificate.names, zones, context.config)
     if (typeof found !== 'string') return found
     this.#postponed.set(certificate.name, { until: Date.now() + DELEGATION_MS, zones: zones.join() })
+    // With the manifest of 0.1.1, this role does not get what name servers publish.
+    const isUnknown = nameServers.length > 0 && nameServers.every(one => one.zones === null)
+    const problem = isUnknown ? ZONES_UNKNOWN : found.slice(0, 512)
+    // A problem without failures means that it needs DNS.
     if (await isStillOrdered(certificate, context))
-      await change(certificate, context, { problem: found.slice(0, 512), challenges: undefined })
+      await change(certificate, context, { problem, failures: 0, challenges: undefined })
     return null
   }
 
@@ -143,23 +150,13 @@ export class Orders {
   }
 
   /** Write why, and when to try again. */
-  async #fail (certificate: Certificate, error: unknown, context: CertificatesContext): Promise<void> {
+  async #fail (certificate: Certificate, error: Error, context: CertificatesContext): Promise<void> {
     this.#account = null // The CA may have forgotten it.
     if (context.signal.aborted) return
     if (!await isStillOrdered(certificate, context)) return
-    const isReached = error instanceof AuthorityError && error.type !== UNREACHABLE
-    const problem = (error as Error).message.slice(0, 512)
-    context.log('warn', `certificate ${certificate.name}: ${problem}`)
-    const now = Date.now()
-    const waitMs = error instanceof AuthorityError ? error.waitMs : 0
-    await change(certificate, context, present => {
-      const failures = present.failures + 1
-      const nextAt = timeText(now + Math.max(waitMs, retryDelayMs(failures, isReached)))
-      const ordering = present.ordering && !isReached // What the CA has refused is not continued.
-      const isLast = isReached && isGivenUp({ ...present, failures, nextAt: '' })
-      return { problem, failures, ordering, nextAt: isLast ? '' : nextAt, challenges: undefined }
-    })
-    if (isReached) await context.removeSecret(orderSecret(certificate.name))
+    context.log('warn', `certificate ${certificate.name}: ${error.message.slice(0, 512)}`)
+    await change(certificate, context, present => afterFailure(present, error, context.config.directory, Date.now()))
+    if (isAnswer(error)) await context.removeSecret(orderSecret(certificate.name))
   }
 }
 
@@ -173,7 +170,7 @@ async function store (certificate: Certificate, text: string, context: Certifica
   await change(certificate, context, {
     issuer, issuedAt, expiresAt, fingerprint, secret, nextAt: timeText(renewalTime({ name, issuedAt, expiresAt })),
     ordering: false, failures: 0, problem: '', challenges: undefined,
-    tags: { ca: authorityTag(directory), 'next-ca': undefined }
+    tags: { ca: authorityTag(directory), 'next-ca': undefined, refusals: undefined }
   })
   await context.removeSecret(orderSecret(name))
   context.log('info', `certificate ${name} is valid until ${expiresAt}`)

@@ -12,6 +12,8 @@ export interface Change extends Partial<CertificateDefinition> {
   readonly tags?: Readonly<Record<string, string | undefined>>
 }
 
+export type Stored = CertificateDefinition & Pick<Certificate, 'tags'>
+
 export const timeText = (at: number): string => new Date(at).toISOString()
 
 const defined = <Value>(fields: Readonly<Record<string, Value | undefined>>): Record<string, Value> =>
@@ -19,10 +21,11 @@ const defined = <Value>(fields: Readonly<Record<string, Value | undefined>>): Re
 
 export async function change (
   { id }: Pick<Certificate, 'id'>, { resources }: Pick<CertificatesContext, 'resources'>,
-  revise: Change | ((present: CertificateDefinition) => Change)
+  revise: Change | ((present: Stored) => Change)
 ): Promise<ResourceRow> {
   return await resources.change({ id }, row => {
-    const { tags, ...fields } = typeof revise === 'function' ? revise({ ...NEW, ...row.definition }) : revise
+    const present = { ...NEW, ...row.definition, tags: row.tags }
+    const { tags, ...fields } = typeof revise === 'function' ? revise(present) : revise
     return { definition: defined({ ...row.definition, ...fields }), tags: defined({ ...row.tags, ...tags }) }
   })
 }

@@ -11,7 +11,18 @@ import {
   readRows
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import { type Certificate, covers, isPrivate, nameProblem, readCertificate, wildcardBases } from './certificate.ts'
+import {
+  type Certificate,
+  covers,
+  isPrivate,
+  nameProblem,
+  REFUSALS_MAX,
+  readCertificate,
+  refusalsOf,
+  wasDeclined,
+  wildcardBases,
+  ZONES_UNKNOWN
+} from './certificate.ts'
 import { type Config, LETS_ENCRYPT } from './config.ts'
 import { overdueTime, renewalTime } from './timing.ts'
 
@@ -79,9 +90,25 @@ function hostsOf (resources: readonly ResourceRow[], isPublic: boolean): readonl
 
 type Rows = Pick<View, 'hosts' | 'certificates'>
 
-/** Whether it has a wildcard that cannot be ordered, and no time to wait for that. */
-const isStuck = (one: Certificate, now: number): boolean => one.problem !== '' && wildcardBases(one.names).length > 0 &&
-  !(overdueTime(one) > now)
+/** Failures in a row that still count as temporary; without an answer of the CA, they take about 20 minutes. */
+const TEMPORARY_FAILURES_MAX = 7
+/** Hosts do not wait for an attempt that is further away. */
+const WAIT_MS_MAX = 3_600_000
+
+/**
+ * Whether it has a wildcard that cannot be ordered, and no time to wait for that. A temporary error is not enough: an
+ * order for each host below it may use up what the CA allows in a week.
+ */
+function isStuck (one: Certificate, now: number): boolean {
+  const { names, problem, failures, nextAt } = one
+  if (problem === '' || wildcardBases(names).length === 0 || overdueTime(one) > now) return false
+  if (problem === ZONES_UNKNOWN || wasDeclined(one)) return false
+  const needsDns = failures === 0
+  return needsDns || refusalsOf(one) >= REFUSALS_MAX || failures > TEMPORARY_FAILURES_MAX ||
+    Date.parse(nextAt) > now + WAIT_MS_MAX
+}
+
+const isFor = (host: string, { names }: Certificate): boolean => names.some(name => covers(name, host))
 
 /**
  * Hosts that no certificate covers, or only an imported one that nobody has replaced in time, or a wildcard that is
@@ -89,7 +116,6 @@ const isStuck = (one: Certificate, now: number): boolean => one.problem !== '' &
  */
 export function uncovered ({ hosts, certificates }: Rows, now: number): readonly string[] {
   const lasting = certificates.filter(one => one.source === 'acme' || renewalTime(one) > now)
-  const isFor = (host: string, one: Certificate): boolean => one.names.some(name => covers(name, host))
   const missing = hosts.filter(host =>
     !lasting.some(one => isFor(host, one) && (host.startsWith('*.') || !isStuck(one, now))))
   return missing.filter(host => !missing.some(other => other !== host && covers(other, host)))
@@ -97,13 +123,16 @@ export function uncovered ({ hosts, certificates }: Rows, now: number): readonly
 
 /**
  * Certificates of routes that are gone. They are kept until they would be renewed: the route may return, and a CA gives
- * only a few certificates a week for the same name. So are those of hosts that have got a wildcard since.
+ * only a few certificates a week for the same name. So are those of hosts that have got a wildcard since. A
+ * wildcard that was issued stays while it covers a host, unless it has expired and is stuck.
  */
 export function unneeded ({ hosts, certificates }: Rows, now: number): readonly Certificate[] {
   const wildcards = certificates.filter(one => one.source === 'acme' && one.problem === '' && renewalTime(one) > now &&
     one.tags['next-ca'] === undefined && wildcardBases(one.names).length > 0)
   const isNeeded = (name: string): boolean => hosts.includes(name) &&
     (name.startsWith('*.') || !wildcards.some(({ names }) => names.some(other => covers(other, name))))
-  return certificates.filter(({ automatic, names, fingerprint, nextAt }) =>
-    automatic && (fingerprint === '' || !(Date.parse(nextAt) > now)) && !names.some(isNeeded))
+  const isServing = (one: Certificate): boolean => wildcardBases(one.names).length > 0 &&
+    hosts.some(host => isFor(host, one)) && (Date.parse(one.expiresAt) > now || !isStuck(one, now))
+  return certificates.filter(one => one.automatic && !one.names.some(isNeeded) &&
+    (one.fingerprint === '' || !(Date.parse(one.nextAt) > now || isServing(one))))
 }

@@ -1,17 +1,20 @@
 /** Which certificates are ordered, and when. */
 import type { RoleState } from '@hivemind/role'
 import t from 'tap'
+import { AuthorityError, UNREACHABLE } from '../src/acme/authority.ts'
 import { followAuthority } from '../src/authority-change.ts'
 import {
   type Certificate,
   certificateNameFor,
   covers,
+  isGivenUp,
   keySecret,
   NEW,
   parseHost,
   replacementNameFor
 } from '../src/certificate.ts'
 import { config, LETS_ENCRYPT } from '../src/config.ts'
+import { afterFailure } from '../src/failure.ts'
 import {
   failedPollDelayMs,
   orderPauseMs,
@@ -77,6 +80,49 @@ const ISSUED: Certificate = {
   ...NEW, id: 'R1', name: 'a.example.com', version: 1, index: 1, tags: {}, fingerprint: 'f', issuer: 'R11',
   orderedAt: at(0), issuedAt: at(0), expiresAt: at(90), nextAt: at(55)
 }
+
+t.test('a wildcard stays without its route while it covers a host', async t => {
+  const due = { automatic: true, fingerprint: 'w', issuedAt: at(-60), expiresAt: at(30), nextAt: at(-1) }
+  const isKept = (host: string, more = {}): boolean =>
+    unneeded(view([route(host), certificate(['*.example.com'], { ...due, ...more })]), NOW).length === 0
+  t.same([isKept('a.example.com'), isKept('a.example.org')], [true, false])
+  const problem = 'it needs a CNAME'
+  t.same([1, -1].map(days => isKept('a.example.com', { problem, expiresAt: at(days) })), [true, false])
+})
+
+const DOWN = new AuthorityError(UNREACHABLE, 'down')
+const LIMITED = new AuthorityError('rateLimited', 'later', { waitMs: 60_000 })
+const REFUSED = new AuthorityError('unauthorized', 'no record')
+
+/** The wildcard of a route, after orders with these errors. */
+function failedWith (...errors: readonly Error[]): Certificate {
+  const one = { ...NEW, id: 'R2', name: 'all', version: 1, index: 1, tags: {}, names: ['*.example.com'] }
+  one.automatic = true
+  for (const error of errors) Object.assign(one, afterFailure(one, error, LETS_ENCRYPT, NOW))
+  return one
+}
+
+t.test('hosts below a wildcard wait through its temporary errors', async t => {
+  const waits = (...errors: readonly Error[]): boolean =>
+    uncovered({ hosts: ['a.example.com'], certificates: [failedWith(...errors)] }, NOW).length === 0
+  t.same([waits(DOWN), waits(LIMITED), waits(DOWN, DOWN, REFUSED, REFUSED)], [true, true, true])
+  t.notOk(waits(REFUSED, REFUSED, REFUSED))
+  t.notOk(waits(...Array.from({ length: 8 }, () => DOWN)))
+  t.notOk(waits(new AuthorityError('rateLimited', 'tomorrow', { waitMs: DAY_MS })))
+})
+
+t.test('only three refusals end the orders for the wildcard of a route', async t => {
+  t.notOk(isGivenUp(failedWith(DOWN, DOWN, REFUSED, LIMITED, LIMITED, REFUSED)))
+  t.ok(isGivenUp(failedWith(REFUSED, DOWN, REFUSED, LIMITED, REFUSED)))
+  const renewed = { ...failedWith(REFUSED, REFUSED, REFUSED), failures: 0 }
+  t.has(afterFailure(renewed, REFUSED, LETS_ENCRYPT, NOW), { tags: { refusals: '1' } })
+})
+
+t.test('another CA is asked for a wildcard that was given up', async t => {
+  const one = failedWith(REFUSED, REFUSED, REFUSED)
+  t.equal(followAuthority(one, LETS_ENCRYPT), null)
+  t.has(followAuthority(one, 'https://ca.example.com/dir'), { failures: 0, problem: '', nextAt: '' })
+})
 
 t.test('a renewal moves into the window of the CA, within limits', async t => {
   const days = (start: number, end: number): number =>

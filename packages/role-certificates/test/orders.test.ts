@@ -1,4 +1,4 @@
-/** What happens to imported certificates while the role orders others; with a CA that does not answer. */
+/** What the role orders beside imported certificates and wildcards; with a CA that does not answer. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
@@ -37,6 +37,22 @@ t.test('a certificate is ordered in time for a host whose imported one was not r
     { name: 'ordered_.shop.test', names: ['shop.test'], source: 'acme', automatic: true },
     { name: 'shop.test', source: 'imported', state: 'valid' }
   ])
+})
+
+t.test('hosts below a wildcard of 0.1.1 get no orders while the zones are not known', async t => {
+  const cluster = harness(role, { config: { agreed: true, directory } })
+  t.teardown(async () => await cluster.stop())
+  const problem = '*.shop.test: a CA only gives a certificate for a wildcard by DNS-01; order it elsewhere'
+  const resources = [
+    ...['*.shop.test', 'a.shop.test'].map(host => resource('route', host, { host })),
+    resource('certificate', 'all', { ...NEW, names: ['*.shop.test'], automatic: true, failures: 40, problem })
+  ]
+  const members = [{ id: '12D3KooWa', name: 'a', addresses: [], reachable: true, publishes: ['dns'] }]
+  await cluster.apply({ members, resources }).grant().settled()
+  const list = async (): Promise<unknown> => await cluster.ask('certificate-list')
+  while (!JSON.stringify(await list()).includes('needs DNS')) await new Promise(setImmediate)
+  await cluster.restart().settled()
+  t.match(await list(), { length: 1, 0: { problem: /hivemind upgrade finish/ } })
 })
 
 t.test('writes can be tried, and certificates are read without a holder', async t => {
