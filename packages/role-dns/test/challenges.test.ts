@@ -62,6 +62,10 @@ t.test('records that nobody removes end by themselves', async t => {
   t.same(await ownTexts(cluster), [])
 })
 
+t.test('records that would stay for more than 20 minutes are ignored', async t => {
+  t.same(await ownTexts(await start(t, [certificate(NAME, VALUES, 30 * 60_000)])), [])
+})
+
 t.test('a certificate cannot put anything else into DNS', async t => {
   for (const [name, value] of [['shop.test', VALUES[0]], [NAME, 'v=spf1 +all'], [`*.${NAME}`, VALUES[0]]] as const) {
     await t.test(`${name} ${value}`, async t =>

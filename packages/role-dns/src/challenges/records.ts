@@ -14,6 +14,8 @@ import { closestZone, lookUp } from '../zone/zone.ts'
 const CHALLENGES = pickFields(CERTIFICATE, 'challenges')
 /** The next order has other values at the same name. */
 const TTL_SECONDS = 1
+/** The role `certificates` asks for 15 minutes; the rest is for clocks that differ. */
+const LIFE_MS_MAX = 20 * 60_000
 
 interface Challenge {
   /** Log index of the change of its certificate. */
@@ -71,7 +73,7 @@ export class ChallengeRecords {
     for (const [id, challenge] of changes) {
       this.#builder.set(id, null)
       this.#placed.delete(id)
-      if (challenge === null || !(challenge.untilMs > now)) continue
+      if (challenge === null || !(challenge.untilMs > now && challenge.untilMs <= now + LIFE_MS_MAX)) continue
       const sets = setsOf(challenge.records)
       const refusal = sets.map(set => this.#refusalOf(set)).find(found => found !== null) ?? null
       if (refusal === null) this.#builder.set(id, { sets, problems: [] })
