@@ -54,17 +54,20 @@ local function needs_renewal(entry)
   return entry.is_strict or (entry.fresh < entry.held and is_held(entry))
 end
 
---- One request renews an answer, and the others wait. @return the entry, and whether nginx must not read its file
+--- One request renews an answer, and the others wait. If it fails, the next one tries.
+-- @return the entry, whether nginx must not read its file, and whether this request renews it
 local function usable_entry(key)
-  local entry = index.entry(key)
-  if not needs_renewal(entry) then return entry, entry.is_passed end
-  local is_first, begun = index.begin_renewal(key, ngx.now())
-  if is_first then return entry, is_held(entry) end -- If nginx knows that it is stale, it asks whether it has changed.
-  while needs_renewal(entry) and ngx.now() < begun + WAIT_SECONDS do
+  local entry, deadline = index.entry(key), nil
+  while needs_renewal(entry) do
+    local is_first, begun = index.begin_renewal(key, ngx.now())
+    -- If nginx knows that it is stale, it asks whether it has changed.
+    if is_first then return entry, is_held(entry), true end
+    deadline = deadline or begun + WAIT_SECONDS
+    if ngx.now() >= deadline then return entry, true end
     ngx.sleep(POLL_SECONDS)
     entry = index.entry(key)
   end
-  return entry, entry.is_passed or needs_renewal(entry)
+  return entry, entry.is_passed
 end
 
 --- rewrite_by_lua: called before each request of a route with a cache.
@@ -80,13 +83,13 @@ function M.look_up(route, id, seconds, ignores_cookies)
   local name = url_name(route, id)
   local url = index.url(name)
   local key = index.key(url, headers)
-  local entry, is_bypassed = usable_entry(key)
+  local entry, is_bypassed, renews = usable_entry(key)
   var.hive_cache_file = ngx.encode_base64(url.key) .. entry.file
   -- nginx lets one request for a file pass and the others wait. If the answer is not kept, they would go one by one.
   if not is_bypassed then var.hive_cache_bypass = '' end
   ngx.ctx.cache = {
     name = name, url = url, key = key, entry = entry, headers = headers, seconds = seconds,
-    ignores_cookies = ignores_cookies
+    ignores_cookies = ignores_cookies, renews = renews
   }
 end
 
@@ -103,20 +106,32 @@ local function read_answer()
   }
 end
 
+--- Whether the file of a kept answer was missing because its body is probably still on the way.
+local function is_arriving(entry)
+  return var.upstream_cache_status == 'MISS' and entry.received ~= nil and ngx.now() < entry.received + WAIT_SECONDS
+end
+
 --- Lets nginx keep the answer of an instance, if it may.
 local function store(request)
   local answer, entry = read_answer(), request.entry
   if CONDITIONAL[answer.status] or ngx.status == 412 then return end
   local terms = rules.terms(answer, request, ngx.now())
-  if not terms then return answer.status < 500 and index.pass(request.key, entry) end
+  local has_file, is_unchanged = index.compare(request.key, entry)
+  if not terms then
+    return answer.status < 500 and is_unchanged and not is_arriving(entry) and index.pass(request.key, entry)
+  end
   local is_noted = true
   if answer.vary ~= request.url.vary then
     -- Requests that differ in these headers may wait for this file. It is for the first one, and nginx tells the others
     -- apart, but by one line of `Vary` only.
     is_noted = index.set_vary(request.url, answer.vary)
-    if answer.vary:find(';', 1, true) then return end
     index.forget(request.key)
+    -- A file that was used never moves to another key: until the new body has come, it has an answer for the old one.
+    local is_used = entry.received or (is_noted and not is_unchanged)
+    if is_used or answer.vary:find(';', 1, true) then return end
     request.key = index.key(request.url, request.headers)
+  elseif not has_file then
+    return -- It may have moved to another key.
   end
   var.hive_cache_unkept = ''
   if not is_noted then return end
@@ -165,9 +180,13 @@ end
 --- log_by_lua: called at the end of each request.
 function M.log()
   local request = ngx.ctx.cache
-  if not (request and request.terms) then return end
-  if var.request_completion ~= 'OK' then return index.forget(request.key) end -- The file may be the old or the new one.
-  index.keep(request.key, request.entry.file, request.terms)
+  if not request then return end
+  if request.terms and var.request_completion == 'OK' then
+    index.keep(request.key, request.entry.file, request.terms)
+  elseif request.terms then
+    index.forget(request.key) -- The file may be the old or the new one.
+  end
+  if request.renews then index.end_renewal(request.key) end
 end
 
 return M

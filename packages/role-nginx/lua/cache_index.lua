@@ -18,8 +18,8 @@ local index = ngx.shared.hive_cache
 
 local URL = '^(%x+) ?(.*)$'
 local PASSED_SECONDS = 60
---- Longer than an answer takes.
-local RENEWAL_SECONDS = 3600
+--- After this time another request may renew an answer, also if the first one never says that it has ended.
+local RENEWAL_SECONDS = 10
 
 local function random_name()
   return ngx.var.request_id:sub(1, 12)
@@ -62,8 +62,7 @@ function M.key(url, headers)
   return ngx.md5_bin(table.concat(parts, '\n'))
 end
 
-function M.entry(key)
-  local text = get_or_begin(key)
+local function parse_entry(text)
   local file, received, age, fresh, held, strict = text:match('^(%x+) (%S+) (%S+) (%S+) (%S+) (%d)$')
   if not file then return { file = text:match('^%x+'), is_passed = text:sub(-1) == '-' } end
   return {
@@ -72,11 +71,23 @@ function M.entry(key)
   }
 end
 
+function M.entry(key)
+  return parse_entry(get_or_begin(key))
+end
+
+--- Compares an entry that a request has read with the present one.
+-- @return whether the key still has that file, and whether also no answer was kept in it since
+function M.compare(key, entry)
+  local present = parse_entry(index:get(key) or '')
+  local has_file = present.file == entry.file
+  return has_file, has_file and present.received == entry.received
+end
+
 --- @param terms the fields of a kept answer
 function M.keep(key, file, terms)
   local strict = terms.is_strict and 1 or 0
   index:set(key, table.concat({ file, terms.received, terms.age, terms.fresh, terms.held, strict }, ' '))
-  index:delete(key .. 'r')
+  M.end_renewal(key)
 end
 
 --- Notes that an answer was not kept. An earlier one is outdated by that.
@@ -91,7 +102,11 @@ end
 --- @return whether this request is the first to renew an answer, and when the first one has begun
 function M.begin_renewal(key, now)
   if index:add(key .. 'r', now, RENEWAL_SECONDS) then return true, now end
-  return false, index:get(key .. 'r') or 0
+  return false, index:get(key .. 'r') or now
+end
+
+function M.end_renewal(key)
+  index:delete(key .. 'r')
 end
 
 return M

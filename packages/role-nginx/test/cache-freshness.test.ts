@@ -31,6 +31,7 @@ t.test('answers grow old', { skip }, async t => {
     if (headers['if-none-match'] !== undefined) answer.statusCode = 304
     if (method === 'DELETE') answer.statusCode = 403
     if (count === 2 && pathname === '/slow') {
+      answer.setHeader('cache-control', 's-maxage=600').removeHeader('age')
       answer.write(' ')
       events.emit('asked')
       await once(events, 'answer')

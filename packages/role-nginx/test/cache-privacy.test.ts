@@ -1,7 +1,7 @@
 /** The cache gives nobody an answer that was made for another client. */
 import { createHash } from 'node:crypto'
-import { once } from 'node:events'
-import { type IncomingMessage, request } from 'node:http'
+import { EventEmitter, once } from 'node:events'
+import { type IncomingMessage, request, type ServerResponse } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -27,7 +27,7 @@ t.test('answers stay with their clients', { skip }, async t => {
   const routes = [
     cached('x.test'), cached('staff.test', { auth: 'nginx.staff' }), cached('office.test', { allow: ['192.0.2.1'] }),
     cached('hidden.test', { responseHeaders: ['Vary: Origin', 'Cache-Control: public'] }),
-    route('x.test', '/download', 'service:app')
+    route('x.test', '/download', 'service:app'), route('x.test', '/held', 'service:held', { cache: '10m' })
   ]
   await nginx.start([...routes, cached('tenant.test', { requestHeaders: ['X-User: ann'] })])
   /** It answers with the path and the header that it names, with the query as headers. */
@@ -41,7 +41,10 @@ t.test('answers stay with their clients', { skip }, async t => {
     const [, name = '', rest] = pathname.split('/')
     answer.end(`${rest ?? headers[name] ?? 'nobody'}`)
   })
-  await nginx.putInstances({ 'service:app': [app] })
+  /** The test answers for this one. Requests that it does not wait for get `other`. */
+  const events = new EventEmitter()
+  const held = await nginx.serve('held', (_, answer) => void (events.emit('asked', answer) || answer.end('other')))
+  await nginx.putInstances({ 'service:app': [app], 'service:held': [held] })
   const send = async (host: string, path: string, headers: object = {}): Promise<IncomingMessage> => {
     const asked = request({ host: ADDRESS, port, path, headers: { host, ...headers }, agent: false }).end()
     return (await once(asked, 'response'))[0] as IncomingMessage
@@ -61,6 +64,20 @@ t.test('answers stay with their clients', { skip }, async t => {
   }
   const confirmed = '/cookie?cache-control=max-age=1&etag="a"'
   await ask('x.test', confirmed)
+  /** @returns when the request has reached the instance */
+  const hold = async (path: string, headers: object = {}) => {
+    const head = send('x.test', path, headers)
+    const [answer] = await once(events, 'asked') as [ServerResponse]
+    return { answer, head }
+  }
+  const finish = async ({ answer, head }: Awaited<ReturnType<typeof hold>>, body: string, headers = {}) => {
+    answer.writeHead(200, headers).end(body)
+    await text(await head)
+  }
+  const [ann, forKey] = [{ 'x-key': 'ann' }, { 'cache-control': 'max-age=1', vary: ['X-Key', 'Origin'] }]
+  for (const body of ['ann', 'ann']) await finish(await hold('/held/renewed', ann), body, forKey)
+  const [strict, allowed] = ['/?cache-control=s-maxage=1', { 'x-forwarded-for': '192.0.2.1' }]
+  await ask('office.test', strict, allowed)
   const isStale = delay(2_100)
 
   await t.test('a password is asked for each time, and its answers are not kept', async t => {
@@ -149,6 +166,39 @@ t.test('answers stay with their clients', { skip }, async t => {
     const { headers } = (await send('x.test', confirmed, { cookie: 'ann' })).resume()
     const next = await send('x.test', confirmed)
     t.same([headers['x-cache'], next.headers['set-cookie'], await text(next)], ['REVALIDATED', undefined, 'nobody'])
+  })
+
+  await t.test('the old answer to a person is not given to others while a public one replaces it', async t => {
+    await isStale
+    const { answer, head } = await hold('/held/renewed', ann)
+    answer.writeHead(200, { 'cache-control': 'public,max-age=600' }).write(' '.repeat(100_000))
+    const renewed = await head
+    t.equal(await ask('x.test', '/held/renewed', { 'x-key': 'bob' }), 'other')
+    answer.end()
+    await text(renewed)
+  })
+
+  await t.test('a late answer to a person does not get into a file that has become public', async t => {
+    for (const headers of [forKey, { ...forKey, 'cache-control': 'private' }])
+      await finish(await hold('/held/late', ann), 'ann', headers)
+    const late = await hold('/held/late', ann)
+    await finish(await hold('/held/late', ann), 'all', { 'cache-control': 'public,max-age=600' })
+    await finish(late, 'ann', forKey)
+    t.equal(await ask('x.test', '/held/late', { 'x-key': 'bob' }), 'kept all')
+  })
+
+  await t.test('an answer to a person does not end one that was kept meanwhile', async t => {
+    await ask('x.test', '/held/mixed', ann)
+    const personal = await hold('/held/mixed', ann)
+    await finish(await hold('/held/mixed'), 'all')
+    await finish(personal, 'ann')
+    t.equal(await ask('x.test', '/held/mixed'), 'kept all')
+  })
+
+  await t.test('a refused request leaves the renewal of an answer to the next one', async t => {
+    await isStale
+    t.equal(await ask('office.test', strict, { 'x-forwarded-for': '192.0.2.2' }), '403')
+    t.equal((await send('office.test', strict, allowed)).resume().headers['x-cache'], 'EXPIRED')
   })
 
   await t.test('a route that sends other headers begins with an empty cache', async t => {
