@@ -48,10 +48,10 @@ export class NotifySender {
 
   async #notifyTarget (key: string, target: string): Promise<void> {
     const { signal } = this.#abort
-    for (let lastSent: Zone | undefined; ;) {
+    for (let sentSerial: number | undefined; ;) {
       const zone = this.#pending.get(key)
-      if (zone === undefined || zone === lastSent || signal.aborted) break
-      lastSent = zone
+      if (zone === undefined || zone.serial === sentSerial || signal.aborted) break
+      sentSerial = zone.serial // A zone changes in place, so only its serial tells versions apart.
       const acknowledged = await this.#sendNotify(target, zone, signal)
       if (!acknowledged && !signal.aborted)
         this.#options.log('a secondary does not acknowledge NOTIFY', { secondary: target })
