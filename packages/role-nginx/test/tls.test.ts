@@ -147,5 +147,7 @@ t.test('a host redirects as a whole, or by route', async t => {
   t.match(httpsLines([{ https: 'redirect' }], tls).server, /return 308/)
   const mixed = httpsLines([{ https: 'redirect' }, { https: 'on' }], tls)
   t.notMatch(mixed.server, /return 308/)
+  const grpc = { https: 'redirect', protocol: 'grpc' } as const
+  t.notMatch(httpsLines([grpc], tls).server + mixed.redirect(grpc), /return 308/, 'gRPC is never redirected')
   t.match([mixed.redirect({ https: 'redirect' }), mixed.redirect({ https: 'on' })], [/return 308/, ''])
 })

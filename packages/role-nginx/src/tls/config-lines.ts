@@ -24,7 +24,10 @@ export const tlsHttpPart = (tls: TlsSettings | null): string => tls === null || 
 
 const REDIRECT = 'if ($hive_secure) { return 308 $hive_secure$request_uri; }'
 
-type HttpsRoute = Pick<Route, 'https'>
+type HttpsRoute = Pick<Route, 'https' | 'protocol'>
+
+/** Clients of gRPC follow no redirect, and come without encryption only to a port that was opened for that. */
+const redirects = ({ https, protocol }: HttpsRoute): boolean => https === 'redirect' && protocol !== 'grpc'
 
 /** Lines of a server, and of the locations of a route. */
 export interface HttpsLines { readonly server: string, readonly redirect: (route: HttpsRoute) => string }
@@ -34,7 +37,7 @@ export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | nu
   if (tls === null) return { server: '', redirect: () => '' }
   const port = tls.port === 443 ? '' : `:${tls.port}`
   const hasListener = tls.listen.length > 0
-  const isMixed = routes.some(({ https }) => https !== 'redirect')
+  const isMixed = !routes.every(redirects)
   const redirectsAll = hasListener && !isMixed && routes.length > 0
   const lines = [
     'set $hive_challenge "";',
@@ -43,6 +46,6 @@ export function httpsLines (routes: readonly HttpsRoute[], tls: TlsSettings | nu
   ]
   return {
     server: lines.map(line => `    ${line}\n`).join(''),
-    redirect: ({ https }) => hasListener && isMixed && https === 'redirect' ? `      ${REDIRECT}\n` : ''
+    redirect: route => hasListener && isMixed && redirects(route) ? `      ${REDIRECT}\n` : ''
   }
 }
