@@ -54,10 +54,15 @@ export class RoleFacts {
   /** Roles that offer services. */
   get roles (): readonly string[] { return [...this.#served.values()].map(({ role }) => role) }
 
-  /** The instances of a role that balancers should send traffic to, as soon as their programs run. */
+  /**
+   * The instances of a role that balancers should send traffic to, as soon as their programs run. One that yields only
+   * shares its name with the application that routes mean.
+   */
   offered (role: string): ReadonlyArray<{ readonly service: string, readonly port: number }> {
-    return [...this.#served].flatMap(([service, { role: owner, instance: { accepting, standby, protocol, port } }]) =>
-      owner === role && accepting && !standby && protocol === 'tcp' ? [{ service, port }] : [])
+    return [...this.#served].flatMap(([service, { role: owner, instance }]) => {
+      const { accepting, standby, yields, protocol, port } = instance
+      return owner === role && accepting && !standby && yields !== true && protocol === 'tcp' ? [{ service, port }] : []
+    })
   }
 
   /** Replace the facts of a role on a topic. */
