@@ -29,6 +29,7 @@ for (const line of [
 ]) runSystem('ip', ...line.split(' '))
 
 const [ONE, OTHER, FLOATING] = ['127.0.0.2', '127.0.0.4', '203.0.113.10']
+const LOCAL_DATABASE = 'tcp://127.0.0.1:5432'
 const fleet = new Fleet()
 const postgres = new Postgres()
 const application = createServer((_, answer) => answer.end('shop')).listen(9_000, '127.0.0.1')
@@ -42,8 +43,10 @@ t.teardown(async () => {
 const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
 const refusal = async (line: string): Promise<string> => (await fleet.run('a', line.split(' '))).stderr
 const item = async (line: string) => JSON.parse(await hivemind(`${line} -o json`)).item
-const set = async (settings: object): Promise<void> =>
-  void await hivemind(`role update nginx --config ${JSON.stringify({ port: 8_080, ...settings })}`)
+const set = async (settings: object): Promise<void> => {
+  const all = { port: 8_080, tcpPermitted: [LOCAL_DATABASE], ...settings }
+  await hivemind(`role update nginx --config ${JSON.stringify(all)}`)
+}
 const hasProblem = async (route: string, cause: RegExp): Promise<void> =>
   void await until(`${cause} at ${route}`, async () => cause.test((await item(`route show ${route}`)).problem))
 const isShop = async (host: string, port = 8_080): Promise<boolean> =>
@@ -55,7 +58,7 @@ const serverAt = async (host: string, port = 5_432): Promise<string> =>
 t.before(async () => {
   await Promise.all([fleet.init(), postgres.start(['127.0.0.1', '127.0.0.3'])])
   await hivemind('role enable host')
-  await hivemind(`role enable nginx --set port=8080 --set address=${ONE}`)
+  await hivemind(`role enable nginx --set port=8080 --set address=${ONE} --set tcpPermitted=${LOCAL_DATABASE}`)
   await until('the role', async () => await hivemind('route add shop.test --to http://127.0.0.1:9000 --https on'))
 })
 
@@ -84,6 +87,7 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
 
 await t.test('a TCP route cannot have the ports of the role, nor options of HTTP', async t => {
   t.match(await refusal('route add tcp:8080 --to service:postgres'), /port 8080 is the role's own/)
+  t.match(await refusal('route add tcp:25 --to service:postgres'), /add tcp:25 to the setting "tcpPermitted"/)
   t.match(await refusal('route change tcp:5432 --cache 1m'), /cache: this is for HTTP/)
   t.match(await refusal('route purge tcp:5432'), /no route with a cache/)
 })

@@ -28,6 +28,7 @@ import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { pathProblem } from './routes/local-paths.ts'
 import { readRoute } from './routes/route.ts'
+import { permissionProblem } from './tcp/permission.ts'
 import { selectView } from './view.ts'
 
 /** It must keep its path: the agent restarts a program whose command has changed. */
@@ -62,7 +63,7 @@ export const role = defineRole({
   checkResource (row, _view, config) {
     if (row.kind !== ROUTE.name) return null
     const route = readRoute(row)
-    return typeof route === 'string' ? route : pathProblem(route, config)
+    return typeof route === 'string' ? route : pathProblem(route, config) ?? permissionProblem(route, config)
   },
   processes: {
     [PROGRAM]: {

@@ -24,6 +24,8 @@ export interface Situation {
   /** Why HTTPS does not work, and why private buckets do not; empty if they do. */
   readonly https: string
   readonly buckets: string
+  /** Why no client reaches the address of nginx; empty if all is well. */
+  readonly address: string
   /** Why secrets with users cannot be read, by their names. */
   readonly auth: ReadonlyMap<string, string>
   /** Balancers that have reported more requests of a client than any limit admits. */
@@ -36,7 +38,7 @@ const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
 
 export const proxyProblems = (
-  { routes, invalid, https, buckets, auth, exaggerating }: Situation
+  { routes, invalid, https, buckets, address, auth, exaggerating }: Situation
 ): readonly Problem[] => [
   ...routes.flatMap(route => routeProblem(route) ?? []),
   ...invalid.map(({ name, match, reason }): Problem => ({
@@ -46,6 +48,7 @@ export const proxyProblems = (
       : `Remove it, or correct it: hivemind route change ${name} OPTIONS`
   })),
   ...ofRole('https-fails', https, 'Check the setting "httpsPort", and the certificates: hivemind certificate list'),
+  ...ofRole('address-removed', address, 'Add it again, or set another: hivemind role update nginx --set address=IP'),
   ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys'),
   ...[...auth].map(([name, cause]): Problem => ({
     type: 'auth-secret', object: `secret/${name}`, severity: 'critical', cause,
@@ -77,7 +80,8 @@ export const outage = (situation: RouteSituation): Finding => noInstance(situati
 function noInstance ({ route: { name, host, targets: [target], to }, instances, untested }: RouteSituation): Finding {
   if (instances.length > 0 || target === undefined || !isProxied(target)) return null
   const isService = target.type === 'service'
-  const why = isService ? `no reachable node has a service ${target.service} that passes its check`
+  const where = isTcp({ host }) ? ', at an address that this node may use' : ''
+  const why = isService ? `no reachable node has a service ${target.service} that passes its check${where}`
     : `no address is known for ${to.join(', ')}`
   const effect = isTcp({ host }) ? 'closes connections' : 'answers 503'
   return {

@@ -31,9 +31,10 @@ import { ROUTE_FORMAT } from './routes/format.ts'
 import { readCounts, type TcpRoutes } from './routes/inspection.ts'
 import { KEY_PREFIX, keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
+import { isProxied, poolOf } from './routes/target.ts'
 import { isTcp } from './tcp/route.ts'
 import { Https } from './tls/https.ts'
-import { type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
+import { type Instance, type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
 
 /** The program in `processes`. */
 export const PROGRAM = 'nginx'
@@ -98,7 +99,9 @@ export class WebProxy {
   }
 
   async #load (view: View, context: ProxyContext, prepared: Settings): Promise<void> {
-    const { settings, https, inTheWay } = await this.#listeners.plan(view, context, this.tcpRoutes(view).instancesOf)
+    const pools = this.#servedPools(view)
+    const { settings, https, inTheWay } =
+      await this.#listeners.plan(view, context, route => preferListed(route, pools, view))
     const tls = await this.#https.prepare(context, https)
     const routes = [...view.routes, ...view.closed]
     const waitMs = await this.#loader
@@ -140,11 +143,13 @@ export class WebProxy {
   /** All that problems are made from. */
   situation (view: View): Situation {
     const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
+    const poolsFor = (route: Route): Pools =>
+      isTcp(route) ? { [poolOf(route.targets.filter(isProxied))]: this.#tcpInstances(route, pools, view) } : pools
     return {
       routes: this.#servedRoutes(view)
-        .map(route => this.#monitor.situationOf(route, pools, this.tests.problemOf(route, candidates))),
+        .map(route => this.#monitor.situationOf(route, poolsFor(route), this.tests.problemOf(route, candidates))),
       invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
-      auth: this.#authProblems, exaggerating: this.admitted.exaggerating
+      auth: this.#authProblems, exaggerating: this.admitted.exaggerating, address: this.#listeners.problem
     }
   }
 
@@ -167,7 +172,11 @@ export class WebProxy {
 
   tcpRoutes (view: View): TcpRoutes {
     const pools = this.#servedPools(view)
-    return { refusal: route => this.#refusal(route), instancesOf: route => preferListed(route, pools, view) }
+    return { refusal: route => this.#refusal(route), instancesOf: route => this.#tcpInstances(route, pools, view) }
+  }
+
+  #tcpInstances (route: Route, pools: Pools, view: View): readonly Instance[] {
+    return this.#listeners.usable(route, preferListed(route, pools, view))
   }
 
   /** With the instances that nginx keeps of nodes that have not reported yet. */

@@ -2,7 +2,7 @@
 import {
   ADDRESS, isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows
 } from '@hivemind/contracts'
-import { type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
+import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import type { Config } from './config.ts'
 import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
@@ -53,7 +53,7 @@ export interface ServiceReport {
 }
 
 /** `boot` is the number of the start whose services are known, or 0. */
-export interface Agent { readonly isReachable: boolean, readonly boot: number }
+export interface Agent { readonly isReachable: boolean, readonly boot: number, readonly addresses: readonly string[] }
 
 export interface View extends Certificates {
   /** By host and path. */
@@ -139,10 +139,10 @@ function selectAgents (state: RoleState): View['agents'] {
   const { members, feeds, self } = state
   const leaving = leavingNodes(state)
   const boots = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(({ origin, boot }) => [origin, boot]))
-  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, publishes }) => {
+  return Object.fromEntries(members.flatMap(({ id, name, reachable, isDraining, publishes, addresses }) => {
     const isReachable = reachable || id === self.id
     const isGone = leaving.has(name) || (isDraining === true && !isReachable) || publishes?.includes(SERVICES) === false
-    return isGone ? [] : [[name, { isReachable, boot: boots.get(id) ?? 0 }]]
+    return isGone ? [] : [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
   }))
 }
 

@@ -115,6 +115,13 @@ t.test('a TCP route uses a kept instance only while it has no other', async t =>
   t.same([used({ a: AWAY, b: {} }), used({ a: AWAY, b: AWAY })], ['b', 'a,b'])
 })
 
+t.test('a TCP route prefers a live standby to a kept primary', async t => {
+  const view = viewOf({ a: AWAY, b: STANDBY })
+  const pools = new KeptInstances().pools(view, viewOf({ a: {} }).services)
+  t.equal(nodesIn(pools), 'a')
+  t.match(preferListed(route('tcp:5432', '/', 'service:web'), pools, view), [{ node: 'b' }])
+})
+
 t.test('balancers are no instances, also those of release 0.1.1, and do not outrank a standby', async t => {
   const { services, balancers } = viewOf({
     a: { balancer: { format: 2 }, service: { tags: [BALANCER_TAG] } }, b: { balancer: {} }, c: STANDBY,

@@ -45,7 +45,9 @@ t.test('what is not about instances is a problem too', async t => {
   const invalid = [{ id: 'R1', name: 'shop', match: '', to: '', reason: 'invalid value "soon"' }]
   const auth = new Map([['nginx.staff', 'line 2']])
   t.match(
-    proxyProblems({ routes: [], invalid, https: 'port 443 is in use', buckets: '', auth, exaggerating: ['px'] }),
+    proxyProblems({
+      routes: [], invalid, https: 'port 443 is in use', buckets: '', address: '', auth, exaggerating: ['px']
+    }),
     [
       { type: 'route-refused', object: 'route/shop', cause: /"soon"/ },
       { type: 'https-fails', cause: /443/ },

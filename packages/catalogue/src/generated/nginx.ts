@@ -17,6 +17,7 @@ export const nginx: ShippedRole = {
     {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node.","required":false},
     {"name":"directories","type":"list of text","about":"Directories from which routes may serve files.","required":false,"default":"[\"/srv\",\"/var/www\"]"},
     {"name":"sockets","type":"list of text","about":"Unix sockets, or directories of them, to which routes may send requests.","required":false,"default":"[]"},
+    {"name":"tcpPermitted","type":"list of text","about":"Ports below 1024 (`tcp:25`), and loopback or link-local targets (`tcp://127.0.0.1:5432`), that TCP routes may use.","required":false,"default":"[]"},
     {"name":"trustedProxies","type":"list of text","about":"Addresses or networks of proxies in front, whose word on the client and on HTTPS counts.","required":false,"default":"[]"},
     {"name":"proxyProtocol","type":"true or false","about":"Whether every connection begins with the PROXY protocol, by which trusted proxies name the client.","required":false,"default":"false"},
     {"name":"accessLogMiB","type":"whole number, 1 to 102400","about":"A larger access log is renamed to `access.log.1`.","required":false,"default":"100"},

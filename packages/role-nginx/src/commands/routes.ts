@@ -14,6 +14,7 @@ import { pathProblem } from '../routes/local-paths.ts'
 import { KEY_PREFIX, keyOf, nameFor, parseMatch } from '../routes/match.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
 import { ownPortProblem } from '../tcp/local-port.ts'
+import { permissionProblem } from '../tcp/permission.ts'
 import { isTcp, TCP_IDLE_SECONDS, tcpPortOf } from '../tcp/route.ts'
 import { instancesOf, type ProxyContext, type View } from '../view.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
@@ -61,7 +62,7 @@ async function checkRoute (
   const { config, view } = context
   const port = tcpPortOf(route)
   // Whether its port is free differs between nodes.
-  const problem = formatProblem(route, view) ?? pathProblem(route, config) ??
+  const problem = formatProblem(route, view) ?? pathProblem(route, config) ?? permissionProblem(route, config) ??
     (port === null ? await proxy.testRoute(route, context) : ownPortProblem(port, config))
   if (problem !== null) throw new Error(problem)
   if (route.auth !== undefined) await readUsers(route.auth, context)

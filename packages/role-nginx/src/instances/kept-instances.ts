@@ -99,7 +99,6 @@ function stays (known: Known, report: ServiceReport, agent: Agent | undefined, n
  * database, which no agent can withdraw.
  */
 export function preferListed (route: Route, pools: Pools, { services }: Pick<View, 'services'>): readonly Instance[] {
-  const all = instancesOf(route, pools)
-  const listed = all.filter(({ id }) => instancesOf(route, services).some(one => one.id === id))
-  return listed.length > 0 ? listed : all
+  const listed = instancesOf(route, services)
+  return listed.length > 0 ? listed : instancesOf(route, pools)
 }

@@ -3,13 +3,16 @@ import { isDeepStrictEqual } from 'node:util'
 import { addressOf, portOf } from '../config.ts'
 import type { Settings } from '../nginx/config-text.ts'
 import type { Route } from '../routes/route.ts'
+import { InstanceBackoff } from '../tcp/backoff.ts'
 import type { TcpServer } from '../tcp/config-lines.ts'
-import { localProblem } from '../tcp/local-port.ts'
+import { isSharedPort, isUsable, localProblem } from '../tcp/local-port.ts'
+import { permissionProblem } from '../tcp/permission.ts'
 import { isTcp, tcpPortOf } from '../tcp/route.ts'
 import { httpsPortOf } from '../tls/listener.ts'
-import type { Instance, ProxyContext, View } from '../view.ts'
+import { endpointOf, type Instance, type ProxyContext, type View } from '../view.ts'
+import { FloatingAddress } from './floating.ts'
 import { type Listener, type PortProblem, Ports } from './ports.ts'
-import { canonicalAddress, type ListeningSocket } from './sockets.ts'
+import type { ListeningSocket } from './sockets.ts'
 
 /** A port may be free again, or a package installed. */
 const RETRY_MS = 5_000
@@ -29,20 +32,31 @@ export class Listeners {
   /** Why TCP routes are left out on this node, by their names. */
   #refusals: ReadonlyMap<string, string> = new Map()
   #planned: ReadonlyArray<readonly Instance[]> = []
+  #isUsable: (route: Route, instance: Instance) => boolean = () => true
+  readonly #backoff = new InstanceBackoff()
+  readonly #floating = new FloatingAddress()
+
+  /** Why no client reaches the address of nginx; empty if all is well. */
+  get problem (): string { return this.#floating.problem }
+
+  /** The instances that a TCP route may use on this node. */
+  usable (route: Route, instances: readonly Instance[]): readonly Instance[] {
+    return instances.filter(instance => this.#isUsable(route, instance))
+  }
 
   refusal ({ name }: Route): string | null { return this.#refusals.get(name) ?? null }
 
   /** Whether instances of TCP routes have changed since the last plan. They are part of the configuration. */
   isOutdated ({ routes }: View, instancesOf: InstancesOf): boolean {
-    return !isDeepStrictEqual(routes.filter(isTcp).map(instancesOf), this.#planned)
+    const present = routes.filter(isTcp).map(route => this.usable(route, instancesOf(route)))
+    return !isDeepStrictEqual(present, this.#planned) || this.#backoff.isDue(performance.now())
   }
 
   /** @throws when nginx could not listen for HTTP or gRPC; then it should keep the configuration that it has */
   async plan (view: View, context: Context, instancesOf: InstancesOf): Promise<ListenerPlan> {
     const { config, self } = context
     const address = addressOf(config, self.name)
-    const isFloating = address !== undefined && view.floating.map(canonicalAddress).includes(canonicalAddress(address))
-    const ports = new Ports(address, isFloating)
+    const ports = new Ports(address, this.#floating.isFloating(address, portOf(config), view.floating))
     const http = required(await ports.open(portOf(config), true))
     const grpc = config.grpcPort === undefined ? NONE : required(await ports.open(config.grpcPort))
     const https = view.certificates.length === 0 ? null : await ports.open(httpsPortOf(config))
@@ -57,19 +71,22 @@ export class Listeners {
 
   async #planTcp (view: View, context: Context, ports: Ports, instancesOf: InstancesOf): Promise<readonly TcpServer[]> {
     const routes = view.routes.filter(isTcp)
-    const planned = routes.map(instancesOf)
-    const node = {
-      name: context.self.name, hosts: ports.hosts, floating: view.floating,
-      targets: [...view.ownServices, ...planned.flat()]
-    }
+    const { config, self } = context
+    const place = { name: self.name, hosts: ports.hosts, floating: view.floating }
+    this.#isUsable = (route, instance) => isUsable(route, instance, config, place, view)
+    const planned = routes.map(route => this.usable(route, instancesOf(route)))
+    const node = { ...place, targets: [...view.ownServices, ...planned.flat()] }
+    const wanted = new Map(routes.map(({ name }, at) => [name, (planned[at] ?? []).map(({ id }) => id)]))
+    const chosen = this.#backoff.choose(wanted, performance.now())
     const refusals = new Map<string, string>()
     const servers: TcpServer[] = []
     for (const [at, route] of routes.entries()) {
       const port = tcpPortOf(route) ?? 0
-      const reason = localProblem(port, context.config, node)
-      const opened = reason === null ? await ports.open(port) : { reason }
+      const reason = permissionProblem(route, config, planned[at]?.map(endpointOf)) ?? localProblem(port, config, node)
+      const opened =
+        reason === null ? await (isSharedPort(port, node) ? ports.openExactly(port) : ports.open(port)) : { reason }
       if ('reason' in opened) refusals.set(route.name, opened.reason)
-      else servers.push({ route: route.name, ...opened, instances: (planned[at] ?? []).map(({ id }) => id) })
+      else servers.push({ route: route.name, ...opened, instances: chosen.get(route.name) ?? [] })
     }
     this.#refusals = refusals
     this.#planned = planned

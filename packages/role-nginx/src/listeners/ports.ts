@@ -66,14 +66,21 @@ export class Ports {
    */
   async open (port: number, isChecked = false): Promise<Listener | PortProblem> {
     const at = (hosts: readonly string[]): readonly Endpoint[] => hosts.map(host => ({ host, port }))
-    const served = at(this.hosts)
-    if (!this.#isFloating) return await this.#claim(served) ?? { listen: served.map(serverId), closed: [] }
+    if (!this.#isFloating) return await this.openExactly(port)
     const [wildcard, loopback] = this.hosts.some(isIpv6) ? ['::', '::1'] : ['0.0.0.0', '127.0.0.1']
     const problem = await this.#claim(at([wildcard]))
-    if (problem !== null)
-      return (await this.#claim(served)) === null ? { listen: served.map(serverId), closed: [] } : problem
-    const listen = new Set([...served, ...at(isChecked ? [loopback] : [])].map(serverId))
+    if (problem !== null) {
+      const opened = await this.openExactly(port)
+      return 'reason' in opened ? problem : opened
+    }
+    const listen = new Set(at([...this.hosts, ...isChecked ? [loopback] : []]).map(serverId))
     return { listen: [...listen], closed: at([wildcard]).map(serverId) }
+  }
+
+  /** Without a wildcard in the place of a floating address. */
+  async openExactly (port: number): Promise<Listener | PortProblem> {
+    const served = this.hosts.map(host => ({ host, port }))
+    return await this.#claim(served) ?? { listen: served.map(serverId), closed: [] }
   }
 
   /** Sockets that nginx must close before it can bind those that were opened here. */

@@ -1,7 +1,7 @@
 /** The TCP sockets that listen on this node (proc(5)), and which of them are those of the nginx in this directory. */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs'
 import { SocketAddress } from 'node:net'
-import { endianness } from 'node:os'
+import { endianness, networkInterfaces } from 'node:os'
 import { commandLineOf, type Endpoint, processIds } from '@hivemind/system'
 import { FILES, NGINX } from '../nginx/files.ts'
 
@@ -17,6 +17,9 @@ const CONNECTED = /^ *\d+: \S+ \S+ (?!0A)\w\w /m
 /** One spelling of each address, also of IPv4 in IPv6. */
 export const canonicalAddress = (address: string): string => address.includes(':')
   ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '') : address
+
+export const ownAddresses = (): readonly string[] =>
+  Object.values(networkInterfaces()).flatMap(all => all ?? []).map(({ address }) => canonicalAddress(address))
 
 export function listeningSockets (): readonly ListeningSocket[] {
   const lines = ['/proc/net/tcp', '/proc/net/tcp6'].filter(existsSync).flatMap(path => [

@@ -1,12 +1,14 @@
-/** Why a node must not listen on the port of a TCP route, although it may be free. */
+/** Why a node must not listen on the port of a TCP route, although it may be free, or must not use an instance. */
 import { existsSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
 import { type Config, portOf } from '../config.ts'
 import { isWildcard } from '../listeners/ports.ts'
-import { canonicalAddress } from '../listeners/sockets.ts'
+import { canonicalAddress, ownAddresses } from '../listeners/sockets.ts'
+import type { Route } from '../routes/route.ts'
 import { httpsPortOf } from '../tls/listener.ts'
-import { endpointOf, type Instance } from '../view.ts'
+import { endpointOf, type Instance, type View } from '../view.ts'
 import { STREAM_MODULE } from './config-lines.ts'
+import { isLocalAddress } from './permission.ts'
+import { tcpPortOf } from './route.ts'
 
 export interface LocalNode {
   readonly name: string
@@ -34,11 +36,30 @@ export function localProblem (port: number, config: Config, node: LocalNode, mod
     (target === undefined ? null : `${target.id} on this node belongs to a service, or to the target of a TCP route`)
 }
 
-function leadsHere (instance: Instance, { name, hosts, floating }: LocalNode): boolean {
+/** Whether a target has the port at any address of this node. The wildcard would take it while that restarts. */
+export const isSharedPort = (port: number, node: LocalNode): boolean =>
+  node.targets.some(one => one.port === port && leadsHere(one, { ...node, hosts: ['0.0.0.0'] }))
+
+type Place = Omit<LocalNode, 'targets'>
+
+/** Whether a TCP route may use an instance. Another node must neither reach into this one, nor make a route fail. */
+export function isUsable (
+  route: Route, instance: Instance, config: Config, node: Place, view: Pick<View, 'routes' | 'agents'>
+): boolean {
+  const { host, port } = endpointOf(instance)
+  // nginx cannot read the zone of an IPv6 address.
+  if (host.includes('%')) return false
+  if (route.targets[0]?.type !== 'service' || instance.node === node.name) return true
+  if (isLocalAddress(host) && view.agents[instance.node]?.addresses.includes(host) !== true) return false
+  const isServed = ownPortProblem(port, config) !== null || view.routes.some(one => tcpPortOf(one) === port)
+  return !isServed || !leadsHere(instance, node)
+}
+
+function leadsHere (instance: Instance, { name, hosts, floating }: Place): boolean {
   const host = canonicalAddress(endpointOf(instance).host)
   if (hosts.includes(host) || isWildcard(host)) return true
   if (!hosts.some(isWildcard)) return false
-  const own = Object.values(networkInterfaces()).flatMap(all => all ?? []).map(({ address }) => address)
+  const own = [...ownAddresses(), ...floating.map(canonicalAddress)]
   // By its name too: behind NAT, no interface has the address of the node.
-  return instance.node === name || host.startsWith('127.') || [...own, ...floating].map(canonicalAddress).includes(host)
+  return instance.node === name || host.startsWith('127.') || own.includes(host)
 }

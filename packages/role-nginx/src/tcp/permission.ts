@@ -1,0 +1,42 @@
+/** Which ports and targets TCP routes may use. An admin decides that, and an operator writes routes. Pure. */
+import { BlockList } from 'node:net'
+import { ipFamily } from '@hivemind/role'
+import type { Endpoint } from '@hivemind/system'
+import type { Config } from '../config.ts'
+import { canonicalAddress } from '../listeners/sockets.ts'
+import type { Route } from '../routes/route.ts'
+import { serverId } from '../routes/target.ts'
+import { tcpPortOf } from './route.ts'
+
+const FIRST_UNPRIVILEGED_PORT = 1_024
+
+const LOCAL = new BlockList()
+LOCAL.addSubnet('0.0.0.0', 8)
+LOCAL.addSubnet('127.0.0.0', 8)
+LOCAL.addSubnet('169.254.0.0', 16)
+LOCAL.addSubnet('::', 127, 'ipv6')
+LOCAL.addSubnet('fe80::', 10, 'ipv6')
+
+/** Loopback, unspecified or link-local. What listens there often trusts everybody who reaches it. */
+export const isLocalAddress = (host: string): boolean =>
+  ipFamily(host) !== 0 && LOCAL.check(host, ipFamily(host) === 4 ? 'ipv4' : 'ipv6')
+
+/**
+ * Why a route must not use its port or its servers; null when it may.
+ *
+ * @param found - what the names of its servers lead to
+ */
+export function permissionProblem (
+  route: Route, { tcpPermitted }: Pick<Config, 'tcpPermitted'>, found: readonly Endpoint[] = []
+): string | null {
+  const port = tcpPortOf(route)
+  if (port === null) return null
+  const advice = (entry: string): string => `an admin must add ${entry} to the setting "tcpPermitted" of the role`
+  if (port < FIRST_UNPRIVILEGED_PORT && !tcpPermitted.includes(route.host))
+    return `the port is below ${FIRST_UNPRIVILEGED_PORT}: ${advice(route.host)}`
+  const missing = route.targets.flatMap(target => target.type === 'server' ? [target, ...found] : [])
+    .filter(({ host }) => isLocalAddress(host))
+    .map(({ host, port }) => `tcp://${serverId({ host: canonicalAddress(host), port })}`)
+    .find(entry => !tcpPermitted.includes(entry))
+  return missing === undefined ? null : `the target is local to the balancer: ${advice(missing)}`
+}
