@@ -39,6 +39,15 @@ t.test('a change prints what it replaces', async t => {
   t.match(await text('pool change px --budget 0 --free-low 10'), /--free-low was 25, and is 10\n--budget was 20\.50/)
 })
 
+t.test('lists and time limits are set, and cleared again', async t => {
+  await text('pool change px --fallback-sizes big,bigger --ports 2222,53/udp --boot 30m --drain-limit 1h')
+  t.match(JSON.parse(await text('pool show px -o json')).item, {
+    fallbackSizes: ['big', 'bigger'], ports: ['2222', '53/udp'], bootSeconds: 1_800, drainLimitSeconds: 3_600
+  })
+  const cleared = await text('pool change px --fallback-sizes= --drain-limit 0s')
+  t.match(cleared, /--fallback-sizes was big,bigger, and is none/)
+})
+
 t.test('raw JSON and old options still work', async t => {
   const definition = { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 }
   await text(`resource create pool raw -d ${JSON.stringify(definition)}`)

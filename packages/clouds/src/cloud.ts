@@ -17,6 +17,7 @@ export interface Assignment { readonly id: string, readonly present: string | nu
 export interface Addresses {
   /** @throws when the account has no such address or server */
   readonly find: (ip: string, server: string) => Promise<Assignment>
+  /** Resolves when the provider has finished. @throws when it has failed, also after it accepted the request */
   readonly assign: (assignment: Assignment) => Promise<void>
 }
 
@@ -40,6 +41,18 @@ export interface Order {
 /** A machine that the provider has, and the name of the `machine` resource on its label. */
 export interface Instance { readonly id: string, readonly machine: string }
 
+/** A size of machines that a provider sells. */
+export interface Size {
+  readonly name: string
+  /** Some providers leave out the regions in which it is sold out. */
+  readonly regions: readonly string[]
+  /** What a machine is billed a month, in cents; null when the provider lists no price there. */
+  readonly priceIn: (region: string) => number | null
+}
+
+/** Rounded up, but not for the error of a binary fraction: 1.1 * 100 is above 110. */
+export const centsOf = (amount: number): number => Math.ceil(Number((amount * 100).toFixed(6)))
+
 /** What the fleet needs from a provider of machines. */
 export interface Provider {
   /** All machines with the label of the cluster. */
@@ -51,8 +64,9 @@ export interface Provider {
   readonly create: (order: Order) => Promise<Instance & { readonly reason?: string }>
   /** Delete a machine. It may be gone already. */
   readonly delete: (id: string) => Promise<void>
-  /** Price of a machine a month, in cents; null when the provider lists none. Absent where machines cost nothing. */
-  readonly price?: (size: string, region: string) => Promise<number | null>
+  /** Absent where machines have no sizes, and cost nothing. */
+  readonly sizes?: () => Promise<readonly Size[]>
+  readonly hasImage?: (image: string) => Promise<boolean>
 }
 
 export const CLUSTER_LABEL = 'hivemind-cluster'

@@ -2,6 +2,7 @@
  * HTTP requests to a provider. The token is only sent to the configured base URL: redirects are refused, and the links
  * to further pages that answers contain are not followed.
  */
+import { setTimeout } from 'node:timers/promises'
 import * as z from 'zod'
 
 export interface ProviderErrorOptions {
@@ -37,6 +38,11 @@ export interface HttpClientOptions {
 const RETRY_MS = 10_000
 const RETRY_MS_MAX = 3_600_000
 const PAGES_MAX = 200
+/** An action is looked at less and less often, for about a minute. */
+const POLL = { stepMs: 250, times: 20 } as const
+
+/** Work that a provider does after it has answered. */
+export interface Action { readonly id: number, readonly isRunning: boolean, readonly error: string | null }
 
 type Method = 'GET' | 'POST' | 'DELETE'
 
@@ -65,6 +71,24 @@ export class HttpClient {
 
   /** Start an action whose answer does not matter. */
   async post (path: string, body?: object): Promise<void> { await this.request('POST', path, z.unknown(), body) }
+
+  /** Start an action, and wait for its end. @throws {ProviderError} also when it fails or takes too long */
+  async perform (path: string, body: object, schema: z.ZodType<Action>): Promise<void> {
+    let action = await this.request('POST', path, schema, body)
+    for (let polls = 1; action.isRunning; polls++) {
+      if (polls > POLL.times) throw new ProviderError(`POST ${path}: action ${action.id} is still running`)
+      await setTimeout(polls * POLL.stepMs, undefined, { signal: this.#options.signal })
+      action = await this.request('GET', `/actions/${action.id}`, schema)
+    }
+    if (action.error !== null) throw new ProviderError(`POST ${path}: action ${action.id} has failed: ${action.error}`)
+  }
+
+  async exists (path: string): Promise<boolean> {
+    return await this.request('GET', path, z.unknown()).then(() => true, (error: unknown) => {
+      if (error instanceof ProviderError && error.status === 404) return false
+      throw error
+    })
+  }
 
   /** Delete something that may be gone already. */
   async delete (path: string): Promise<void> {
@@ -105,13 +129,16 @@ function errorOf (what: string, { status, headers }: Response, text: string): Pr
   return new ProviderError(message, { status, refused: status < 500 && status !== 408 && status !== 409 })
 }
 
-/** `Retry-After` has seconds or a date; `RateLimit-Reset` has seconds since 1970. */
+/**
+ * `Retry-After` has seconds or a date. `RateLimit-Reset`, in seconds since 1970, may be when the whole quota is back,
+ * an hour after the next request is allowed, so it only shortens the pause.
+ */
 export function retryMsOf (headers: Headers, now = Date.now()): number {
   const after = headers.get('retry-after')
   const reset = headers.get('ratelimit-reset')
   const ms = after !== null
     ? /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - now
-    : reset !== null ? Number(reset) * 1_000 - now : RETRY_MS
+    : reset !== null ? Math.min(Number(reset) * 1_000 - now, RETRY_MS) : RETRY_MS
   return Number.isFinite(ms) ? Math.min(Math.max(ms, 1_000), RETRY_MS_MAX) : RETRY_MS
 }
 

@@ -7,5 +7,5 @@
 export {
   accountSettings, assignAddress, CLOUD_NAMES, type CloudName, openServers, publicUrl, TOKEN_SECRETS
 } from './accounts.ts'
-export type { Instance, Order, Provider } from './cloud.ts'
+export type { Instance, Order, Provider, Size } from './cloud.ts'
 export { ProviderError } from './http-client.ts'

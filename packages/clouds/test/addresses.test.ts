@@ -43,3 +43,11 @@ for (const provider of FAKED) {
     await t.rejects(denied.assign('a'), /GET .*: 401/)
   })
 }
+
+for (const provider of ['digitalocean', 'hetzner'] as const) {
+  t.test(`${provider}: an action that fails after it was accepted is an error`, async t => {
+    await using fake = await new FakeAccount(provider).listen()
+    fake.failsActions = true
+    await t.rejects(assignAddress(provider, accountAt(provider, fake), RESERVED, 'a', () => {}), /action 9 has failed/)
+  })
+}

@@ -21,6 +21,10 @@ export class FakeAccount implements AsyncDisposable {
   assigned: number | null = null
   /** Requests that change something. */
   readonly changes: string[] = []
+  /** Whether actions fail after they were accepted. */
+  failsActions = false
+  /** The server of the action that is running. It ends when somebody asks for it. */
+  #pending: number | null = null
   readonly #server = createServer((request, response) => {
     void this.#answer(request).then(({ status, body }) => {
       response.writeHead(status, { 'content-type': 'application/json' })
@@ -47,9 +51,22 @@ export class FakeAccount implements AsyncDisposable {
     const name = searchParams.get('name') ?? searchParams.get('label') ?? ''
     const id = SERVERS[name]
     const call = `${request.method} ${pathname}`
+    if (call === 'GET /actions/9') return this.#endAction()
+    const isFirstPage = (searchParams.get('page') ?? searchParams.get('cursor') ?? '1') === '1'
+    if (call === 'GET /floating_ips' && isFirstPage)
+      return ok({ floating_ips: [{ id: 4, ip: '203.0.113.9', server: null }], meta: { pagination: { next_page: 2 } } })
+    const other = { id: 'r-0', subnet: '203.0.113.9', instance_id: '' }
+    if (call === 'GET /reserved-ips' && isFirstPage)
+      return ok({ reserved_ips: [other], meta: { links: { next: '2' } } })
     if (this.#provider === 'digitalocean') return this.#digitalocean(call, id === undefined ? [] : [{ id, name }], body)
     if (this.#provider === 'hetzner') return this.#hetzner(call, id === undefined ? [] : [{ id, name }], body)
     return this.#vultr(call, id === undefined ? [] : [{ id: `i-${id}`, label: name }], body)
+  }
+
+  #endAction (): Answer {
+    if (!this.failsActions) this.assigned = this.#pending
+    const [done, failed] = this.#provider === 'hetzner' ? ['success', 'error'] : ['completed', 'errored']
+    return ok({ action: { id: 9, status: this.failsActions ? failed : done } })
   }
 
   #digitalocean (call: string, droplets: readonly unknown[], { type, droplet_id: id }: Body): Answer {
@@ -57,18 +74,17 @@ export class FakeAccount implements AsyncDisposable {
     if (call === 'GET /droplets') return ok({ droplets })
     if (call === `GET /reserved_ips/${RESERVED}`) return ok({ reserved_ip: { ip: RESERVED, droplet } })
     if (call !== `POST /reserved_ips/${RESERVED}/actions` || type !== 'assign') return NOT_FOUND
-    this.assigned = id as number
-    return ok({ action: { status: 'in-progress' } }, 201)
+    this.#pending = id as number
+    return ok({ action: { id: 9, status: 'in-progress' } }, 201)
   }
 
   #hetzner (call: string, servers: readonly unknown[], { server }: Body): Answer {
     if (call === 'GET /servers') return ok({ servers })
-    const other = { id: 4, ip: '203.0.113.9', server: null }
     const address = { id: 5, ip: RESERVED, server: this.assigned }
-    if (call === 'GET /floating_ips') return ok({ floating_ips: [other, address] })
+    if (call === 'GET /floating_ips') return ok({ floating_ips: [address], meta: { pagination: { next_page: null } } })
     if (call !== 'POST /floating_ips/5/actions/assign') return NOT_FOUND
-    this.assigned = server as number
-    return ok({ action: { status: 'running' } }, 201)
+    this.#pending = server as number
+    return ok({ action: { id: 9, status: 'running' } }, 201)
   }
 
   #vultr (call: string, instances: readonly unknown[], { instance_id: id }: Body): Answer {

@@ -22,8 +22,9 @@ interface Api {
   readonly created: (machine: Machine) => Reply
   readonly page: (machines: readonly Machine[], query: URLSearchParams, self: string) => unknown
   readonly deleted: Reply
-  /** Path and answer of its price list: `small` costs 4.51 a month. */
-  readonly prices: readonly [path: string, body: unknown]
+  /** Answers by path. In `ams3`, `small` costs 4.51 a month with all that is billed, and `large` 9.00. */
+  readonly catalogue: (query: URLSearchParams) => Readonly<Record<string, unknown>>
+  readonly soldOut: Reply
 }
 
 const text = z.string().min(1)
@@ -40,6 +41,9 @@ function pageOf<Row> (
 }
 const tagged = ({ body }: Machine, tag: string | null): boolean =>
   tag === null || (body['tags'] as readonly string[]).includes(tag)
+
+const hetznerPrice = (location: string, monthly: string, hourly: string): object =>
+  ({ location, price_monthly: { gross: monthly }, price_hourly: { gross: hourly } })
 
 export const FAKED = ['digitalocean', 'hetzner', 'vultr'] as const
 export type FakedName = typeof FAKED[number]
@@ -58,9 +62,13 @@ const APIS: Readonly<Record<FakedName, Api>> = {
       return { droplets, links, meta: { total: machines.length } }
     },
     deleted: { status: 204 },
-    prices: ['/sizes', {
-      sizes: [{ slug: 'small', price_monthly: 4.51, regions: ['ams3'] }], links: {}, meta: { total: 1 }
-    }]
+    catalogue: query => ({
+      '/sizes': query.get('page') === '2'
+        ? { sizes: [{ slug: 'small', price_monthly: 4.51, regions: ['ams3', 'fsn1'] }], links: {} }
+        : { sizes: [{ slug: 'large', price_monthly: 9, regions: ['ams3'] }], links: { pages: { next: '?page=2' } } },
+      '/images/2136': { image: { id: 2136 } }
+    }),
+    soldOut: { status: 422, body: { id: 'unprocessable_entity', message: 'Size is not available in this region.' } }
   },
   hetzner: {
     path: '/servers',
@@ -80,10 +88,18 @@ const APIS: Readonly<Record<FakedName, Api>> = {
       return { servers, meta: { pagination: { next_page: next } } }
     },
     deleted: { status: 200, body: { action: { id: 2, status: 'running' } } },
-    prices: ['/pricing', { pricing: { currency: 'EUR', server_types: [{ id: 1, name: 'small', prices: [
-      { location: 'fsn1', price_monthly: { net: '9.0000000000', gross: '9.9900000000000000' } },
-      { location: 'ams3', price_monthly: { net: '4.0000000000', gross: '4.5100000000000000' } }
-    ] }] } }]
+    catalogue: query => ({
+      '/pricing': { pricing: {
+        server_types: [
+          { name: 'small', prices: [hetznerPrice('fsn1', '3.49', '0.0056'), hetznerPrice('ams3', '4.01', '0.0050')] },
+          { name: 'large', prices: [hetznerPrice('ams3', '8.5000', '0.0100')] }
+        ],
+        primary_ips: [{ type: 'ipv4', prices: ['fsn1', 'ams3'].map(at => hetznerPrice(at, '0.5000', '0.0007')) }]
+      } },
+      '/images': { images: query.get('name') === 'debian-12' ? [{ id: 2136 }] : [] },
+      '/images/2136': { image: { id: 2136 } }
+    }),
+    soldOut: { status: 412, body: { error: { code: 'resource_unavailable', message: 'error during placement' } } }
   },
   vultr: {
     path: '/instances',
@@ -100,7 +116,14 @@ const APIS: Readonly<Record<FakedName, Api>> = {
       }
     },
     deleted: { status: 204 },
-    prices: ['/plans', { plans: [{ id: 'small', monthly_cost: 4.51, locations: ['ams3'] }], meta: { total: 1 } }]
+    catalogue: () => ({
+      '/plans': { plans: [
+        { id: 'small', monthly_cost: 3, locations: ['ams3', 'fsn1'], location_cost: { ams3: { monthly_cost: 4.51 } } },
+        { id: 'large', monthly_cost: 9, locations: ['ams3'], location_cost: {} }
+      ] },
+      '/os': { os: [{ id: 2136 }] }
+    }),
+    soldOut: { status: 400, body: { error: 'The plan is not available in the selected region.', status: 400 } }
   }
 }
 
@@ -109,6 +132,8 @@ export class FakeProvider implements AsyncDisposable {
   readonly requests: string[] = []
   /** Answers for the next requests, in place of the usual ones. `lost`: carry it out, and never answer. */
   readonly faults: Array<Reply | 'lost'> = []
+  /** Such as `small in ams3`. */
+  readonly soldOut = new Set<string>()
   /** Called before and after each request is carried out, such as `before POST`. The answer waits for it. */
   interrupt: (step: string) => Promise<void> = async () => {}
   /** Called when a machine was created or deleted. */
@@ -147,8 +172,9 @@ export class FakeProvider implements AsyncDisposable {
   #answer ({ method, url = '', headers }: IncomingMessage, text: string): Reply {
     if (headers.authorization !== `Bearer ${TOKEN}`) return { status: 401, body: { error: 'unauthorized' } }
     const { pathname, searchParams } = new URL(url, this.url)
-    const { path, order, page, created, deleted, prices } = this.#api
-    if (method === 'GET' && pathname === `/v1${prices[0]}`) return { status: 200, body: prices[1] }
+    const { path, order, page, created, deleted, catalogue, soldOut } = this.#api
+    const listed = catalogue(searchParams)[pathname.slice('/v1'.length)]
+    if (method === 'GET' && listed !== undefined) return { status: 200, body: listed }
     const id = pathname.slice(`/v1${path}/`.length)
     if (method === 'DELETE') {
       const machine = this.machines.get(id)
@@ -161,6 +187,8 @@ export class FakeProvider implements AsyncDisposable {
     if (method === 'GET') return { status: 200, body: page([...this.machines.values()], searchParams, this.url + path) }
     const read = order.safeParse(JSON.parse(text))
     if (!read.success) return { status: 422, body: { error: read.error.message } }
+    const { size, server_type, plan, region, location } = read.data
+    if (this.soldOut.has(`${size ?? server_type ?? plan} in ${region ?? location}`)) return soldOut
     const machine = { id: String(this.#ids++), body: read.data }
     this.machines.set(machine.id, machine)
     this.changed(machine, true)

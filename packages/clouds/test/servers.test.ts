@@ -54,10 +54,21 @@ for (const name of FAKED) {
     t.match(await (await open(fake)).list(CLUSTER), [{ id: '100', machine: 'px-1' }])
   })
 
-  t.test(`${name}: the price comes from the list of the provider`, async t => {
+  t.test(`${name}: sizes have their regions, and a price with all that is billed there`, async t => {
     await using fake = await new FakeProvider(name).listen()
-    t.equal(await (await open(fake)).price?.('small', 'ams3'), 451)
-    t.equal(await (await open(fake)).price?.('huge', 'ams3'), null)
+    const sizes = await (await open(fake)).sizes?.() ?? []
+    t.same(
+      sizes.map(size => `${size.name} ${size.priceIn('ams3')} ${size.regions.toSorted()}`).sort(),
+      ['large 900 ams3', 'small 451 ams3,fsn1']
+    )
+  })
+
+  t.test(`${name}: an image is known or not, and an error says neither`, async t => {
+    await using fake = await new FakeProvider(name).listen()
+    const { hasImage = async () => false } = await open(fake)
+    t.same(await Promise.all(['2136', '7', 'debian-7'].map(hasImage)), [true, false, false])
+    fake.faults.push({ status: 500 })
+    await t.rejects(hasImage('2136'), /500/)
   })
 
   t.test(`${name}: the token is not sent to where a redirect points`, async t => {
@@ -69,12 +80,19 @@ for (const name of FAKED) {
   })
 }
 
+t.test('a price covers the hours of a provider that reaches its monthly price early', async t => {
+  await using fake = await new FakeProvider('hetzner').listen()
+  const [small] = await (await openServers('hetzner', accountAt('hetzner', fake))).sizes?.() ?? []
+  t.equal(small?.priceIn('fsn1'), 427, '672 hours at 0.0056, and 0.50 for the address')
+})
+
 t.test('the pause after a refusal comes from either header, within limits', async t => {
   const now = 1_700_000_000_000
   const table = [
     [{ 'retry-after': '30' }, 30_000],
     [{ 'retry-after': new Date(now + 60_000).toUTCString() }, 60_000],
-    [{ 'ratelimit-reset': '1700000090' }, 90_000],
+    [{ 'ratelimit-reset': '1700000003' }, 3_000],
+    [{ 'ratelimit-reset': '1700003600' }, 10_000],
     [{ 'ratelimit-reset': '1600000000' }, 1_000],
     [{ 'retry-after': '99999999' }, 3_600_000],
     [{ 'retry-after': 'soon' }, 10_000],

@@ -12,6 +12,12 @@ const count = (least: number, most: number, about: string): z.ZodInt => z.int().
 const seconds = (least: number, hours: number, about: string): z.ZodInt =>
   z.int().min(least).max(hours * 3_600, `expected at most ${hours}h`).describe(about)
 
+const fallbacks = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
+  z.array(z.string().min(1).max(64)).max(4).describe(about).optional()
+
+const port = z.string()
+  .regex(/^[1-9]\d{0,4}(-[1-9]\d{0,4})?(\/(tcp|udp))?$/, 'expected a port such as 2222, 53/udp or 8000-8099')
+
 /** Machines that are needed at a known time. */
 export const announcement = z.object({
   name: z.string().min(1).max(100).describe('What the machines are for; unique in a pool.'),
@@ -22,12 +28,17 @@ export const announcement = z.object({
 })
 export type Announcement = z.output<typeof announcement>
 
-/** Machines of one size at one provider, and how many of them there may be. */
+/** Machines at one provider, and how many of them there may be. */
 export const POOL = defineKind('pool', {
   provider,
   region: z.string().min(1).max(64).describe('Region, as the provider names it.'),
   size: z.string().min(1).max(64).describe('Size of a machine, as the provider names it.'),
   image: z.string().min(1).max(128).describe('Image or snapshot that machines start from.'),
+  fallbackSizes: fallbacks('Sizes to order, in this order, when the provider refuses the size.'),
+  fallbackRegions: fallbacks('Regions to order in, in this order, when the provider refuses all sizes in the region.'),
+  ports: z.array(port).max(32).describe('Ports that new machines open if ufw is installed: 2222, 53/udp, 8000-8099.')
+    .optional(),
+  bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
   minimum: count(0, 1_000, 'Fewest machines.').default(0),
   maximum: count(0, 1_000, 'Most machines.'),
   connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
@@ -35,6 +46,8 @@ export const POOL = defineKind('pool', {
   freeHigh: count(0, 1_000_000, 'A machine is drained only if so many connections stay free.').default(50),
   idleSeconds: seconds(0, 24, 'Time without a change in the pool before a machine is drained.').default(300),
   drainSeconds: seconds(0, 24, 'Shortest drain: clients may still use an old DNS answer.').default(15),
+  drainLimitSeconds: seconds(0, 720, 'Longest drain, after which connections are cut; 0 or absent for no limit.')
+    .optional(),
   price: count(0, 100_000_000, 'Price of a machine a month, in cents; 0 for the list price.').default(0),
   budget: count(0, 1_000_000_000, 'Limit for its machines a month, in cents; 0 for none.').default(0),
   service: z.string().max(63).describe('Scale by response times of this service; "" to scale by connections.')
@@ -70,10 +83,13 @@ export const MACHINE = defineKind('machine', {
   price: z.int().min(0).describe('Price a month when it was created, in cents.').default(0),
   ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
   retired: z.boolean().describe('Whether an operator has deleted it, so that its drain is not cancelled.')
-    .default(false)
+    .default(false),
+  forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional()
 })
 
 /** Each node reports its connections at an interval. Unchanged facts are not published again, so it adds the time. */
 export const CONNECTIONS = defineTopic('connections', z.object({
-  active: z.int().min(0), capacity: z.int().min(0), at: z.unknown().optional()
+  active: z.int().min(0), capacity: z.int().min(0), at: z.unknown().optional(),
+  /** False if it takes no new clients although it is below its capacity, such as for lack of bandwidth. */
+  accepting: z.boolean().optional()
 }))

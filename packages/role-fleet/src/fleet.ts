@@ -9,13 +9,14 @@ import { affordable, budgetsOf } from './budgets/spending.ts'
 import type { Config } from './config.ts'
 import { deletionStateOf, enterState } from './machines/machine-records.ts'
 import { PriceList } from './machines/price-list.ts'
-import { type FleetContext, Provisioner } from './machines/provisioner.ts'
-import { MACHINES, type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
+import { type FleetContext, Provisioner, REFUSED } from './machines/provisioner.ts'
+import { billedOf, MACHINES, type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
 import { type Failure, type PoolSituation, poolProblems, type Situation } from './problems.ts'
 import { announcedAt, startMsOf } from './scaling/announcements.ts'
 import {
   DECISION_EVENT, DecisionFilter, decideOn, type Inputs, isChange, readDecision, recordOf
 } from './scaling/decision-log.ts'
+import { outsideRoom } from './scaling/outside-room.ts'
 import { type Decision, isLost, type ScaledMachine, type Statistic } from './scaling/policy.ts'
 import { ReportLog } from './scaling/report-log.ts'
 import type { FleetView } from './view.ts'
@@ -59,8 +60,10 @@ export class Fleet {
     this.#budget = budget
     this.#reports = new ReportLog(reportSeconds * 1_000)
     this.#waits = new WaitLog(reportSeconds * 1_000)
-    this.#supplies = new Map(PROVIDERS.map(name =>
-      [name, { provisioner: new Provisioner(needs.now, this.#reports), prices: new PriceList(needs.now) }]))
+    this.#supplies = new Map(PROVIDERS.map(name => {
+      const prices = new PriceList(needs.now)
+      return [name, { provisioner: new Provisioner(needs.now, this.#reports, prices), prices }]
+    }))
     this.#budgetWatch = new BudgetWatch(needs)
   }
 
@@ -103,11 +106,8 @@ export class Fleet {
       throw error
     }
     const provider = await this.#needs.openProvider(name, context).catch((error: Error) => fail(error, true))
-    for (const { price, size, region } of pools) {
-      if (price === 0) await prices.read(provider, size, region).catch((error: Error) => {
-        context.log('warn', `the price of ${size} at ${name} cannot be read: ${error.message}`)
-      })
-    }
+    await prices.read(provider, pools)
+      .catch((error: Error) => context.log('warn', `the prices of ${name} cannot be read: ${error.message}`))
     await provisioner.advance(machines, provider, context).catch(fail)
     if (provisioner.refusal === null) this.#failures.delete(name)
     else this.#failures.set(name, { message: provisioner.refusal, isProviders: true })
@@ -144,13 +144,13 @@ export class Fleet {
     }
   }
 
-  /** Price of a machine of a pool a month, in cents; null while it is not known. */
-  priceOf ({ price, provider, size, region }: PoolRow): number | null {
-    return price > 0 ? price : this.#supplies.get(provider)?.prices.find(size, region) ?? null
-  }
+  /** Highest price of a machine of a pool a month, in cents; null while it is not known. */
+  priceOf (pool: PoolRow): number | null { return this.#supplies.get(pool.provider)?.prices.highest(pool) ?? null }
 
   /** What the policy of a pool wants now, and why. */
-  decide (pool: PoolRow, { machines, nodes, ledger, balancers }: FleetView): ExplainedDecision {
+  decide (pool: PoolRow, view: FleetView): ExplainedDecision {
+    const { ledger, balancers } = view
+    const machines = billedOf(view.machines)
     const at = this.#needs.now()
     const own = machines.filter(machine => machine.pool === pool.name)
     const price = this.priceOf(pool)
@@ -160,10 +160,11 @@ export class Fleet {
       pool: pool.name, at, ...waits === undefined ? {} : { waits },
       policy: {
         ...pool, price: price ?? 0, ...announced === null ? {} : { announced },
+        outside: outsideRoom(view, node => this.statistic(node)),
         affordable: affordable(price, budgetsOf(pool, this.#budget), machines, ledger, at)
       },
       machines: own.map(machine => ({
-        ...scaledMachine(machine, nodes), statistic: this.statistic(machine.name),
+        ...scaledMachine(machine, view), statistic: this.statistic(machine.name),
         ageMs: this.#reports.ageMs(machine.name, at)
       }))
     }
@@ -171,10 +172,10 @@ export class Fleet {
   }
 
   /** How a machine is, which the log does not say of one whose node does not answer. */
-  conditionOf (machine: MachineRow, { nodes }: Pick<FleetView, 'nodes'>): Condition {
+  conditionOf (machine: MachineRow, view: FleetView): Condition {
     const { name, state, since, reason } = machine
     const now = this.#needs.now()
-    if (!isLost(scaledMachine(machine, nodes), this.statistic(name), now)) return { state, since, reason }
+    if (!isLost(scaledMachine(machine, view), this.statistic(name), now)) return { state, since, reason }
     return {
       state: 'unreachable', since: Math.max(since, now - this.#reports.silentMs(name, now)),
       reason: state === 'draining' ? `${reason}; its node does not answer`
@@ -216,7 +217,7 @@ export class Fleet {
   #exhausted (pool: PoolRow, { machines, ledger }: FleetView): ReadonlyArray<string | null> {
     const price = this.priceOf(pool)
     return price === null ? [] : budgetsOf(pool, this.#budget)
-      .filter(budget => affordable(price, [budget], machines, ledger, this.#needs.now()) === 0)
+      .filter(budget => affordable(price, [budget], billedOf(machines), ledger, this.#needs.now()) === 0)
       .map(({ pool }) => pool)
   }
 
@@ -261,8 +262,12 @@ export class Fleet {
   }
 }
 
-function scaledMachine ({ name, state, since, retired }: MachineRow, nodes: FleetView['nodes']): ScaledMachine {
-  return { name, state, since, retired, reachable: nodes.some(node => node.name === name && node.reachable) }
+function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
+  const { name, pool, state, since, retired, reason } = machine
+  const refused = state === 'wanted' && reason.startsWith(REFUSED)
+  const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds
+  const reachable = nodes.some(node => node.name === name && node.reachable)
+  return { name, state, since, retired, reachable, refused, ...bootSeconds === undefined ? {} : { bootSeconds } }
 }
 
 function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config: { providers } }: FleetContext): string {

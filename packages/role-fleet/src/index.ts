@@ -31,7 +31,9 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
     resources: [MACHINES.name, POOLS.name, SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']
   },
   secrets: SECRETS,
-  protects: { reserved: ['spending'], privileged: ['machine', 'pool'], admin: ['pool.image', 'pool.provider'] },
+  protects: {
+    reserved: ['spending'], privileged: ['machine', 'pool'], admin: ['pool.image', 'pool.provider', 'pool.ports']
+  },
   kinds: logSchemas(POOLS, MACHINES),
   config,
   select: selectView,

@@ -20,15 +20,38 @@ export type MachineDefinition = DefinitionOf<typeof MACHINES>
 export interface PoolRow extends Pool, Pick<ResourceRow, 'id' | 'name' | 'changedIndex'> {}
 export interface MachineRow extends MachineDefinition { readonly name: string, readonly row: ResourceRow }
 
+/** A size in a region. */
+export interface Offer { readonly size: string, readonly region: string }
+
+/** What a pool may order, the preferred one first. Another size is nearer to its users than another region. */
+export const offersOf = ({ size, region, fallbackSizes = [], fallbackRegions = [] }: Pool): readonly Offer[] =>
+  [...new Set([region, ...fallbackRegions])].flatMap(region =>
+    [...new Set([size, ...fallbackSizes])].map(size => ({ size, region })))
+
+/**
+ * Machines that cost money, or soon will. One that was never created only stays in the log so that it is deleted if it
+ * appears after all, and takes no place under a maximum or a budget.
+ */
+export const billedOf = (machines: readonly MachineRow[]): readonly MachineRow[] =>
+  machines.filter(({ state, instance }) => state !== 'failed' || instance !== '')
+
 /** Why a pool makes no sense, or null. */
-export function poolProblem ({ minimum, maximum, freeLow, freeHigh, service, announcements }: Pool): string | null {
+export function poolProblem (pool: Pool): string | null {
+  const { minimum, maximum, freeLow, freeHigh, service, announcements, ports = [] } = pool
   if (minimum > maximum) return `minimum is ${minimum}, above the maximum of ${maximum}`
   if (freeLow > freeHigh) return `freeLow is ${freeLow}, above freeHigh of ${freeHigh}`
   if (service !== '' && minimum === 0) return 'minimum is 0, and nothing would answer requests to its service'
+  const port = ports.find(port => !isPortRange(port))
+  if (port !== undefined) return `ports: expected numbers up to 65535, the lower one first, found ${port}`
   try {
     for (const one of announcements) nextStart(one, 0)
   } catch (error) { return `announcements: ${(error as Error).message}` }
   return null
+}
+
+function isPortRange (port: string): boolean {
+  const [first = 0, last] = port.split('-').map(part => Number.parseInt(part, 10))
+  return (last ?? first) <= 65_535 && (last === undefined || first < last)
 }
 
 /** Why a pool may not be written beside the others, or null. The log checks its schema. */

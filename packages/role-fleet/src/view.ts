@@ -33,6 +33,8 @@ export interface Report {
   readonly version: string
   readonly active: number
   readonly capacity: number
+  /** Whether it takes new clients; absent if its role does not say. */
+  readonly accepting?: boolean
 }
 
 /** A node of the cluster. That of a machine has its name. */
@@ -83,11 +85,12 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
     }).sort(),
     packageHash:
       readRows(PACKAGE_HASH, resources).find(({ row }) => row.name === PACKAGE_NAME)?.definition.sha256 ?? null,
-    reports: members.flatMap(({ id, name: node }) => {
+    reports: members.flatMap(({ id, name: node, isDraining = false }) => {
       const report = connections.get(id)
       if (report === undefined) return []
-      const { row, facts: { active, capacity } } = report
-      return [{ node, version: versionOf(row), active, capacity }]
+      const { row, facts: { active, capacity, accepting: said } } = report
+      const accepting = isDraining ? false : said
+      return [{ node, version: versionOf(row), active, capacity, ...accepting === undefined ? {} : { accepting } }]
     })
   }
 }

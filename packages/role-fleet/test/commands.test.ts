@@ -24,7 +24,8 @@ function makeFleet (active = 7) {
   const price = { cents: 400 as number | null }
   const world = { now: START, reports: 0, fails: false, isSilent: false, boots: true, dead: '' }
   const notices: BudgetNotice[] = []
-  const provider = Object.assign(new ProviderDouble(), { price: async () => price.cents })
+  const sizes = async () => [{ name: POOL.size, regions: [POOL.region], priceIn: () => price.cents }]
+  const provider = Object.assign(new ProviderDouble(), { sizes })
   const role = fleetRole(new FleetHolder({
     now: () => world.now, openProvider: async () => provider,
     async notify (channel, notice) {

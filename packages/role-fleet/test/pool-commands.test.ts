@@ -52,6 +52,9 @@ t.test('a pool that could not work is refused with the options to correct', asyn
     [{ minimum: 9 }, /--minimum is 9, above the --maximum of 5/],
     [{ freeLow: 60 }, /--free-low is 60, above --free-high of 50/],
     [{ service: 'shop', minimum: 1 }, /pool web is for service shop already/],
+    [{ ports: ['22; reboot'] }, /expected a port such as/],
+    [{ ports: ['70000'] }, /up to 65535/],
+    [{ ports: ['90-80'] }, /the lower one first/],
     [{ price: 4.511 }, /at most two decimals/]
   ] as const
   for (const [input, error] of table)

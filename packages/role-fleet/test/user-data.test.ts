@@ -1,6 +1,9 @@
 /** New machines get a token of their own, and nothing in the state of the cluster becomes a command of their shell. */
 import { execFileSync } from 'node:child_process'
-import t from 'tap'
+import { createHash } from 'node:crypto'
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
 import { config } from '../src/config.ts'
 import type { FleetContext } from '../src/machines/provisioner.ts'
 import { fillIn, userDataOf } from '../src/machines/user-data.ts'
@@ -14,7 +17,8 @@ const SERVED = ['http://10.0.0.1:7455/', 'http://[2001:db8::1]:7455/'].flatMap(u
 function contextOf (secret: string | null, settings: object = { package: PACKAGE }, added: string | null = null) {
   const created: unknown[] = []
   const context = {
-    cluster: { id: 'C1', name: 'prod' }, view: { packages: SERVED, packageHash: added }, config: config.parse(settings),
+    cluster: { id: 'C1', name: 'prod' }, config: config.parse(settings),
+    view: { pools: [{ name: 'px', ports: ['2222', '53/udp', '8000-8099'] }], packages: SERVED, packageHash: added },
     async secret () {
       if (secret !== null) return secret
       throw Object.assign(new Error('there is none'), { code: 'HIVE_SECRET_UNKNOWN' })
@@ -42,6 +46,50 @@ t.test('the default script is valid, installs the package and joins', async t =>
   t.notMatch(script, '{{')
   t.match(created, [{ ttlMs: 900_000, cause: 7, tags: { pool: 'px' } }])
   await t.rejects(userDataOf(machineOf(), contextOf(null, {}).context), /hivemind package add FILE/)
+})
+
+/** Programs of a new machine. It has no curl, and apt is locked for the first $LOCKED calls. */
+const PROGRAMS = {
+  'apt-get': `echo "apt-get $*" >> "$HOME/calls"
+    [ "$(grep -c apt-get "$HOME/calls")" -gt "$LOCKED" ] || exit 100
+    case "$*" in *curl*) cp "$HOME/uninstalled-curl" "$HOME/curl";; esac`,
+  'uninstalled-curl': 'printf package > hivemind.deb',
+  'ufw': 'echo "ufw $*" >> "$HOME/calls"',
+  'hivemind': 'echo "hivemind $1" >> "$HOME/calls"',
+  'sleep': ''
+}
+
+/** Run the default script with only those programs and some harmless ones. @returns what it has called */
+async function boot (t: Test, locked: number): Promise<readonly string[]> {
+  const home = t.testdir()
+  for (const [name, text] of Object.entries(PROGRAMS))
+    writeFileSync(join(home, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
+  for (const name of ['mktemp', 'seq', 'sha256sum', 'rm', 'cp', 'grep'])
+    symlinkSync(`/usr/bin/${name}`, join(home, name))
+  const sha256 = createHash('sha256').update('package').digest('hex')
+  const input = await userDataOf(machineOf(), contextOf(null, { package: { ...PACKAGE, sha256 } }).context)
+  const env = { PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked) }
+  execFileSync('/bin/sh', { input, stdio: 'pipe', env })
+  return readFileSync(join(home, 'calls'), 'utf8').trim().split('\n')
+}
+
+t.test('the default script outlasts a busy apt, installs curl, and opens the ports before it joins', async t => {
+  t.same((await boot(t, 6)).slice(6), [
+    'apt-get -o DPkg::Lock::Timeout=60 install --yes curl ca-certificates',
+    'apt-get -o DPkg::Lock::Timeout=60 install --yes ./hivemind.deb',
+    'ufw allow 7400/tcp', 'ufw allow 2222/tcp', 'ufw allow 53/udp', 'ufw allow 8000:8099/tcp', 'hivemind join'
+  ])
+})
+
+t.test('the default script names the step that it gives up', async t => {
+  await t.rejects(boot(t, 1_000), /this step of the first boot has failed: apt_install curl/)
+})
+
+t.test('a token lasts as long as the pool lets a machine boot', async t => {
+  const { context, created } = contextOf(null)
+  Object.assign(context.view, { pools: [{ name: 'px', bootSeconds: 2_400 }] })
+  await userDataOf(machineOf(), context)
+  t.match(created, [{ ttlMs: 2_400_000 }])
 })
 
 t.test('without a URL, a machine asks the nodes that serve the package', async t => {

@@ -184,7 +184,7 @@ export class AddressKeeper {
       return false
     })
     if (!isHere || known.place === null) return
-    this.#assignments.keep(one.address, context, () => {
+    void this.#assignments.keep(one.address, context, () => {
       if (known.place === null || bootMs() > renewableUntil(known.readMs)) throw new Error('the lease has ended')
     })
     await Promise.all([

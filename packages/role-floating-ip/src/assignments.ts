@@ -1,6 +1,7 @@
 /** Keeps reserved addresses of a provider assigned to the server of this node while it has them. */
-import { assignAddress } from '@hivemind/clouds'
+import { assignAddress, ProviderError } from '@hivemind/clouds'
 import type { Context } from '@hivemind/role'
+import { backoffMs } from '@hivemind/system'
 import type { Address } from './address.ts'
 import type { Config } from './config.ts'
 
@@ -8,38 +9,54 @@ import type { Config } from './config.ts'
 const CHECK_MS = 30_000
 const RETRY_MS = 1_000
 
+interface Schedule {
+  /** When the provider is asked next; `Infinity` while it is asked. */
+  dueMs: number
+  /** In a row. */
+  failures: number
+}
+
 export class Assignments {
-  /** When the provider is asked next, by IP address; `Infinity` while it is asked. */
-  readonly #dueMs = new Map<string, number>()
+  /** By IP address. */
+  readonly #schedules = new Map<string, Schedule>()
   readonly #refusals: Map<string, string>
+  readonly #now: () => number
 
   /** @param refusals - gets why the last request has failed, by IP address */
-  constructor (refusals: Map<string, string>) { this.#refusals = refusals }
+  constructor (refusals: Map<string, string>, now = () => performance.now()) {
+    this.#refusals = refusals
+    this.#now = now
+  }
 
   /** This node does not have an address any more. */
   forget (ip: string): void {
-    this.#dueMs.delete(ip)
+    this.#schedules.delete(ip)
     this.#refusals.delete(ip)
   }
 
   /**
-   * This node has an address. Does not wait for the provider, which may take seconds.
+   * This node has an address. Never rejects; the caller need not wait for the provider, which may take seconds.
    *
    * @param confirm - throws if it does not have the address any more
    */
-  keep ({ ip, provider }: Address, context: Context<Config>, confirm: () => void): void {
-    if (provider === '' || performance.now() < (this.#dueMs.get(ip) ?? 0)) return
-    this.#dueMs.set(ip, Infinity)
-    void assignAddress(provider, context, ip, context.self.name, confirm).then(() => {
+  async keep ({ ip, provider }: Address, context: Context<Config>, confirm: () => void): Promise<void> {
+    const schedule = this.#schedules.get(ip) ?? { dueMs: 0, failures: 0 }
+    if (provider === '' || this.#now() < schedule.dueMs) return
+    this.#schedules.set(ip, schedule)
+    schedule.dueMs = Infinity
+    try {
+      await assignAddress(provider, context, ip, context.self.name, confirm)
+      Object.assign(schedule, { dueMs: this.#now() + CHECK_MS, failures: 0 })
       this.#refusals.delete(ip)
       context.report('')
-      return CHECK_MS
-    }, (error: Error) => {
-      const text = `cannot assign ${ip}: ${error.message}`
-      if (this.#dueMs.has(ip)) this.#refusals.set(ip, error.message.slice(0, 200))
+    } catch (error) {
+      const { message } = error as Error
+      const askedMs = error instanceof ProviderError ? error.retryMs ?? 0 : 0
+      schedule.dueMs = this.#now() + Math.max(askedMs, backoffMs(++schedule.failures, RETRY_MS, CHECK_MS))
+      if (this.#schedules.get(ip) === schedule) this.#refusals.set(ip, message.slice(0, 200))
+      const text = `cannot assign ${ip}: ${message}`
       context.report(text)
       context.log('error', text)
-      return RETRY_MS
-    }).then(ms => { if (this.#dueMs.has(ip)) this.#dueMs.set(ip, performance.now() + ms) })
+    }
   }
 }

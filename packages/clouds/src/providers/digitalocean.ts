@@ -1,15 +1,20 @@
 /** DigitalOcean droplets and reserved IPs. Tags identify droplets, as names need not be unique. */
 
 import * as z from 'zod'
-import { type Addresses, type Cloud, type Instance, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
+import {
+  type Addresses, type Cloud, centsOf, type Instance, machineOnTags, only, type Provider, type Size, tagsOf
+} from '../cloud.ts'
 import { type HttpClient, readPages } from '../http-client.ts'
 
 const droplet = z.object({ id: z.int(), tags: z.array(z.string()).nullish() })
-const list = z.object({
-  droplets: z.array(droplet),
-  links: z.object({ pages: z.object({ next: z.string().optional() }).optional() }).optional()
+const links = z.object({ pages: z.object({ next: z.string().optional() }).optional() }).optional()
+const list = z.object({ droplets: z.array(droplet), links })
+const sizes = z.object({
+  sizes: z.array(z.object({ slug: z.string(), price_monthly: z.number().min(0), regions: z.array(z.string()) })), links
 })
-const sizes = z.object({ sizes: z.array(z.object({ slug: z.string(), price_monthly: z.number().min(0) })) })
+const action = z.object({ action: z.object({ id: z.int(), status: z.string() }) })
+  .transform(({ action: { id, status } }) =>
+    ({ id, isRunning: status === 'in-progress', error: status === 'completed' ? null : status }))
 const created = z.object({ droplet })
 const named = z.object({ droplets: z.array(z.object({ id: z.int(), name: z.string() })) })
 const reserved = z.object({ reserved_ip: z.object({ droplet: z.object({ id: z.int() }).nullable() }) })
@@ -36,10 +41,13 @@ function servers (http: HttpClient): Provider {
       return { id: String(id), machine: name }
     },
     delete: async id => await http.delete(`/droplets/${encodeURIComponent(id)}`),
-    async price (size) {
-      const found = (await http.request('GET', '/sizes?per_page=200', sizes)).sizes.find(({ slug }) => slug === size)
-      return found === undefined ? null : Math.ceil(found.price_monthly * 100)
-    }
+    sizes: async () => await readPages<Size, number>(1, async page => {
+      const { sizes: found, links } = await http.request('GET', `/sizes?per_page=200&page=${page}`, sizes)
+      const rows = found.map(({ slug: name, regions, price_monthly: price }) =>
+        ({ name, regions, priceIn: () => centsOf(price) }))
+      return { rows, next: links?.pages?.next === undefined ? null : page + 1 }
+    }),
+    hasImage: async image => await http.exists(`/images/${encodeURIComponent(image)}`)
   }
 }
 
@@ -52,6 +60,6 @@ function addresses (http: HttpClient): Addresses {
       return { id: ip, present: present === null ? null : String(present.id), wanted: String(id) }
     },
     assign: async ({ id, wanted }) =>
-      await http.post(`/reserved_ips/${id}/actions`, { type: 'assign', droplet_id: Number(wanted) })
+      await http.perform(`/reserved_ips/${id}/actions`, { type: 'assign', droplet_id: Number(wanted) }, action)
   }
 }

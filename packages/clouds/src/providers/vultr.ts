@@ -1,36 +1,44 @@
 /** Vultr instances and reserved IPs. Tags identify instances. The user data is sent in base64. */
 
 import * as z from 'zod'
-import { type Addresses, type Cloud, type Instance, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
+import { type Addresses, type Cloud, centsOf, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
 import { type HttpClient, readPages } from '../http-client.ts'
 
 const instance = z.object({ id: z.string(), tags: z.array(z.string()).nullish() })
-const list = z.object({
-  instances: z.array(instance),
-  meta: z.object({ links: z.object({ next: z.string() }).optional() }).optional()
+const meta = z.object({ links: z.object({ next: z.string() }).optional() }).optional()
+const cost = z.number().min(0)
+const plan = z.object({
+  id: z.string(), monthly_cost: cost, locations: z.array(z.string()),
+  location_cost: z.record(z.string(), z.object({ monthly_cost: cost.optional() })).nullish()
 })
-const plans = z.object({ plans: z.array(z.object({ id: z.string(), monthly_cost: z.number().min(0) })) })
 const created = z.object({ instance })
 const labelled = z.object({ instances: z.array(z.object({ id: z.string(), label: z.string() })) })
-const reserved = z.object({
-  reserved_ips: z.array(z.object({ id: z.string(), subnet: z.string(), instance_id: z.string() }))
-})
+const reserved = z.object({ id: z.string(), subnet: z.string(), instance_id: z.string() })
 
 export const vultr: Cloud = { title: 'Vultr', url: 'https://api.vultr.com/v2', servers, addresses }
 
+/** All pages of a list, whose rows are in the field `key`. */
+async function readAll<Key extends string, Row> (
+  http: HttpClient, path: string, key: Key, row: z.ZodType<Row>, filter: Readonly<Record<string, string>> = {}
+): Promise<readonly Row[]> {
+  const page = z.object({ [key]: z.array(row), meta }) as unknown as
+    z.ZodType<Record<Key, Row[]> & { readonly meta: z.output<typeof meta> }>
+  return await readPages<Row, string>('', async cursor => {
+    const query = new URLSearchParams({ ...filter, per_page: '500', ...cursor === '' ? {} : { cursor } })
+    const found = await http.request('GET', `${path}?${query}`, page)
+    return { rows: found[key], next: found.meta?.links?.next || null }
+  })
+}
+
 function servers (http: HttpClient): Provider {
   return {
-    list: async cluster => await readPages<Instance, string>('', async cursor => {
-      const query = new URLSearchParams({
-        tag: tagsOf({ cluster, machine: '' })[0], per_page: '500', ...cursor === '' ? {} : { cursor }
-      })
-      const { instances, meta } = await http.request('GET', `/instances?${query}`, list)
-      const rows = instances.flatMap(({ id, tags }) => {
+    async list (cluster) {
+      const [tag] = tagsOf({ cluster, machine: '' })
+      return (await readAll(http, '/instances', 'instances', instance, { tag })).flatMap(({ id, tags }) => {
         const machine = machineOnTags(tags ?? [], cluster)
         return machine === null ? [] : [{ id, machine }]
       })
-      return { rows, next: meta?.links?.next || null }
-    }),
+    },
     async create (order) {
       const { machine: label, region, size: plan, image, userData } = order
       const body = {
@@ -42,17 +50,20 @@ function servers (http: HttpClient): Provider {
       return { id, machine: label }
     },
     delete: async id => await http.delete(`/instances/${encodeURIComponent(id)}`),
-    async price (size) {
-      const found = (await http.request('GET', '/plans?per_page=500', plans)).plans.find(({ id }) => id === size)
-      return found === undefined ? null : Math.ceil(found.monthly_cost * 100)
-    }
+    sizes: async () => (await readAll(http, '/plans', 'plans', plan)).map(one => ({
+      name: one.id, regions: one.locations,
+      priceIn: region => centsOf(one.location_cost?.[region]?.monthly_cost ?? one.monthly_cost)
+    })),
+    hasImage: async image => /^\d+$/.test(image)
+      ? (await readAll(http, '/os', 'os', z.object({ id: z.int() }))).some(({ id }) => id === Number(image))
+      : z.guid().safeParse(image).success && await http.exists(`/snapshots/${image}`)
   }
 }
 
 function addresses (http: HttpClient): Addresses {
   return {
     async find (ip, label) {
-      const { reserved_ips: rows } = await http.request('GET', '/reserved-ips?per_page=500', reserved)
+      const rows = await readAll(http, '/reserved-ips', 'reserved_ips', reserved)
       const { id, instance_id: present } = only(rows.filter(({ subnet }) => subnet === ip), `reserved IPs ${ip}`)
       const { instances } = await http.request('GET', `/instances?label=${encodeURIComponent(label)}`, labelled)
       const { id: wanted } = only(instances.filter(one => one.label === label), `instances labelled ${label}`)

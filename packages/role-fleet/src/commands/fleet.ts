@@ -14,6 +14,10 @@ import type { FleetView } from '../view.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
 
 const listInput = z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') })
+const deleteInput = z.strictObject({
+  machine: z.string().describe('Name of the machine.'),
+  force: z.boolean().default(false).describe('Delete it now, and cut its connections.')
+})
 const simulateInput = z.strictObject({
   pool: poolName,
   connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(100)
@@ -40,8 +44,8 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
     { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }
   ),
   delete: defineAsk(
-    z.strictObject({ machine: z.string().describe('Name of the machine.') }),
-    async ({ machine }, context) => await retireMachine(machine, holder.needs.now(), context),
+    deleteInput,
+    async (input, context) => await retireMachine(input, holder.needs.now(), context),
     { needs: 'operator', dryRun: true, audit: ({ machine }) => machine }
   )
 })
@@ -54,7 +58,7 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   },
   delete: {
     about: 'Drain a machine, and delete it when nobody is connected.',
-    details: 'If its pool needs it, another one is created.',
+    details: 'If its pool needs it, another one is created. --force also ends a drain that has begun.',
     examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason'],
     confirm: 'drain and delete the machine'
   },
@@ -135,10 +139,16 @@ async function createMachine (fleet: Fleet, name: string, context: CommandContex
   }
 }
 
-async function retireMachine (name: string, now: number, context: CommandContext): Promise<object> {
+async function retireMachine (
+  { machine: name, force }: z.output<typeof deleteInput>, now: number, context: CommandContext
+): Promise<object> {
   const machine = context.view.machines.find(machine => machine.name === name)
   if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
-  const change = { state: deletionStateOf(machine), reason: 'an operator deletes it', retired: true }
-  if (!machine.retired) await enterState(machine, change, now, writerOf(context))
-  return { name, ...machine.retired ? { state: machine.state, reason: machine.reason } : change }
+  if (force ? machine.forced === true : machine.retired) return { name, state: machine.state, reason: machine.reason }
+  const state = deletionStateOf(machine)
+  const change = force
+    ? { state: state === 'draining' ? 'deleting' : state, reason: 'an operator deletes it now', forced: true } as const
+    : { state, reason: 'an operator deletes it' }
+  await enterState(machine, { ...change, retired: true }, now, writerOf(context))
+  return { name, ...change, retired: true }
 }

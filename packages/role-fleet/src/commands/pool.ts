@@ -1,14 +1,17 @@
 /** `hivemind pool`: commands that add, change, show and remove pools. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { publicUrl } from '@hivemind/clouds'
 import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { amountText } from '../budgets/spending.ts'
+import type { FleetNeeds } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem } from '../pool.ts'
 import { limitOf } from '../scaling/policy.ts'
 import { listMachines } from './fleet.ts'
+import { checkOrder } from './order-check.ts'
 import { type CommandContext, type FleetAsks, poolName, unknownPool } from './shared.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
@@ -31,13 +34,19 @@ const nameInput = z.strictObject({ name: poolName })
 const LOCAL = { region: 'here', size: 'process', image: 'installed' }
 /** Fields that say what to order. */
 const ORDERED = ['provider', 'region', 'size', 'image'] as const
+const CHECKED = [...ORDERED, 'fallbackSizes', 'fallbackRegions'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // The image of a machine is code that runs on a node of the cluster.
-  'pool-add': defineAsk(addInput, addPool, { needs: 'admin', dryRun: true, audit: ({ name }) => name }),
-  'pool-change': defineAsk(changeInput, changePool, {
+  'pool-add': defineAsk(addInput, async (input, context) => await addPool(input, holder.needs, context), {
+    needs: 'admin', dryRun: true, audit: ({ name }) => name
+  }),
+  'pool-change': defineAsk(changeInput, async (input, context) => await changePool(input, holder.needs, context), {
     needs: 'operator', dryRun: true, audit: ({ name }) => name,
-    stricter: { needs: 'admin', about: 'with a provider or an image', when: one => 'provider' in one || 'image' in one }
+    stricter: {
+      needs: 'admin', about: 'with a provider, an image or ports',
+      when: one => 'provider' in one || 'image' in one || 'ports' in one
+    }
   }),
   'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
   'pool-list': defineAsk(z.strictObject({}), (_input, context: CommandContext) => [
@@ -57,14 +66,14 @@ const columns = ['name', 'provider', 'region', 'size', 'machines', 'minimum', 'm
 
 export const poolCommands: Readonly<Record<string, CommandInput>> = {
   'pool add': {
-    about: 'Add a pool: machines of one size that are created and deleted with their load.',
+    about: 'Add a pool: machines that are created and deleted with their load.',
     details: 'Its machines get the tag pool=NAME, and run the roles that are enabled for it. A cloud provider needs ' +
-      '--region, --size and --image. Amounts are in the currency of the provider.',
+      '--region, --size and --image, and is asked whether it has them. Amounts are in the currency of the provider.',
     examples: [
       'hivemind pool add px --provider local --minimum 1 --maximum 5',
       'hivemind pool add web --provider local --service shop --minimum 2 --maximum 10 --idle 10m --dry-run'
     ],
-    arguments: ['name'], columns
+    arguments: ['name'], columns, notes: 'notes'
   },
   'pool change': {
     about: 'Change the given settings of a pool.',
@@ -142,26 +151,35 @@ function orderAt (
   throw new Error(`machines at ${provider} need ${missing.map(optionOf).join(', ')}, in the words of that provider`)
 }
 
-async function addPool ({ name, ...input }: z.output<typeof addInput>, context: CommandContext): Promise<object> {
+async function addPool (
+  { name, ...input }: z.output<typeof addInput>, needs: FleetNeeds, context: CommandContext
+): Promise<object> {
   const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
   if (present !== undefined && differences(present, pool).length > 0)
     throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
-  if (present === undefined) await context.resources.create(POOLS.name, name, { definition: pool })
-  return describe({ ...present ?? pool, name }, context)
+  if (present !== undefined) return { ...describe(present, context), notes: [] }
+  const notes = await checkOrder(pool, needs, context)
+  await context.resources.create(POOLS.name, name, { definition: pool })
+  return { ...describe({ ...pool, name }, context), notes }
 }
 
-async function changePool ({ name, ...input }: z.output<typeof changeInput>, context: CommandContext): Promise<object> {
+async function changePool (
+  { name, ...input }: z.output<typeof changeInput>, needs: FleetNeeds, context: CommandContext
+): Promise<object> {
   const changes = given(input)
   if (Object.keys(changes).length === 0) throw new Error('expected a setting to change, such as --maximum 8')
   const row = await findRow(name, context)
   let before: ResourceRow['definition'] = {}
-  const { definition } = await context.resources.change({ id: row.id }, present => {
+  const changeOf = (present: ResourceRow): Pool => {
     before = POOLS.schema.safeParse(present.definition).data ?? present.definition
     const { provider } = input
     const order = provider === undefined || provider === before['provider'] ? {} : orderAt(provider, input, context)
-    return { definition: checkPool(name, { ...before, ...order, ...changes }, context) }
-  })
+    return checkPool(name, { ...before, ...order, ...changes }, context)
+  }
+  const wanted = changeOf(row)
+  const unchecked = CHECKED.some(field => field in changes) ? await checkOrder(wanted, needs, context) : []
+  const { definition } = await context.resources.change({ id: row.id }, present => ({ definition: changeOf(present) }))
   const pool = POOLS.schema.parse(definition)
   const changed = differences(before, pool)
   const notes = [
@@ -170,7 +188,8 @@ async function changePool ({ name, ...input }: z.output<typeof changeInput>, con
     ),
     ...(changed.length === 0
       ? ['the pool has these settings already']
-      : effectsOf(pool, changed, machinesOf(name, context)))
+      : effectsOf(pool, changed, machinesOf(name, context))),
+    ...unchecked
   ]
   return { ...describe({ ...pool, name }, context), notes }
 }
@@ -178,19 +197,20 @@ async function changePool ({ name, ...input }: z.output<typeof changeInput>, con
 type Field = keyof typeof options
 
 const differences = (one: Partial<Record<Field, unknown>>, other: Pool): readonly Field[] =>
-  (Object.keys(options) as Field[]).filter(field => one[field] !== other[field])
+  (Object.keys(options) as Field[]).filter(field => !isDeepStrictEqual(one[field], other[field]))
 
 function valueText (field: Field, value: unknown): string {
   if (field === 'price') return value === 0 ? 'the list price' : amountText(Number(value))
   if (field === 'budget') return value === 0 ? 'none' : amountText(Number(value))
-  return value === '' ? 'none' : `${String(value)}${field.endsWith('Seconds') ? 's' : ''}`
+  if (value === undefined) return 'not set'
+  return String(value) === '' ? 'none' : `${String(value)}${field.endsWith('Seconds') ? 's' : ''}`
 }
 
 /** What follows from a change for the machines that exist, and for those that are announced. */
 function effectsOf (pool: Pool, changed: readonly Field[], all: readonly MachineRow[]): readonly string[] {
   const machines = all.filter(machine => !isLeaving(machine))
   const limit = limitOf({ ...pool, price: pool.price || (machines.at(-1)?.price ?? 0) })
-  const isOtherOrder = machines.length > 0 && ORDERED.some(field => changed.includes(field))
+  const isOtherOrder = machines.length > 0 && [...ORDERED, 'ports' as const].some(field => changed.includes(field))
   return [
     ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
     ...isOtherOrder ? ['existing machines stay as they are; replace one with hivemind fleet delete NAME'] : [],

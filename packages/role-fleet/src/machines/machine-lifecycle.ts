@@ -18,6 +18,12 @@ export interface Observation {
   readonly unready?: string | null
   /** It is deleted only after a report from so long after the start of its drain. */
   readonly drainMs: number
+  /** After a drain of that length it is deleted, whoever is connected; absent or 0 for never. */
+  readonly drainLimitMs?: number
+  /** How long it may take to join, and then to get ready. */
+  readonly bootMs?: number
+  /** The error with which the provider has answered its order, if that leaves open whether it was created. */
+  readonly orderError?: string | undefined
   /** An operator wants it deleted, by its name or with its pool. */
   readonly isRetired?: boolean
   /** For how long its node has been unreachable, or has had no report at all. */
@@ -26,7 +32,10 @@ export interface Observation {
 
 export type Step =
   | { readonly type: 'wait' }
-  | { readonly type: 'enter', readonly state: MachineState, readonly reason: string, readonly instance?: string }
+  | {
+    readonly type: 'enter', readonly state: MachineState, readonly reason: string, readonly instance?: string,
+    readonly forced?: true
+  }
   /** Write `requested`, then ask the provider for the machine. */
   | { readonly type: 'request' }
   | { readonly type: 'delete', readonly instance: string }
@@ -37,34 +46,36 @@ export type Step =
 
 /** How long a requested machine may take to appear at the provider: longer than any request lasts. */
 export const REQUEST_MS = 120_000
+/** The same, once the provider has answered with an error. */
+const ANSWERED_MS = 15_000
 /** How long a machine that did not appear stays in the log, so that it is deleted if it appears after all. */
 export const FORGET_MS = 900_000
-/** How long a machine may take to boot, join and report. */
+/** How long a machine may take to boot, join and report, unless its pool says otherwise. */
 export const PROVISION_MS = 900_000
+
+export const bootMsOf = (pool?: { readonly bootSeconds?: number | undefined }): number =>
+  pool?.bootSeconds === undefined ? PROVISION_MS : pool.bootSeconds * 1_000
 
 const enter = (state: MachineState, reason: string, instance?: string): Step =>
   ({ type: 'enter', state, reason, ...instance === undefined ? {} : { instance } })
 
-type Machine = Pick<MachineDefinition, 'state' | 'since' | 'instance'>
+type Machine = Pick<MachineDefinition, 'state' | 'since' | 'instance' | 'forced'>
 
 export function nextStep (machine: Machine, seen: Observation, now: number): Step {
   const { state, since } = machine
-  const { instance, node, report, unready, drainMs } = seen
+  const { instance, node, report, unready, drainMs, drainLimitMs = 0, bootMs = PROVISION_MS } = seen
   const joined = node === 'reachable'
   const vanished = instance === null && !joined
   switch (state) {
     case 'wanted': return { type: 'request' }
-    case 'requested':
-      if (typeof instance === 'string') return enter('booting', 'the provider has created it', instance)
-      if (now < since + REQUEST_MS) return { type: 'wait' }
-      return instance === null ? enter('failed', 'the provider did not create it') : { type: 'wait' }
+    case 'requested': return requestStep(machine, seen, now)
     case 'booting':
     case 'joined':
       // A provider may list a new machine late.
       if (vanished && now >= since + REQUEST_MS) return enter('failed', 'it does not exist at the provider any more')
       if (joined && state === 'booting') return enter('joined', 'its node has joined')
       if (joined && report !== null && unready === null) return enter('ready', 'its roles are ready')
-      if (now < since + PROVISION_MS) return { type: 'wait' }
+      if (now < since + bootMs) return { type: 'wait' }
       if (state === 'booting') return enter('failed', 'its node did not join in time')
       // Once its node has joined, people may use it, whether it reports that or not, and also while it is unreachable.
       return joined && report?.active === 0 && typeof unready === 'string'
@@ -75,6 +86,8 @@ export function nextStep (machine: Machine, seen: Observation, now: number): Ste
     case 'draining':
       if (vanished) return enter('deleting', 'it does not exist at the provider any more')
       if (report?.active === 0 && report.at >= since + drainMs) return enter('deleting', 'nobody is connected')
+      if (drainLimitMs > 0 && now >= since + Math.max(drainMs, drainLimitMs))
+        return { type: 'enter', state: 'deleting', reason: 'its drain has reached the limit', forced: true }
       if (isGivenUp(seen) && now >= since + PROVISION_MS) return enter('deleting', 'it does not report its connections')
       return { type: 'wait' }
     case 'failed':
@@ -82,11 +95,19 @@ export function nextStep (machine: Machine, seen: Observation, now: number): Ste
   }
 }
 
-function deletionStep ({ since, instance: known }: Machine, seen: Observation, now: number): Step {
+function requestStep ({ since }: Machine, { instance, orderError }: Observation, now: number): Step {
+  if (typeof instance === 'string') return enter('booting', 'the provider has created it', instance)
+  if (instance === undefined || now < since + (orderError === undefined ? REQUEST_MS : ANSWERED_MS))
+    return { type: 'wait' }
+  return enter('failed', `the provider did not create it${orderError === undefined ? '' : `: ${orderError}`}`)
+}
+
+function deletionStep ({ since, instance: known, forced = false }: Machine, seen: Observation, now: number): Step {
   const { instance, node, report } = seen
   const joined = node === 'reachable'
-  if (report !== null && report.active > 0) return enter('draining', `${report.active} connections are open`)
-  if (joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
+  if (!forced && report !== null && report.active > 0)
+    return enter('draining', `${report.active} connections are open`)
+  if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
   if (typeof instance === 'string') return { type: 'delete', instance }
   if (instance === undefined || (known === '' && now < since + FORGET_MS)) return { type: 'wait' }
   // Until the cluster notices that the node is gone, it may be another one with that name.

@@ -7,7 +7,7 @@ import { SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 import type { FleetContext } from './provisioner.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &
-  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired'>>
+  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'price'>>
 
 type Cause = NonNullable<Parameters<FleetContext['resources']['change']>[2]>['cause']
 

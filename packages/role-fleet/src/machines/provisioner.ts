@@ -1,15 +1,16 @@
 /** Provisioning at one provider: brings each of its machines one step further. */
 
-import { type Instance, type Provider, ProviderError } from '@hivemind/clouds'
+import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Config } from '../config.ts'
-import type { MachineRow, PoolRow } from '../pool.ts'
+import { type MachineRow, type Offer, offersOf, type PoolRow } from '../pool.ts'
 import type { ReportLog } from '../scaling/report-log.ts'
 import type { FleetView } from '../view.ts'
 import { serviceProblem } from '../waits/service-load.ts'
-import { nextStep, type Observation } from './machine-lifecycle.ts'
+import { bootMsOf, nextStep, type Observation } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
+import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
 import { StartBackoff } from './start-backoff.ts'
 import { userDataOf } from './user-data.ts'
@@ -25,6 +26,8 @@ const DRAIN_SECONDS = 15
 /** How the reason of a machine begins that the provider has refused. */
 export const REFUSED = 'refused: '
 
+type Outcome = Pick<MachineRow, 'state' | 'reason'> & Partial<Pick<MachineRow, 'instance'>>
+
 export class Provisioner {
   readonly #now: () => number
   readonly #reports: ReportLog
@@ -32,8 +35,12 @@ export class Provisioner {
   readonly #backoff = new StartBackoff()
   /** Why the last machine did not start, by the version of its pool. */
   readonly #startFailures = new Map<string, string>()
+  /** Errors that leave open whether a machine was created, by its name, while it is `requested`. */
+  readonly #orderErrors = new Map<string, string>()
+  readonly #prices: PriceList
 
-  constructor (now: () => number, reports: ReportLog) {
+  constructor (now: () => number, reports: ReportLog, prices: PriceList) {
+    this.#prices = prices
     this.#now = now
     this.#reports = reports
     this.#access = new ProviderAccess(now)
@@ -46,6 +53,8 @@ export class Provisioner {
 
   /** @throws the first error, when each machine has had its turn */
   async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
+    for (const name of this.#orderErrors.keys())
+      if (!machines.some(one => one.name === name && one.state === 'requested')) this.#orderErrors.delete(name)
     const isBusy = machines.some(({ state }) => NEEDS_LISTING.has(state))
     const listing = await this.#access.list(provider, context.cluster.id, isBusy).catch((error: unknown) => {
       // It refuses everything, as with a revoked token. Orders need not wait once it lists machines again.
@@ -87,12 +96,16 @@ export class Provisioner {
   #observe ({ name, since, pool, retired }: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
     const instance = instances.find(({ machine }) => machine === name)?.id
     const node = view.nodes.find(node => node.name === name)
+    const settings = view.pools.find(({ name }) => name === pool)
     return {
       // A list from before the present state does not show that a machine is absent.
       instance: instance ?? (at > since ? null : undefined),
       node: node === undefined ? null : node.reachable ? 'reachable' : 'unreachable',
       report: this.#reports.current(name, this.#now()),
-      drainMs: 1_000 * (view.pools.find(({ name }) => name === pool)?.drainSeconds ?? DRAIN_SECONDS),
+      drainMs: 1_000 * (settings?.drainSeconds ?? DRAIN_SECONDS),
+      drainLimitMs: 1_000 * (settings?.drainLimitSeconds ?? 0),
+      bootMs: bootMsOf(settings),
+      orderError: this.#orderErrors.get(name),
       isRetired: retired || !view.poolNames.includes(pool),
       silentMs: this.#reports.silentMs(name, this.#now())
     }
@@ -123,34 +136,53 @@ export class Provisioner {
       if (!context.view.poolNames.includes(machine.pool)) await removeMachine(machine, this.#now(), context)
       return
     }
-    if (this.#access.isPaused || !this.#backoff.begin(versionOf(pool), this.#now())) return
+    const offer = this.#access.isPaused ? null
+      : this.#backoff.begin(versionOf(pool), this.#offersOf(pool, context), 2 * bootMsOf(pool), this.#now())
+    if (offer === null) return
     const userData = await userDataOf(machine, context)
     const asked = { state: 'requested', reason: 'the provider is asked for it', ordered: this.#now() } as const
-    const requested = await enterState(machine, asked, this.#now(), context)
-    const enter = async (state: MachineState, reason: string, instance = ''): Promise<unknown> => {
-      const change = { state, reason, instance, ...instance === '' ? { ordered: 0 } : {} }
-      return await enterState({ ...machine, row: requested }, change, this.#now(), context)
-    }
+    const price = this.#prices.find(pool, offer) ?? machine.price
+    const row = await enterState(machine, { ...asked, price }, this.#now(), context)
     await context.confirm()
+    const { name, price: highest } = machine
+    const order = { ...offer, cluster: context.cluster.id, machine: name, image: pool.image, userData }
+    const outcome = await this.#order(order, pool, provider, context)
+    // The budget has allowed the highest price, which the next offer may have.
+    const undone = outcome.state === 'wanted' ? { ordered: 0, price: highest } : {}
+    await enterState({ name, row }, { ...outcome, ...undone }, this.#now(), context)
+  }
+
+  /** A budget allows no offer whose price is not known. */
+  #offersOf (pool: PoolRow, { config }: FleetContext): readonly Offer[] {
+    const hasBudget = pool.budget > 0 || config.budget > 0
+    return offersOf(pool).filter(offer => !hasBudget || this.#prices.find(pool, offer) !== null)
+  }
+
+  /** @returns the next state of the machine @throws when it is not known whether it was created */
+  async #order (order: Order, pool: PoolRow, provider: Provider, { log }: FleetContext): Promise<Outcome> {
     try {
-      const order = orderOf(machine, pool, userData, context)
       const created = await this.#access.call(async () => await provider.create(order))
-      if (created === null) await enter('wanted', 'the provider takes no requests for now')
-      else await enter('booting', created.reason ?? 'the provider has created it', created.id)
+      if (created === null) {
+        this.#backoff.cancel(versionOf(pool))
+        return { state: 'wanted', reason: 'the provider takes no requests for now' }
+      }
+      this.#backoff.accepted(versionOf(pool), order)
+      const reason = created.reason ?? `the provider has created it: ${order.size} in ${order.region}`
+      return { state: 'booting', reason, instance: created.id }
     } catch (error) {
-      if (!(error instanceof ProviderError) || !error.refused) throw error
-      this.#backoff.refused(versionOf(pool), this.#now())
-      context.log('warn', `${machine.name}: ${error.message}`)
-      await enter('wanted', `${REFUSED}${error.message}`.slice(0, 512))
+      if (!(error instanceof ProviderError) || (!error.refused && error.status === null)) throw error
+      // Providers have no common way to say that a size is sold out, so any error leads to the next offer.
+      this.#backoff.refused(versionOf(pool), order, this.#now())
+      const message = `${error.message} (${order.size} in ${order.region})`.slice(0, 450)
+      log('warn', `${order.machine}: ${message}`)
+      if (error.refused) return { state: 'wanted', reason: `${REFUSED}${message}` }
+      this.#orderErrors.set(order.machine, message)
+      throw error
     }
   }
 }
 
 const versionOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
-
-const orderOf = (
-  { name: machine }: MachineRow, { region, size, image }: PoolRow, userData: string, { cluster }: FleetContext
-): Parameters<Provider['create']>[0] => ({ cluster: cluster.id, machine, region, size, image, userData })
 
 /** Machines at the provider with the label of the cluster that no resource describes. The role leaves them alone. */
 export const orphansOf = (instances: readonly Instance[], machines: readonly MachineRow[]): readonly Instance[] =>

@@ -1,39 +1,61 @@
 /**
- * Delays the machines of a pool while the provider refuses them, or while they do not start: each that was created
- * costs a started hour. Changing the pool ends the delay, since pools are known by their version.
+ * Skips the offers of a pool that the provider has refused, and delays its machines while they do not start: each that
+ * was created costs a started hour. Changing the pool ends both, since pools are known by their version.
  */
 import { backoffMs } from '@hivemind/system'
-import { PROVISION_MS } from './machine-lifecycle.ts'
+import type { Offer } from '../pool.ts'
 
 interface Delay {
   readonly until: number
-  /** Rounds of machines that did not start. */
+  /** Rounds of machines that did not start, or of orders that were refused. */
   readonly failures: number
   readonly failedAt: number
 }
 
-const REFUSED_MS = 300_000
+const REFUSED_MS = 15_000
+const REFUSED_MS_MAX = 300_000
 /** After the first machine that did not start. */
 const FAILED_MS = 300_000
 const FAILED_MS_MAX = 86_400_000
 
 const NONE: Delay = { until: 0, failures: 0, failedAt: 0 }
 
+const keyOf = (pool: string, { region, size }: Offer): string => `${pool}/${region}/${size}`
+
 export class StartBackoff {
   readonly #delays = new Map<string, Delay>()
+  readonly #refusals = new Map<string, Delay>()
 
-  /** Whether a machine may be created now. After a failure, one at a time is tried. */
-  begin (pool: string, now: number): boolean {
+  /**
+   * What may be ordered now; null for nothing. After a machine did not start, one at a time is tried.
+   *
+   * @param startMs - after which a machine is ready, or has failed
+   */
+  begin (pool: string, offers: readonly Offer[], startMs: number, now: number): Offer | null {
     const delay = this.#delays.get(pool) ?? NONE
-    if (now < delay.until) return false
-    // By then it is ready, or has failed.
-    if (delay.failures > 0) this.#delays.set(pool, { ...delay, until: now + 2 * PROVISION_MS })
-    return true
+    const offer = offers.find(offer => now >= (this.#refusals.get(keyOf(pool, offer)) ?? NONE).until)
+    if (now < delay.until || offer === undefined) return null
+    if (delay.failures > 0) this.#delays.set(pool, { ...delay, until: now + startMs })
+    return offer
   }
 
-  refused (pool: string, now: number): void {
-    this.#delays.set(pool, { ...this.#delays.get(pool) ?? NONE, until: now + REFUSED_MS })
+  /** What has begun has led to no machine, so another one may be tried. */
+  cancel (pool: string): void {
+    const delay = this.#delays.get(pool)
+    if (delay !== undefined) this.#delays.set(pool, { ...delay, until: 0 })
   }
+
+  /** Several orders that were sent together count once. */
+  refused (pool: string, offer: Offer, now: number): void {
+    this.cancel(pool)
+    const before = this.#refusals.get(keyOf(pool, offer)) ?? NONE
+    if (now < before.until) return
+    const failures = before.failures + 1
+    const until = now + backoffMs(failures, REFUSED_MS, REFUSED_MS_MAX)
+    this.#refusals.set(keyOf(pool, offer), { until, failures, failedAt: now })
+  }
+
+  accepted (pool: string, offer: Offer): void { this.#refusals.delete(keyOf(pool, offer)) }
 
   /**
    * A machine did not start. Several that were ordered together count once.
@@ -49,9 +71,7 @@ export class StartBackoff {
   }
 
   /** The cause of refusals may be gone. Pools whose machines did not start go on waiting. */
-  forgetRefusals (): void {
-    for (const [pool, { failures }] of this.#delays) if (failures === 0) this.#delays.delete(pool)
-  }
+  forgetRefusals (): void { this.#refusals.clear() }
 
   ready (pool: string): void { this.#delays.delete(pool) }
 }

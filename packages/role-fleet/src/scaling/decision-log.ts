@@ -12,7 +12,9 @@ import { type Decision, decide, type Policy, type ScaledMachine, type Statistic 
 export const DECISION_EVENT = 'fleet-scaled'
 
 const count = z.int().min(0)
-const statistic = z.union([z.object({ active: count, capacity: count }), z.literal(['unknown', 'silent'])])
+const statistic = z.union([
+  z.object({ active: count, capacity: count, accepting: z.boolean().optional() }), z.literal(['unknown', 'silent'])
+])
 const amount = z.number().min(0)
 const waits = z.object({
   route: z.string(), medianMs: amount.nullable(), baselineMs: amount.nullable(), perSecond: amount, open: amount,
@@ -26,11 +28,12 @@ const decision = z.object({
   policy: z.object({
     minimum: count, maximum: count, connections: count, freeLow: count, freeHigh: count, idleSeconds: count,
     price: count, budget: count, affordable: count.optional(), paused: z.string().optional(),
-    waitMultiplier: amount.default(2), slowSeconds: count.default(30),
+    waitMultiplier: amount.default(2), slowSeconds: count.default(30), outside: count.nullish(),
     announced: z.object({ machines: count, name: z.string() }).optional()
   }),
   machines: z.array(z.object({
     name: z.string(), state: z.enum(MACHINE_STATES), since: z.int(), retired: z.boolean().optional(),
+    bootSeconds: count.optional(), refused: z.boolean().optional(),
     reachable: z.boolean().optional(), statistic, /** Age of the report in milliseconds. */ ageMs: count.nullable()
   })),
   /** For a pool with a service; why they were not known, as text. */

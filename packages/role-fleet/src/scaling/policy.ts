@@ -4,7 +4,7 @@
  * Pure. Unknown is not zero: nothing is decided while a report is missing.
  */
 import type { MachineState } from '@hivemind/contracts'
-import { PROVISION_MS } from '../machines/machine-lifecycle.ts'
+import { bootMsOf } from '../machines/machine-lifecycle.ts'
 import type { Pool } from '../pool.ts'
 import { proposeByWaits, type WaitPolicy, type Waits } from '../waits/wait-policy.ts'
 import type { Announced } from './announcements.ts'
@@ -16,12 +16,16 @@ export type Policy = Pick<
   readonly announced?: Announced | undefined
   /** How many more machines all budgets allow; absent for any number. */
   readonly affordable?: number | undefined
+  /** Free connections on nodes that are no machines; null while a report is late. */
+  readonly outside?: number | null | undefined
   /** Why nothing is decided; absent or empty while something is. */
   readonly paused?: string | undefined
 }
 
+interface Usage { readonly active: number, readonly capacity: number, readonly accepting?: boolean | undefined }
+
 /** What a machine reported last. `unknown`: the report is late; `silent`: it has missed three reports. */
-export type Statistic = { readonly active: number, readonly capacity: number } | 'unknown' | 'silent'
+export type Statistic = Usage | 'unknown' | 'silent'
 
 export interface ScaledMachine {
   readonly name: string
@@ -31,6 +35,10 @@ export interface ScaledMachine {
   readonly retired?: boolean | undefined
   /** Whether the cluster reaches its node; absent for yes. */
   readonly reachable?: boolean | undefined
+  /** Whether the provider has refused to create it, so that it may never come. */
+  readonly refused?: boolean | undefined
+  /** That of its pool. */
+  readonly bootSeconds?: number | undefined
 }
 
 /** What to do: create so many machines, drain some, and keep some that are being drained. */
@@ -50,8 +58,9 @@ const NO_CHANGE: Change = { create: 0, drain: [], keep: [] }
 const ARRIVING: ReadonlySet<MachineState> = new Set(['wanted', 'requested', 'booting', 'joined'])
 const WITH_NODE: ReadonlySet<MachineState> = new Set(['ready', 'draining'])
 
-interface Load { readonly machine: ScaledMachine, readonly active: number, readonly capacity: number }
-const freeOf = ({ active, capacity }: Load): number => Math.max(0, capacity - active)
+interface Load extends Usage { readonly machine: ScaledMachine }
+export const freeOf = ({ active, capacity, accepting = true }: Usage): number =>
+  accepting ? Math.max(0, capacity - active) : 0
 const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => sum + freeOf(load), 0)
 
 /** The most machines that the maximum and the budget allow. */
@@ -91,6 +100,7 @@ export function decide (
     return drain(byUse(loads).slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
   const situation: Situation = {
     present, least, draining: loadsOf(draining), room: limit - staying, loads, now,
+    refused: arriving.filter(({ refused }) => refused === true).length,
     expected: arriving.filter(machine => !isOverdue(machine, now)).length, isIdle: isIdle(policy, machines, now)
   }
   return typeof waits === 'object'
@@ -107,6 +117,8 @@ interface Situation {
   readonly draining: readonly Load[]
   /** Machines that will be ready soon. */
   readonly expected: number
+  /** Those of them that the provider has refused. They are no room, and are ordered again instead of further ones. */
+  readonly refused: number
   /** How many more machines may stay. */
   readonly room: number
   readonly isIdle: boolean
@@ -114,20 +126,24 @@ interface Situation {
 }
 
 function followConnections (
-  policy: Policy, { present, least, loads, draining, expected, room, isIdle }: Situation
+  policy: Policy, { present, least, loads, draining, expected, refused, room, isIdle }: Situation
 ): Decision {
-  const free = sumFree(loads) + expected * policy.connections
+  const { outside = 0 } = policy
+  if (outside === null) return nothing('no current report from a node outside the pool')
+  const ready = sumFree(loads) + outside
+  const coming = (expected - refused) * policy.connections
+  const free = ready + coming
   if (free < policy.freeLow) {
     const keep = worthKeeping(draining, policy.freeLow - free).slice(0, room)
     const lacking = policy.freeLow - free - sumFree(keep)
     const why = `${free} free connections, below ${policy.freeLow}`
-    return growBy(policy, present, Math.ceil(lacking / policy.connections), namesOf(keep), why)
+    return growBy(policy, present, Math.ceil(lacking / policy.connections) - refused, namesOf(keep), why)
   }
-  const surplus = isIdle ? surplusOf(loads, sumFree(loads) - policy.freeHigh) : []
+  const surplus = isIdle ? surplusOf(loads, ready - policy.freeHigh) : []
   const spared = surplus.slice(0, Math.max(0, loads.length - least))
-  const unready = expected === 0 ? '' : `, ${expected * policy.connections} of them on machines that are not ready`
+  const unready = coming === 0 ? '' : `, ${coming} of them on machines that are not ready`
   if (spared.length === 0) return nothing(`${free} free connections${unready}`)
-  return drain(spared, `${sumFree(loads)} free connections, and ${policy.freeHigh} are enough`)
+  return drain(spared, `${ready} free connections, and ${policy.freeHigh} are enough`)
 }
 
 function followWaits (
@@ -159,8 +175,8 @@ function leastOf ({ minimum, announced }: Policy, staying: number): { readonly l
 }
 
 /** One that was created, and is not ready after so long, may never be. */
-const isOverdue = ({ state, since }: ScaledMachine, now: number): boolean =>
-  state !== 'wanted' && now - since >= PROVISION_MS
+const isOverdue = (machine: ScaledMachine, now: number): boolean =>
+  machine.state !== 'wanted' && now - machine.since >= bootMsOf(machine)
 
 /** Whether nothing has changed for a while. Machines that may never arrive do not keep a pool from shrinking. */
 const isIdle = ({ idleSeconds }: Policy, machines: readonly ScaledMachine[], now: number): boolean =>

@@ -4,7 +4,7 @@ import type { FleetView, Report } from '../view.ts'
 import type { Statistic } from './policy.ts'
 
 /** Connections of a node, and when the report arrived. */
-interface CurrentReport { readonly active: number, readonly capacity: number, readonly at: number }
+interface CurrentReport extends Pick<Report, 'active' | 'capacity' | 'accepting'> { readonly at: number }
 interface Arrival { readonly report: Report, readonly at: number, readonly isFirst: boolean }
 
 /** Missed reports after which a node counts as silent. */
@@ -48,8 +48,8 @@ export class ReportLog {
   current (node: string, now: number): CurrentReport | null {
     const arrival = this.#arrivals.get(node)
     if (arrival === undefined || arrival.isFirst || now - arrival.at > 1.5 * this.#periodMs) return null
-    const { report: { active, capacity }, at } = arrival
-    return { active, capacity, at }
+    const { report: { node: _node, version: _version, ...load }, at } = arrival
+    return { ...load, at }
   }
 
   /** Age of the newest report; null for none. */

@@ -79,7 +79,7 @@ export class Statistics {
     publishFacts({ publish }, CONNECTIONS, {
       active,
       capacity: capacityOf(config, self.name, view.poolCapacity),
-      at: Date.now()
+      at: Date.now(), accepting: this.#hasRoom && this.#hasBandwidth
     })
   }
 
