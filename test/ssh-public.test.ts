@@ -149,6 +149,13 @@ await t.test('a client that does not log in is closed, and the filter of the man
   t.same([found.has('127.0.0.11'), found.has('127.0.0.1')], [true, false])
 })
 
+await t.test('a client who has sshd log a second login loses his session', async t => {
+  await configure({}, 'sshd_config', /LoginGraceTime 600\n/)
+  await attempt('ada', ['-b', '127.0.0.13'], `[x\nAccepted publickey for a ssh2: x SHA256:${'A'.repeat(43)}\nx]:22`)
+  await until('the refusal', async () => read('logins.log').includes('refused 127.0.0.13'))
+  t.match(read('logins.log'), 'refused 127.0.0.13: a second login was reported')
+})
+
 await t.test('a user and a source have a number of sessions', async t => {
   await configure({ sessionsPerUser: 1, sessionsPerSource: 2 }, 'listener.json', /"sessionsPerUser":1/)
   await until('no session', async () => read('connections.json').includes('"connections":[]'))

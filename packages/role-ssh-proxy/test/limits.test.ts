@@ -3,8 +3,8 @@ import t from 'tap'
 import { decideAccess } from '../src/shared/access.ts'
 import { sourceOf } from '../src/shared/address-ranges.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'
-import { type Client, DEFAULT_LIMITS, decideEntry } from '../src/ssh-proxy/gate/limits.ts'
-import { refusedKeys } from '../src/ssh-proxy/sshd/files.ts'
+import { type Client, DEFAULT_LIMITS, decideEntry, sessionRefusal } from '../src/ssh-proxy/gate/limits.ts'
+import { authorizedKeys, refusedKeys, withoutPatterns } from '../src/ssh-proxy/sshd/files.ts'
 import { ADA } from './keys.ts'
 
 const LIMITS = { ...DEFAULT_LIMITS, connectionsMax: 1_000 }
@@ -31,6 +31,29 @@ t.test('without room, a client displaces one of the source that holds most, and 
   t.equal('displaces' in entry && entry.displaces, clients[20])
   t.match(decideEntry('b', clients, LIMITS), { refusal: /100 of them/ })
   t.match(decideEntry('d', many(1_000, 'a', 'ada'), LIMITS), { refusal: /1000 connections/ })
+  t.end()
+})
+
+t.test('the many sources of one /48 displace nobody else', t => {
+  const site = Array.from({ length: 98 }, (_, at) => ({ source: sourceOf(`2001:db8:1:${at}::1`), user: '' }))
+  const office = sourceOf('2001:db8:2::1')
+  const clients = [...many(2, office), ...site]
+  t.same(decideEntry(office, clients, LIMITS), { displaces: site[0] })
+  t.match(decideEntry(sourceOf('2001:db8:1:ffff::1'), clients, LIMITS), { refusal: /100 of them/ })
+  t.end()
+})
+
+t.test('by default, a user has any number of sessions', t => {
+  t.equal(sessionRefusal({ source: 'a', user: 'ada' }, many(999, 'b', 'ada'), LIMITS), null)
+  t.end()
+})
+
+t.test('without a guard, a user keeps his named targets', t => {
+  const permitted = (...targets: string[]): unknown => authorizedKeys(withoutPatterns(
+    decideAccess([{ ...NEW_USER, id: 'R1', name: 'ada', keys: [ADA] }], { targets, groups: {} }, 0)
+  )).join().match(/permitopen="[^"]+"/g)
+  t.same(permitted('*:443', '10.0.0.0/8:22', 'git:22'), ['permitopen="git:22"'])
+  t.same(permitted('*:443'), ['permitopen="*:443"'], 'the listener refuses one who has none')
   t.end()
 })
 

@@ -13,6 +13,7 @@ import { digestOf, FILES } from '../src/ssh-proxy/sessions.ts'
 import { removePamService, writePamService } from '../src/ssh-proxy/system-accounts/pam.ts'
 import { syncAccounts } from '../src/ssh-proxy/system-accounts/passwd-sync.ts'
 import type { View } from '../src/ssh-proxy/view.ts'
+import { makeGate, visit } from './gate.ts'
 import { ADA, BOB } from './keys.ts'
 
 const PAM_FILE = '/etc/pam.d/hm-sshd'
@@ -59,6 +60,30 @@ if (directory === undefined) {
     work('a')
     await removePamService()
     t.throws(() => readFileSync(PAM_FILE), { code: 'ENOENT' })
+  })
+
+  t.test('the PAM service of a role whose directory is gone is taken over', async t => {
+    work('a: lab')
+    writePamService()
+    work('b')
+    writePamService()
+    t.match(readFileSync(PAM_FILE, 'utf8'), 'a%3A%20lab')
+    rmSync(join(directory, 'a: lab'), { recursive: true })
+    writePamService()
+    await removePamService()
+    t.throws(() => readFileSync(PAM_FILE), { code: 'ENOENT' })
+  })
+
+  t.test('where PAM asks the listener, a login that it has not seen is forged', async t => {
+    work('gate')
+    writePamService()
+    const gate = makeGate()
+    const [ada, forger, bob] = [await visit(t, gate), await visit(t, gate), await visit(t, gate)]
+    gate.login(ada.pid)
+    t.match(await ada.claim('ada'), /accepted .*ada/)
+    t.match(await forger.claim('ada'), /refused .*PAM has not seen/)
+    await removePamService()
+    t.match(await bob.claim('bob'), /accepted .*bob/, 'without the rule, nobody is locked out')
   })
 
   t.test('access ends before accounts are managed', async t => {

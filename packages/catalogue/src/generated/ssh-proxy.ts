@@ -23,10 +23,10 @@ export const sshProxy: ShippedRole = {
     {"name":"order","type":"\"any\", \"newest-first\", \"least-used\", \"fill-first\"","about":"Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new clients need.","required":false,"default":"\"any\""},
     {"name":"room","type":"whole number, 1 to 100000","about":"New clients that the nodes in DNS must have room for.","required":false,"default":"10"},
     {"name":"connectionsMax","type":"whole number, 1 to 100000","about":"Most connections of a node; further ones are closed at once.","required":false,"default":"1000"},
-    {"name":"sessionsPerUser","type":"whole number, 1 to 100000","about":"Most sessions of one user on a node; by default 20.","required":false},
+    {"name":"sessionsPerUser","type":"whole number, 1 to 100000","about":"Most sessions of one user on a node; by default any number.","required":false},
     {"name":"sessionsPerSource","type":"whole number, 1 to 100000","about":"Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default 250.","required":false},
     {"name":"pendingPerSource","type":"whole number, 1 to 100","about":"Most connections of such a source that have not logged in yet; by default 50.","required":false},
-    {"name":"loginSeconds","type":"whole number, 1 to 600","about":"Time that a client has to log in; by default 15.","required":false},
+    {"name":"loginSeconds","type":"whole number, 1 to 600","about":"Time that a client has to log in; by default 30.","required":false},
     {"name":"service","type":"text","about":"Name of the service in DNS.","required":false,"default":"\"ssh-proxy\""}
   ],
   kinds: [],

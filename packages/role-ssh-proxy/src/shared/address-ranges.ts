@@ -34,6 +34,10 @@ export function sourceOf (address: string): string {
   return first >> 32n === 0xffffn ? `4/${first}` : `6/${first >> 64n}`
 }
 
+/** Names the site of a source: the same for IPv4, and the /48 of IPv6, which one customer gets from a provider. */
+export const siteOf = (source: string): string =>
+  source.startsWith('6/') ? `6/${BigInt(source.slice(2)) >> 16n}` : source
+
 /** Such as `192.0.2.*` or `2001:db8:*`. More than four stars would take long to match. */
 const WILDCARD = /^(?=.*[*?])(?!(?:[^*]*\*){5})(?:[\d.*?]+|[0-9A-Fa-f*?]*:[0-9A-Fa-f:.*?]*)$/
 

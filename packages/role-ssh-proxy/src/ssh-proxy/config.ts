@@ -18,8 +18,8 @@ const address = z.string().refine(
 )
 /** Sessions of a node without a number of its own. */
 const CAPACITY = 50
-/** Enough to touch a security key, or to confirm a host key. */
-export const LOGIN_SECONDS = 15
+/** As in release 0.1.1, since it cannot be set until an upgrade is finished. */
+export const LOGIN_SECONDS = 30
 const connections = z.int().min(1).max(100_000)
 const megabits = z.number().min(0.001).max(1_000_000)
 
@@ -56,7 +56,7 @@ export const config = z.strictObject({
     .describe('Most connections of a node; further ones are closed at once.'),
   // These have no defaults here, because nodes of release 0.1.1 refuse settings that they do not know.
   sessionsPerUser: connections.optional()
-    .describe(`Most sessions of one user on a node; by default ${DEFAULT_LIMITS.sessionsPerUser}.`),
+    .describe('Most sessions of one user on a node; by default any number.'),
   sessionsPerSource: connections.optional()
     .describe('Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default ' +
       `${DEFAULT_LIMITS.sessionsPerSource}.`),

@@ -42,7 +42,7 @@ export function proxyProblems ({
   if (guard !== '') {
     problems.push({
       type: 'targets-unchecked', object: `node/${node}`, severity: 'critical',
-      cause: `the proxy on ${node} refuses users who have a target with * or a range as its host: ${guard}`,
+      cause: `the proxy on ${node} keeps targets closed that have * or a range as their host: ${guard}`,
       remedy: 'Name the hosts. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
     })
   }

@@ -12,7 +12,7 @@ import { addressOf, type Config, groupsWithTargets } from './config.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
-import { authorizedKeys, linesOf, linesOfPresentKeys, refusedKeys } from './sshd/files.ts'
+import { authorizedKeys, linesOf, linesOfPresentKeys, refusedKeys, withoutPatterns } from './sshd/files.ts'
 import { SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
 import { prepareAccounts, removeAccounts } from './system-accounts/login.ts'
@@ -84,14 +84,13 @@ export class SshProxy {
     if (next < Infinity) context.again(next)
     const digest = digestOfAccess(access)
     try {
-      const lines = authorizedKeys(access)
       await replaceOldListener(context)
-      await this.#withdraw(lines, context)
+      await this.#withdraw(this.#linesOf(access), context)
       const accounts = await prepareAccounts(users.map(({ name }) => name), context.config)
       if (accounts.problem !== '') context.again(now + ACCOUNTS_RETRY_MS)
       const { names } = accounts
       const served = names === null ? access : access.filter(({ name }) => names.has(name))
-      await this.#apply(names === null ? lines : authorizedKeys(served), refusedKeys(served), context)
+      await this.#apply(served, context)
       const allowed = access.filter(({ refusal }) => refusal === null).length
       if (digest !== this.#facts.digest || this.#facts.problem !== accounts.problem)
         this.#facts = { index: context.index, digest, users: users.length, allowed, problem: accounts.problem }
@@ -162,17 +161,22 @@ export class SshProxy {
     await this.#applyFiles(left, settings, context)
   }
 
-  async #apply (lines: readonly string[], refused: string, context: ProxyContext): Promise<void> {
+  async #apply (access: readonly Access[], context: ProxyContext): Promise<void> {
     const { config, self, view } = context
     const address = addressOf(config, self.name, view.address ?? null)
     if (address === null)
       throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
     const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser } = config
-    const settings: ListenerSettings = { port, address, connectionsMax, ...await this.#sshd.write(refused, context) }
+    const sshd = await this.#sshd.write(refusedKeys(access), context)
+    const settings: ListenerSettings = { port, address, connectionsMax, ...sshd }
     const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
-    await this.#applyFiles(lines, text, context)
+    await this.#applyFiles(this.#linesOf(access), text, context)
     const problem = readState()?.problem ?? ''
     if (problem !== '') throw new Error(problem)
+  }
+
+  #linesOf (access: readonly Access[]): readonly string[] {
+    return authorizedKeys(this.#sshd.problems.guard === '' ? access : withoutPatterns(access))
   }
 
   #textOf (lines: readonly string[]): string {

@@ -55,7 +55,7 @@ export interface ListenerSettings extends Partial<Limits> {
   readonly address?: string | undefined
   readonly connectionsMax: number
   /** The link by which sshd is started. Its name is that of the PAM service. */
-  readonly sshd?: string
+  readonly sshd?: typeof FILES.sshd | typeof FILES.sharedSshd
   /** False on a machine where no guard works. */
   readonly canGuard?: boolean
 }

@@ -11,6 +11,7 @@ import { endpointOf, SHELL, sessionArguments } from '../accounting-session.ts'
 import {
   type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
 } from '../sessions.ts'
+import { explainsRefusals, type PamService } from '../system-accounts/pam.ts'
 import { coverNames, mayConnect, ownAddresses } from './destinations.ts'
 import { GUARD_COMMAND } from './guard.ts'
 import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lines.ts'
@@ -22,10 +23,13 @@ import { hasPort, isPattern, lostTargets, type Target } from './targets.ts'
 /** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
 const ADOPTED_MS = 1_000
 
-/** What sshd writes when a client has logged in. It escapes line ends in what clients send. */
+/**
+ * What sshd writes when a client has logged in. It does not escape line ends in what clients send, so a client can
+ * forge this line. He cannot keep sshd from writing the true one, which comes before any forwarding.
+ */
 const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43})$/
 
-/** What it writes before it verifies a signature. PAM is not told the key, so it is the last of these. */
+/** What it writes before it verifies a signature. PAM is not told the key; this only chooses its text. */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
 /** Output of a program is kept by the agent. */
@@ -36,14 +40,21 @@ interface Session extends Connection, Client {
   readonly isGuarded?: boolean
   /** The fingerprint of the last known key that the client has offered. */
   offered?: string | undefined
+  /** Whether PAM has asked about it, which sshd lets it do only after a valid signature. */
+  isProven?: boolean
 }
 
 export class Gate implements Answers {
   #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
-  #sshd: string = FILES.sshd
+  #sshd: PamService = FILES.sshd
   #guards = false
+  /** Whether PAM has ever reached this listener. Where it cannot, waiting for it would keep everybody out. */
+  #hasPamAsked = false
+  #keys = ''
   #lines: Lines = new Map()
   readonly #sessions = new Map<number, Session>()
+  /** For connections without a login, each version of authorized_keys that their sshd may have read. */
+  readonly #versions = new Map<number, Lines[]>()
   /** Connections that were refused or displaced, until their processes have ended. */
   readonly #dismissed = new Set<number>()
   readonly #changed: () => void
@@ -68,7 +79,9 @@ export class Gate implements Answers {
     this.#sshd = settings.sshd ?? FILES.sshd
     this.#guards = settings.canGuard !== false && hasPatterns(keys)
     const before = this.#lines
+    this.#keys = keys
     this.#lines = readLines(keys, before)
+    for (const versions of this.#versions.values()) versions.push(this.#lines)
     for (const session of this.#sessions.values()) {
       const line = this.#lines.get(session.key)
       if (session.user !== '' && (line === undefined || line !== before.get(session.key))) this.#review(session)
@@ -88,7 +101,9 @@ export class Gate implements Answers {
 
   readonly login = (pid: number): string | null => {
     const session = this.#sessions.get(pid)
-    if (session?.offered === undefined) return null
+    if (session === undefined) return null
+    session.isProven = this.#hasPamAsked = true
+    if (session.offered === undefined) return null
     const line = this.#lineOf(session.offered)
     const refusal = line === undefined
       ? remarkOn(session.offered, readIfAny(FILES.refusedKeys) ?? '') ?? 'this key has no access'
@@ -101,8 +116,8 @@ export class Gate implements Answers {
 
   readonly connect = async (pid: number, to: Target): Promise<boolean> => {
     const session = this.#sessions.get(pid)
-    if (session === undefined || session.user === '') return false
-    // Without a pattern for the port, sshd has found the name among the targets.
+    if (session === undefined || session.user === '' || this.#dismissed.has(pid)) return false
+    // sshd has read this very line. Without a pattern for the port, it has found the name among the targets.
     if (!grantOf(session.line).targets.some(target => isPattern(target) && hasPort(target, to.port))) return true
     if (await mayConnect(grantOf(this.#lines.get(session.key) ?? '').targets, to)) return true
     log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: no target names it`)
@@ -142,13 +157,14 @@ export class Gate implements Answers {
 
   #follow (child: ChildProcess, session: Session): void {
     const { pid } = session
-    const lines = this.#lines // It may read older ones than those at the time of the login.
+    this.#versions.set(pid, [this.#lines])
     this.#sessions.set(pid, session)
     this.#changed()
     child.on('close', () => { // After the last line of its output.
       if (!this.#dismissed.delete(pid) && this.#sessions.get(pid)?.user === '')
         logLogin('failed', session.from, 'closed without a login')
       this.#sessions.delete(pid)
+      this.#versions.delete(pid)
       this.#changed()
     })
     if (child.stderr === null) return
@@ -156,13 +172,14 @@ export class Gate implements Answers {
       log(`${pid}: ${text}`)
       session.offered = FOUND.exec(text)?.[1] ?? session.offered
       const [, key] = ACCEPTED.exec(text.trimEnd()) ?? []
-      if (key !== undefined && this.#sessions.has(pid)) this.#admit(session, key, lines.get(key))
+      if (key !== undefined && this.#sessions.has(pid) && !this.#dismissed.has(pid)) this.#admit(session, key)
     })
   }
 
-  /** sshd may have read a key of which the listener was not told yet. */
+  /** sshd may have read a line of which the listener was not told yet. */
   #lineOf (key: string): string | undefined {
-    return this.#lines.get(key) ?? readLines(readFileSync(FILES.authorizedKeys, 'utf8'), this.#lines).get(key)
+    const keys = readFileSync(FILES.authorizedKeys, 'utf8')
+    return (keys === this.#keys ? this.#lines : readLines(keys, this.#lines)).get(key)
   }
 
   #refusalOf (session: Session, line: string): string | null {
@@ -173,22 +190,28 @@ export class Gate implements Answers {
   }
 
   /** PAM only explains a refusal, and is not always there. This enforces it. */
-  #admit (pending: Session, key: string, earlier: string | undefined): void {
-    const now = this.#lineOf(key)
-    if (now === undefined) return this.#dismiss(pending, 'this key has no access')
-    const line = earlier ?? now
-    const refusal = this.#refusalOf(pending, now)
+  #admit (pending: Session, key: string): void {
+    const versions = this.#versions.get(pending.pid)
+    this.#versions.delete(pending.pid)
+    if (versions === undefined) return this.#dismiss(pending, 'a second login was reported, so one is forged')
+    if (pending.isProven !== true && this.#hasPamAsked && explainsRefusals(this.#sshd))
+      return this.#dismiss(pending, 'a login was reported that PAM has not seen')
+    const line = this.#lineOf(key)
+    if (line === undefined) return this.#dismiss(pending, 'this key has no access')
+    if (versions.some(lines => (lines.get(key) ?? line) !== line))
+      return this.#dismiss(pending, 'the access of this key changed during the login')
+    const refusal = this.#refusalOf(pending, line)
     if (refusal !== null) return this.#dismiss(pending, refusal)
     const session = { ...pending, user: grantOf(line).user, key, line }
     recordUser(session.id, session.user)
     logLogin('accepted', session.from, session.user)
     this.#sessions.set(session.pid, session)
-    this.#review(session, now)
     this.#changed()
   }
 
   /** End a session unless its key still permits all that it did at the login. */
-  #review (session: Session, line = this.#lines.get(session.key)): void {
+  #review (session: Session): void {
+    const line = this.#lines.get(session.key)
     if (line === session.line) return
     const withdraw = (): void => this.#end(session, 'access was withdrawn')
     const { user, targets, from } = grantOf(line ?? '')

@@ -1,4 +1,5 @@
 /** Limits that keep one host or one key from taking a proxy away from the others. Pure. */
+import { siteOf } from '../../shared/address-ranges.ts'
 
 export interface Limits {
   readonly connectionsMax: number
@@ -7,8 +8,11 @@ export interface Limits {
   readonly sessionsPerUser: number
 }
 
-/** Those for a source are high, because an office behind NAT is one. */
-export const DEFAULT_LIMITS = { pendingPerSource: 50, sessionsPerSource: 250, sessionsPerUser: 20 } as const
+/**
+ * Those for a source are high, because an office behind NAT is one. A user has none: release 0.1.1 had none, and it
+ * cannot be raised until an upgrade is finished.
+ */
+export const DEFAULT_LIMITS = { pendingPerSource: 50, sessionsPerSource: 250, sessionsPerUser: Infinity } as const
 
 /** Clients that have not logged in yet; sshd limits them to the same number by default. */
 export const PENDING_MAX = 100
@@ -19,19 +23,19 @@ export interface Client { readonly source: string, readonly user: string }
 export type Entry<One> = { readonly refusal: string } | { readonly displaces: One | null }
 
 /**
- * Decide about a new connection. When there is no room, it displaces the oldest one of the source that has most
+ * Decide about a new connection. When there is no room, it displaces the oldest one of the site that has most
  * without a login. So hosts that only hold connections open cannot keep out another one.
  *
  * @param clients - the oldest first
  */
 export function decideEntry<One extends Client> (source: string, clients: readonly One[], limits: Limits): Entry<One> {
   const pending = clients.filter(({ user }) => user === '')
-  const bySource = Map.groupBy(pending, client => client.source)
-  const own = bySource.get(source)?.length ?? 0
+  const own = pending.filter(client => client.source === source).length
   if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections without a login` }
   if (clients.length < limits.connectionsMax && pending.length < PENDING_MAX) return { displaces: null }
-  const most = [...bySource.values()].reduce((one, other) => other.length > one.length ? other : one, [])
-  if (most[0] !== undefined && most.length > own) return { displaces: most[0] }
+  const bySite = Map.groupBy(pending, client => siteOf(client.source))
+  const most = [...bySite.values()].reduce((one, other) => other.length > one.length ? other : one, [])
+  if (most[0] !== undefined && most.length > (bySite.get(siteOf(source))?.length ?? 0)) return { displaces: most[0] }
   return { refusal: `the proxy has ${clients.length} connections, ${pending.length} of them without a login` }
 }
 

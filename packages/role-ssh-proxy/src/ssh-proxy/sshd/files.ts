@@ -4,7 +4,8 @@
  * Pure.
  */
 import type { Access } from '../../shared/access.ts'
-import { permitOpenOf } from '../gate/targets.ts'
+import { isPattern, parseTarget, permitOpenOf } from '../gate/targets.ts'
+import type { PamService } from '../system-accounts/pam.ts'
 
 export interface SshdPaths {
   readonly hostKey: string
@@ -20,7 +21,7 @@ export interface Login {
   /** The account of all users; null if each has his own. */
   readonly account: string | null
   /** Null without PAM. Some releases of sshd have a setting for the name of the service. */
-  readonly pam: { readonly service: string, readonly hasSetting: boolean } | null
+  readonly pam: { readonly service: PamService, readonly hasSetting: boolean } | null
   /** Whether PAM tells the owner of a key why he is refused. */
   readonly explains: boolean
 }
@@ -50,6 +51,15 @@ export const authorizedKeys = (access: readonly Access[]): readonly string[] => 
   }).join('')
   written.set(one, lines)
   return lines
+})
+
+/**
+ * For a machine without a guard. A pattern must not stay beside names, since sshd would permit the names of other users
+ * by it. A user who has only patterns keeps them, so that the listener tells him why he is refused.
+ */
+export const withoutPatterns = (access: readonly Access[]): readonly Access[] => access.map(one => {
+  const targets = one.targets.filter(target => !isPattern(parseTarget(target)))
+  return targets.length === 0 || targets.length === one.targets.length ? one : { ...one, targets }
 })
 
 /**

@@ -3,11 +3,12 @@
  *
  * Users log in with a key and only forward connections, so no password is asked for and no session is set up.
  */
+import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { PERL } from '../accounting-session.ts'
 import { FILES } from '../sessions.ts'
-import { commentOf } from './passwd-sync.ts'
+import { commentOf, directoryOf } from './comment.ts'
 
 /** sshd takes its own name for that of the service, until release 9.8; since then the name is a setting. */
 export type PamService = typeof FILES.sshd | typeof FILES.sharedSshd
@@ -48,8 +49,14 @@ const headOf = (): string => `${FIRST_LINE}\n# ${commentOf()}\n`
 
 export function writePamService (service: PamService = FILES.sshd): void {
   const present = readIfAny(fileOf(service))
-  if (present === null || (present.startsWith(FIRST_LINE) && !present.endsWith(RULES[service])))
+  if (present === null || (present.startsWith(FIRST_LINE) && (!present.endsWith(RULES[service]) || isOrphan(present))))
     replaceFileSync(fileOf(service), `${headOf()}${RULES[service]}`)
+}
+
+/** Whether the role that has written a file is gone, so that nobody would remove it. */
+function isOrphan (text: string): boolean {
+  const directory = directoryOf(text.split('\n')[1] ?? '')
+  return directory !== null && !existsSync(directory)
 }
 
 /** An admin who has rules of his own may not have this one. */

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { NAMES } from '@hivemind/role'
 import { type ProgramError, readIfAny, replaceFileSync, run } from '@hivemind/system'
 import { NODE_OPTIONS, scriptPath } from '../scripts.ts'
+import { commentOf } from './comment.ts'
 import { ownAccounts, type WantedAccounts } from './passwd.ts'
 
 export const VIPW = '/usr/sbin/vipw'
@@ -13,9 +14,6 @@ const EDITOR = scriptPath(new URL('./passwd-editor.ts', import.meta.url))
 
 /** A directory service may not answer, and another program may keep the accounts locked. */
 const TIMEOUT_MS = 30_000
-
-/** The comment of our accounts names the directory of the role, so that several agents of a computer have their own. */
-export const commentOf = (): string => `hivemind ssh-proxy ${encodeURI(resolve('.')).replaceAll(':', '%3A')}`
 
 export interface SyncedAccounts {
   /** Users that have an account. */
