@@ -62,7 +62,8 @@ function remedyOf ({ name, names, source }: Certificate, agreed: boolean): strin
   if (source === 'imported') return 'Import a new one: hivemind certificate import FILE'
   if (!agreed) return `Import one (hivemind certificate import FILE), or ${AGREE}`
   const needed = wildcardBases(names).length > 0
-    ? 'The CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
+    ? 'Unless the cause names another step: the CA must reach the role dns (see its setting "clients"), by the ' +
+      'CNAME that certificate show names, if any'
     : 'Its names must lead to port 80 of the nodes with the role nginx'
   return `${needed}. Then: hivemind certificate renew ${name}`
 }

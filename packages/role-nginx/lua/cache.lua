@@ -72,14 +72,15 @@ end
 
 --- rewrite_by_lua: called before each request of a route with a cache.
 -- @param id of the route, and of all that changes its answers @param seconds the time of the route
--- @param ignores_cookies whether its target gets none
-function M.look_up(route, id, seconds, ignores_cookies)
+-- @param ignores_cookies whether its target gets none @param replaced names of headers that it never gets from clients
+function M.look_up(route, id, seconds, ignores_cookies, replaced)
   local method, headers = ngx.req.get_method(), ngx.req.get_headers(0)
   if not KEPT_METHODS[method] then
     if not OTHER_SAFE_METHODS[method] then ngx.ctx.changed_url = url_name(route, id) end
     return
   end
   if headers.authorization or headers.upgrade then return end
+  for header in replaced:gmatch('%S+') do headers[header] = nil end
   local name = url_name(route, id)
   local url = index.url(name)
   local key = index.key(url, headers)

@@ -125,6 +125,8 @@ function M.secure_origin(port)
     if account and token:match('^[%w_-]+$') then ngx.var.hive_challenge = token .. '.' .. account end
   end
   if ngx.var.scheme == 'https' or ngx.var.hive_scheme == 'https' then return '' end
+  -- A client of a trusted proxy that names no port uses those of the proxy, and not ours.
+  if ngx.var.hive_is_trusted == '1' and ngx.var.hive_port == '' then port = '' end
   local id, expires = find('id|', host)
   return id and (expires or 0) > ngx.time() and 'https://' .. host .. port or ''
 end

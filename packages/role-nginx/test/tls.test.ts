@@ -113,17 +113,17 @@ t.test('a request that a trusted proxy has got by HTTPS is not redirected', { sk
   t.teardown(async () => await nginx.stop())
   process.chdir(nginx.directory)
   createDefaultCertificate()
-  await nginx.start([route('x.test', '/', 'service:api')], '', { listen: ['unix:tls.sock'], port: 443 })
+  await nginx.start([route('x.test', '/', 'service:api')], '', { listen: ['unix:tls.sock'], port: 8_443 })
   await nginx.putInstances({ 'service:api': [await nginx.serve('api')] })
   await new CertificateSender().send(contextWith('x.test'))
-  const status = async (localAddress: string, scheme: string): Promise<number | undefined> => {
+  const status = async (localAddress: string, scheme: string): Promise<string> => {
     const headers = { host: 'x.test', 'x-forwarded-proto': scheme }
     const [answer] = await once(get({ host: address, port, localAddress, headers, agent: false }), 'response')
-    return (answer as IncomingMessage).resume().statusCode
+    return `${(answer as IncomingMessage).resume().statusCode} ${answer.headers.location ?? ''}`
   }
-  t.equal(await status('127.46.0.1', 'https'), 200)
-  t.equal(await status('127.46.0.1', 'http'), 308)
-  t.equal(await status('127.46.0.2', 'https'), 308, 'the word of others does not count')
+  t.equal(await status('127.46.0.1', 'https'), '200 ')
+  t.equal(await status('127.46.0.1', 'http'), '308 https://x.test/', 'to the port of the proxy')
+  t.equal(await status('127.46.0.2', 'https'), '308 https://x.test:8443/', 'the word of others does not count')
 })
 
 t.test('of several certificates for a name, a valid imported one counts, then the one that lasts longest', async t => {

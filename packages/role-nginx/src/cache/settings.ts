@@ -28,7 +28,11 @@ export function cacheCheck ({ id, path, to, cache, requestHeaders = [], directiv
   // All that changes what an instance is asked, or how long its answer is kept.
   const digest = createHash('sha256').update(JSON.stringify([id, path, to, seconds, requestHeaders, directives]))
     .digest('hex').slice(0, 16)
-  return `require('cache').look_up('${id}', '${digest}', ${seconds}, ${to[0]?.startsWith('bucket:') === true})`
+  // A variable in a directive could pass them on after all.
+  const replaced = directives.flat().some(word => word.includes('$')) ? []
+    : requestHeaders.flatMap(header => /^\s*([\w-]+)/.exec(header)?.[1]?.toLowerCase() ?? [])
+  const isBucket = to[0]?.startsWith('bucket:') === true
+  return `require('cache').look_up('${id}', '${digest}', ${seconds}, ${isBucket}, '${replaced.join(' ')}')`
 }
 
 /** The call that sees the head of each answer, in Lua; empty for none. */

@@ -53,8 +53,11 @@ export async function explainRequest (text: string, { view, self }: ProxyContext
   if (proxied.length === 0) return { ...found, instance: null, [target?.type ?? 'files']: route.to[0] }
   const query = new URLSearchParams({ route: route.name, pool: poolOf(proxied), slots: String(route.slots) })
   const { chosen, instances } = JSON.parse((await askNginx('GET', `/choice?${query}`)).text) as Choice
+  // Lua has no order of fields, and gives an empty list as an object.
+  const costs = Object.values(instances)
+    .map(({ id, node, cost, ejected = false }) => ({ id, node, cost: Math.round(cost * 100) / 100, ejected }))
   const reason = chosen === null ? 'there is no instance' : `${chosen} has the lowest cost of ${instances.length}`
-  return { ...found, reason: `${found.reason}; ${reason}`, instance: chosen, sticky: route.sticky, instances }
+  return { ...found, reason: `${found.reason}; ${reason}`, instance: chosen, sticky: route.sticky, instances: costs }
 }
 
 export interface Counts {
