@@ -7,6 +7,7 @@
 import { spawn } from 'node:child_process'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { FakeProvider, type Machine, TOKEN } from '../packages/clouds/test/fake-provider.ts'
 import { expectOk, Fleet, until } from './fleet.ts'
@@ -124,7 +125,9 @@ export class MachineCluster {
     this.#machines.set(String(name), directory)
     const PATH = `${join(this.fleet.directory, 'bin')}:${process.env['PATH']}`
     const env = { ...process.env, PATH, PORT: String(await freePort()), DIRECTORY: directory }
-    spawn('sh', ['-c', String(script)], { stdio: 'ignore', env })
+    const { stderr } = spawn('sh', ['-c', String(script)], { stdio: ['ignore', 'ignore', 'pipe'], env })
+    // Otherwise a join that fails shows only as a timeout.
+    createInterface(stderr).on('line', line => { process.stderr.write(`user data of ${String(name)}: ${line}\n`) })
   }
 
   #end ({ body: { name } }: Machine): void {

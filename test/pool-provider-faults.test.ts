@@ -42,6 +42,43 @@ t.test('a budget reckons with the highest price, and a machine has that of its s
   t.match(await world.cluster.ask('scale-budget'), [{ pool: 'px', forecast: '9.02' }])
 })
 
+t.test('machines that wait are not ordered in a fallback size beyond the budget', async t => {
+  await using world = await CloudWorld.start()
+  world.fake.soldOut.add('small in ams3')
+  await world.addPool({ minimum: 4, maximum: 4, budget: 20 })
+  t.same(await world.states(), ['wanted', 'wanted', 'wanted', 'wanted'])
+  await world.cluster.ask('pool-change', { name: 'px', fallbackSizes: ['large'] })
+  await world.pass(30)
+  t.same([...world.fake.machines.values()].map(({ body }) => body['server_type']), ['large', 'large'])
+  t.match(await world.cluster.ask('scale-budget'), [{ pool: 'px', forecast: '18.00' }])
+})
+
+t.test('an expensive fallback drains no machine that the budget covers', async t => {
+  await using world = await CloudWorld.start()
+  await world.addPool({ minimum: 4, maximum: 4, budget: 20 })
+  await world.pass(30)
+  await world.cluster.ask('pool-change', { name: 'px', fallbackSizes: ['large'] })
+  await world.pass(10)
+  t.same(await world.states(), ['ready', 'ready', 'ready', 'ready'])
+  t.match(await world.cluster.ask('pool'), [{ price: 900, limit: 4 }])
+  t.match(await world.cluster.ask('pool-change', { name: 'px', budget: 14 }), { notes: [/--budget/, /: 1 of 4/] })
+  await world.pass(5)
+  t.same(await world.states(), ['draining', 'ready', 'ready', 'ready'])
+  const history = await world.cluster.ask('scale-history', {}) as ReadonlyArray<{ readonly replay: string }>
+  t.same([...new Set(history.map(({ replay }) => replay))], ['same'])
+})
+
+t.test('a change is checked only for what it adds to a pool', async t => {
+  await using world = await CloudWorld.start()
+  world.fake.faults.push({ status: 503 }) // So the pool gets a size that the provider does not list.
+  await world.addPool({ size: 'retired', minimum: 0 })
+  const change = async (input: object): Promise<unknown> =>
+    await world.cluster.ask('pool-change', { name: 'px', ...input })
+  t.match(await change({ image: 'debian-12' }), { image: 'debian-12' })
+  t.match(await change({ fallbackSizes: ['large'] }), { fallbackSizes: ['large'] })
+  await t.rejects(change({ image: 'debian-7' }), /has no image "debian-7"/)
+})
+
 t.test('a size that is back is ordered again', async t => {
   await using world = await CloudWorld.start()
   world.fake.soldOut.add('small in ams3')
@@ -65,8 +102,10 @@ t.test('after a 500 on create another machine is ordered, and the first is delet
   const [created] = world.fake.machines.values()
   const labels = { ...created?.body['labels'] as object, 'hivemind-machine': name }
   world.fake.machines.set('7', { id: '7', body: { name, labels } })
-  await world.pass(15)
+  await world.pass(25)
   t.same([...world.fake.machines.values()], [created])
+  t.same(await world.states(), ['ready'])
+  t.match(await world.cluster.ask('scale-budget'), [{ pool: 'px', forecast: '4.52' }], 'its started hour counts')
 })
 
 t.test('a 429 that names the end of the hour stops the fleet for ten seconds', async t => {

@@ -165,7 +165,7 @@ export class Fleet {
       },
       machines: own.map(machine => ({
         ...scaledMachine(machine, view), statistic: this.statistic(machine.name),
-        ageMs: this.#reports.ageMs(machine.name, at)
+        ageMs: this.#reports.ageMs(machine.name, at), price: pool.price || machine.price
       }))
     }
     return { inputs, decision: decideOn(inputs) }

@@ -45,3 +45,10 @@ t.test('a machine is ready when all roles of its node are, and given up if they 
   const used = { ...seen, unready, report: { active: 1, at: 1 } }
   t.same(nextStep(machine('joined'), used, PROVISION_MS), { type: 'wait' }, 'somebody is connected')
 })
+
+t.test('a machine has 15 seconds to appear after an error, however long its order took', async t => {
+  const requested = { state: 'requested' as const, since: 0, instance: '' }
+  const seen = { instance: null, node: null, report: null, drainMs: 0, orderError: { message: '504', at: 20_000 } }
+  t.same(nextStep(requested, seen, 34_999), { type: 'wait' })
+  t.match(nextStep(requested, seen, 35_000), { state: 'failed', reason: /504/ })
+})

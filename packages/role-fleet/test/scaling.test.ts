@@ -83,6 +83,7 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
     'nothing: 20 free connections, 10 of them on machines that are not ready',
     { freeHigh: 0 }
   ],
+  ['room on voters drains no machine', 'ready 9, ready 9', 'nothing: 102 free connections', { outside: 100 }],
   ['the last machines stay', 'ready 0, ready 0', 'nothing: 20 free connections', { minimum: 2 }],
   ['users of a drained machine must fit on the others', 'ready 5, ready 3', 'nothing: 12 free connections']
 ]
@@ -98,6 +99,16 @@ t.test('a machine that is not ready after a quarter of an hour carries nobody', 
   const statistics = new Map(ready.map(({ name }) => [name, { active: 0, capacity: 10 }]))
   t.equal(textOf(decide(POLICY, statistics, [...machines, ...ready], 899_999).change), 'nothing')
   t.match(textOf(decide(POLICY, statistics, [...machines, ...ready], 900_000).change), /^drain m\d$/)
+})
+
+t.test('machines stay, or are kept, as far as the budget covers their own prices', async t => {
+  const policy = { ...POLICY, price: 900, budget: 1_300 }
+  const machine = (state: MachineState, price: number): ScaledMachine => ({ name: 'm', state, since: 0, price })
+  const cheap = [machine('ready', 400), machine('ready', 400)]
+  t.equal(limitOf(policy, cheap), 2)
+  t.equal(limitOf(policy, [...cheap, ...cheap]), 3)
+  t.equal(limitOf(policy, [...cheap, machine('draining', 400)]), 3)
+  t.equal(limitOf(policy, [...cheap, machine('draining', 400), machine('draining', 900)]), 2)
 })
 
 t.test('a pool shrinks only when nothing has changed for a while', async t => {

@@ -102,11 +102,12 @@ export function listMachines (holder: FleetHolder, context: CommandContext, pool
 }
 
 const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.pools.map(pool => {
-  const { inputs: { policy }, decision: { change, reasons } } = fleet.decide(pool, view)
+  const { inputs: { policy, machines, at }, decision: { change, reasons } } = fleet.decide(pool, view)
+  const living = machines.filter(machine => !isLost(machine, machine.statistic, at))
   return {
     name: pool.name, provider: pool.provider, machines: view.machines.filter(one => one.pool === pool.name).length,
-    limit: limitOf(policy), price: fleet.priceOf(pool), change: changeText(change), reason: reasons.join('; '),
-    problem: fleet.problemOf(pool, view)
+    limit: limitOf(policy, living), price: fleet.priceOf(pool), change: changeText(change),
+    reason: reasons.join('; '), problem: fleet.problemOf(pool, view)
   }
 })
 

@@ -2,41 +2,60 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Provider, Size } from '@hivemind/clouds'
 import type { FleetNeeds } from '../fleet.ts'
-import { offersOf, type Pool } from '../pool.ts'
+import { type Offer, offersOf, type Pool } from '../pool.ts'
 import type { CommandContext } from './shared.ts'
 
 /** A provider that does not answer must not hold up the command. */
 const TIMEOUT_MS = 4_000
 const NAMES_MAX = 40
 
-/** @returns notes for the user, if the provider could not be asked @throws when it lacks something */
+/** What a pool orders that it did not order before. */
+interface Additions { readonly sizes: readonly string[], readonly regions: readonly string[], readonly image: boolean }
+
+/**
+ * @param before - the pool that is changed. What it has already is not checked: it may be sold out or retired by now.
+ * @returns notes for the user, if the provider could not be asked
+ * @throws when it lacks something
+ */
 export async function checkOrder (
-  pool: Pool, { openProvider }: FleetNeeds, context: CommandContext
+  pool: Pool, { openProvider }: FleetNeeds, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
+  const added = additionsOf(pool, before?.provider === pool.provider ? before : undefined)
+  if (!added.image && !hasOffers(added)) return []
   const problem = await Promise.race([
-    openProvider(pool.provider, context).then(async provider => await orderProblem(pool, provider)),
+    openProvider(pool.provider, context).then(async provider => await orderProblem(pool, added, provider)),
     setTimeout(TIMEOUT_MS, new Error('no answer'), { ref: false })
   ]).catch((error: Error) => error)
   if (typeof problem === 'string') throw new Error(`${pool.provider} ${problem}`)
   return problem === null ? [] : [`size, region and image were not checked with ${pool.provider}: ${problem.message}`]
 }
 
-async function orderProblem (pool: Pool, provider: Provider): Promise<string | null> {
-  const [sizes, hasImage] = await Promise.all([provider.sizes?.(), provider.hasImage?.(pool.image)])
-  return (sizes === undefined ? null : offerProblem(pool, sizes)) ??
+function additionsOf (pool: Pool, before: Pool | undefined): Additions {
+  const known = before === undefined ? [] : offersOf(before)
+  const added = (field: keyof Offer): readonly string[] =>
+    offersOf(pool).map(offer => offer[field]).filter(name => !known.some(offer => offer[field] === name))
+  return { sizes: added('size'), regions: added('region'), image: pool.image !== before?.image }
+}
+
+const hasOffers = ({ sizes, regions }: Additions): boolean => sizes.length + regions.length > 0
+
+async function orderProblem (pool: Pool, added: Additions, provider: Provider): Promise<string | null> {
+  const [sizes, hasImage] = await Promise.all([
+    hasOffers(added) ? provider.sizes?.() : undefined, added.image ? provider.hasImage?.(pool.image) : undefined
+  ])
+  return (sizes === undefined ? null : offerProblem(pool, added, sizes)) ??
     (hasImage === false ? `has no image "${pool.image}"` : null)
 }
 
 /** Not each size must be sold in each region: it may be sold out there today. */
-function offerProblem (pool: Pool, sizes: readonly Size[]): string | null {
+function offerProblem (pool: Pool, added: Additions, sizes: readonly Size[]): string | null {
   const offers = offersOf(pool)
   const regions = sizes.flatMap(({ regions }) => regions)
   const soldHere = sizes.filter(({ regions }) => regions.includes(pool.region)).map(({ name }) => name)
-  for (const { size, region } of offers) {
-    if (!regions.includes(region)) return `has no region "${region}"; it has: ${listOf(regions)}`
-    if (!sizes.some(({ name }) => name === size))
-      return `has no size "${size}"; in ${pool.region} it has: ${listOf(soldHere)}`
-  }
+  const unknownRegion = added.regions.find(region => !regions.includes(region))
+  if (unknownRegion !== undefined) return `has no region "${unknownRegion}"; it has: ${listOf(regions)}`
+  const unknownSize = added.sizes.find(size => !sizes.some(({ name }) => name === size))
+  if (unknownSize !== undefined) return `has no size "${unknownSize}"; in ${pool.region} it has: ${listOf(soldHere)}`
   const isSold = offers.some(({ size, region }) => sizes.some(one => one.name === size && one.regions.includes(region)))
   return isSold ? null : `does not sell ${pool.size} in ${pool.region}; there it has: ${listOf(soldHere)}`
 }

@@ -34,7 +34,6 @@ const nameInput = z.strictObject({ name: poolName })
 const LOCAL = { region: 'here', size: 'process', image: 'installed' }
 /** Fields that say what to order. */
 const ORDERED = ['provider', 'region', 'size', 'image'] as const
-const CHECKED = [...ORDERED, 'fallbackSizes', 'fallbackRegions'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // The image of a machine is code that runs on a node of the cluster.
@@ -177,8 +176,7 @@ async function changePool (
     const order = provider === undefined || provider === before['provider'] ? {} : orderAt(provider, input, context)
     return checkPool(name, { ...before, ...order, ...changes }, context)
   }
-  const wanted = changeOf(row)
-  const unchecked = CHECKED.some(field => field in changes) ? await checkOrder(wanted, needs, context) : []
+  const unchecked = await checkOrder(changeOf(row), needs, context, POOLS.schema.safeParse(row.definition).data)
   const { definition } = await context.resources.change({ id: row.id }, present => ({ definition: changeOf(present) }))
   const pool = POOLS.schema.parse(definition)
   const changed = differences(before, pool)
@@ -209,7 +207,8 @@ function valueText (field: Field, value: unknown): string {
 /** What follows from a change for the machines that exist, and for those that are announced. */
 function effectsOf (pool: Pool, changed: readonly Field[], all: readonly MachineRow[]): readonly string[] {
   const machines = all.filter(machine => !isLeaving(machine))
-  const limit = limitOf({ ...pool, price: pool.price || (machines.at(-1)?.price ?? 0) })
+  const limit = pool.price > 0 ? limitOf(pool)
+    : limitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
   const isOtherOrder = machines.length > 0 && [...ORDERED, 'ports' as const].some(field => changed.includes(field))
   return [
     ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],

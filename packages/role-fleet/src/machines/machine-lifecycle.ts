@@ -7,6 +7,8 @@
 import type { MachineState } from '@hivemind/contracts'
 import type { MachineDefinition } from '../pool.ts'
 
+export interface OrderError { readonly message: string, readonly at: number }
+
 export interface Observation {
   /** The provider's id of the machine with its label; null when there is none; undefined while that is not known. */
   readonly instance: string | null | undefined
@@ -23,7 +25,7 @@ export interface Observation {
   /** How long it may take to join, and then to get ready. */
   readonly bootMs?: number
   /** The error with which the provider has answered its order, if that leaves open whether it was created. */
-  readonly orderError?: string | undefined
+  readonly orderError?: OrderError | undefined
   /** An operator wants it deleted, by its name or with its pool. */
   readonly isRetired?: boolean
   /** For how long its node has been unreachable, or has had no report at all. */
@@ -46,7 +48,7 @@ export type Step =
 
 /** How long a requested machine may take to appear at the provider: longer than any request lasts. */
 export const REQUEST_MS = 120_000
-/** The same, once the provider has answered with an error. */
+/** The same, from the moment at which the provider has answered with an error. */
 const ANSWERED_MS = 15_000
 /** How long a machine that did not appear stays in the log, so that it is deleted if it appears after all. */
 export const FORGET_MS = 900_000
@@ -97,17 +99,20 @@ export function nextStep (machine: Machine, seen: Observation, now: number): Ste
 
 function requestStep ({ since }: Machine, { instance, orderError }: Observation, now: number): Step {
   if (typeof instance === 'string') return enter('booting', 'the provider has created it', instance)
-  if (instance === undefined || now < since + (orderError === undefined ? REQUEST_MS : ANSWERED_MS))
-    return { type: 'wait' }
-  return enter('failed', `the provider did not create it${orderError === undefined ? '' : `: ${orderError}`}`)
+  const deadline = orderError === undefined ? since + REQUEST_MS : orderError.at + ANSWERED_MS
+  if (instance === undefined || now < deadline) return { type: 'wait' }
+  return enter('failed', `the provider did not create it${orderError === undefined ? '' : `: ${orderError.message}`}`)
 }
 
-function deletionStep ({ since, instance: known, forced = false }: Machine, seen: Observation, now: number): Step {
+function deletionStep (machine: Machine, seen: Observation, now: number): Step {
+  const { state, since, instance: known, forced = false } = machine
   const { instance, node, report } = seen
   const joined = node === 'reachable'
   if (!forced && report !== null && report.active > 0)
     return enter('draining', `${report.active} connections are open`)
   if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
+  // Only a machine whose instance is in the log counts for the budgets.
+  if (typeof instance === 'string' && known === '') return enter(state, 'the provider has created it late', instance)
   if (typeof instance === 'string') return { type: 'delete', instance }
   if (instance === undefined || (known === '' && now < since + FORGET_MS)) return { type: 'wait' }
   // Until the cluster notices that the node is gone, it may be another one with that name.

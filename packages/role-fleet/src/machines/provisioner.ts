@@ -8,7 +8,7 @@ import { type MachineRow, type Offer, offersOf, type PoolRow } from '../pool.ts'
 import type { ReportLog } from '../scaling/report-log.ts'
 import type { FleetView } from '../view.ts'
 import { serviceProblem } from '../waits/service-load.ts'
-import { bootMsOf, nextStep, type Observation } from './machine-lifecycle.ts'
+import { bootMsOf, nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
 import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
@@ -36,7 +36,7 @@ export class Provisioner {
   /** Why the last machine did not start, by the version of its pool. */
   readonly #startFailures = new Map<string, string>()
   /** Errors that leave open whether a machine was created, by its name, while it is `requested`. */
-  readonly #orderErrors = new Map<string, string>()
+  readonly #orderErrors = new Map<string, OrderError>()
   readonly #prices: PriceList
 
   constructor (now: () => number, reports: ReportLog, prices: PriceList) {
@@ -117,7 +117,7 @@ export class Provisioner {
     { state, reason }: Pick<MachineRow, 'state' | 'reason'>, context: FleetContext
   ): void {
     const pool = context.view.pools.find(({ name }) => name === poolName)
-    if (pool === undefined) return
+    if (pool === undefined || state === before) return
     if (state === 'ready') {
       this.#backoff.ready(versionOf(pool))
       this.#startFailures.delete(versionOf(pool))
@@ -136,6 +136,11 @@ export class Provisioner {
       if (!context.view.poolNames.includes(machine.pool)) await removeMachine(machine, this.#now(), context)
       return
     }
+    if (hasBudget(pool, context) && (this.#prices.highest(pool) ?? 0) > machine.price) {
+      // The budgets have allowed it at a lower price. The policy wants another one if they allow that.
+      context.log('info', `machine ${machine.name} is not ordered, as the price of pool ${pool.name} has risen`)
+      return await removeMachine(machine, this.#now(), context)
+    }
     const offer = this.#access.isPaused ? null
       : this.#backoff.begin(versionOf(pool), this.#offersOf(pool, context), 2 * bootMsOf(pool), this.#now())
     if (offer === null) return
@@ -153,9 +158,8 @@ export class Provisioner {
   }
 
   /** A budget allows no offer whose price is not known. */
-  #offersOf (pool: PoolRow, { config }: FleetContext): readonly Offer[] {
-    const hasBudget = pool.budget > 0 || config.budget > 0
-    return offersOf(pool).filter(offer => !hasBudget || this.#prices.find(pool, offer) !== null)
+  #offersOf (pool: PoolRow, context: FleetContext): readonly Offer[] {
+    return offersOf(pool).filter(offer => !hasBudget(pool, context) || this.#prices.find(pool, offer) !== null)
   }
 
   /** @returns the next state of the machine @throws when it is not known whether it was created */
@@ -176,12 +180,13 @@ export class Provisioner {
       const message = `${error.message} (${order.size} in ${order.region})`.slice(0, 450)
       log('warn', `${order.machine}: ${message}`)
       if (error.refused) return { state: 'wanted', reason: `${REFUSED}${message}` }
-      this.#orderErrors.set(order.machine, message)
+      this.#orderErrors.set(order.machine, { message, at: this.#now() })
       throw error
     }
   }
 }
 
+const hasBudget = (pool: PoolRow, { config }: FleetContext): boolean => pool.budget > 0 || config.budget > 0
 const versionOf = ({ name, changedIndex }: PoolRow): string => `${name}@${changedIndex}`
 
 /** Machines at the provider with the label of the cluster that no resource describes. The role leaves them alone. */

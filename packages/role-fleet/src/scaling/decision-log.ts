@@ -33,7 +33,7 @@ const decision = z.object({
   }),
   machines: z.array(z.object({
     name: z.string(), state: z.enum(MACHINE_STATES), since: z.int(), retired: z.boolean().optional(),
-    bootSeconds: count.optional(), refused: z.boolean().optional(),
+    bootSeconds: count.optional(), refused: z.boolean().optional(), price: count.optional(),
     reachable: z.boolean().optional(), statistic, /** Age of the report in milliseconds. */ ageMs: count.nullable()
   })),
   /** For a pool with a service; why they were not known, as text. */

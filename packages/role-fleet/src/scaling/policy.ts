@@ -39,6 +39,8 @@ export interface ScaledMachine {
   readonly refused?: boolean | undefined
   /** That of its pool. */
   readonly bootSeconds?: number | undefined
+  /** What it costs a month; absent or 0 for the price of a new one. */
+  readonly price?: number | undefined
 }
 
 /** What to do: create so many machines, drain some, and keep some that are being drained. */
@@ -63,9 +65,28 @@ export const freeOf = ({ active, capacity, accepting = true }: Usage): number =>
   accepting ? Math.max(0, capacity - active) : 0
 const sumFree = (loads: readonly Load[]): number => loads.reduce((sum, load) => sum + freeOf(load), 0)
 
-/** The most machines that the maximum and the budget allow. */
-export const limitOf = ({ maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>): number =>
-  budget > 0 && price > 0 ? Math.min(maximum, Math.floor(budget / price)) : maximum
+/**
+ * The most machines that the maximum and the budget allow. Those that exist may stay while the budget covers their own
+ * prices, even if new ones cost more.
+ */
+export function limitOf (
+  { maximum, price, budget }: Pick<Policy, 'maximum' | 'price' | 'budget'>, living: readonly ScaledMachine[] = []
+): number {
+  if (budget === 0 || price === 0) return maximum
+  const pricesOf = (some: readonly ScaledMachine[]): number[] => some.map(one => one.price || price)
+  const staying = pricesOf(living.filter(({ state }) => state === 'ready' || ARRIVING.has(state))).sort((a, b) => a - b)
+  // Any of these may be kept, so the most expensive one must fit first.
+  const draining = pricesOf(living.filter(canBeKept)).sort((a, b) => b - a)
+  let left = budget
+  let covered = 0
+  for (const cost of [...staying, ...draining]) {
+    left -= cost
+    if (left >= 0) covered++
+  }
+  return Math.min(maximum, Math.max(covered, Math.floor(budget / price)))
+}
+
+const canBeKept = ({ state, retired }: ScaledMachine): boolean => state === 'draining' && retired !== true
 
 /**
  * Decide on a change of a pool.
@@ -79,10 +100,10 @@ export function decide (
   waits?: Waits | string
 ): Decision {
   if (policy.paused !== undefined && policy.paused !== '') return nothing(`paused: ${policy.paused}`)
-  const limit = limitOf(policy)
   const living = machines.filter(machine => !isLost(machine, statistics.get(machine.name), now))
+  const limit = limitOf(policy, living)
   const present = { all: machines.length, living: living.length }
-  const draining = living.filter(({ state, retired }) => state === 'draining' && retired !== true)
+  const draining = living.filter(canBeKept)
   const arriving = living.filter(({ state }) => ARRIVING.has(state))
   const ready = living.filter(({ state }) => state === 'ready')
   const staying = arriving.length + ready.length
@@ -130,15 +151,16 @@ function followConnections (
 ): Decision {
   const { outside = 0 } = policy
   if (outside === null) return nothing('no current report from a node outside the pool')
-  const ready = sumFree(loads) + outside
+  const ready = sumFree(loads)
   const coming = (expected - refused) * policy.connections
-  const free = ready + coming
+  const free = ready + coming + outside
   if (free < policy.freeLow) {
     const keep = worthKeeping(draining, policy.freeLow - free).slice(0, room)
     const lacking = policy.freeLow - free - sumFree(keep)
     const why = `${free} free connections, below ${policy.freeLow}`
     return growBy(policy, present, Math.ceil(lacking / policy.connections) - refused, namesOf(keep), why)
   }
+  // Room outside only delays growth: a drain that relied on it would send clients to the voters.
   const surplus = isIdle ? surplusOf(loads, ready - policy.freeHigh) : []
   const spared = surplus.slice(0, Math.max(0, loads.length - least))
   const unready = coming === 0 ? '' : `, ${coming} of them on machines that are not ready`
