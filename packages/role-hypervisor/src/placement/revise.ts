@@ -82,7 +82,7 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
   if (vm.parent === '' && vm.installed) {
     if (vm.placed !== vm.install) {
       const isFound = capacity.rank(vm).some(({ score }) => score !== null)
-      return isFound ? '' : `no node can run it: ${capacity.explainError(vm)}`
+      return isFound ? '' : `no node can run it: ${capacity.explainRefusal(vm)}`
     }
     if (!isOnShared(vm, hosts.values())) return 'its disks were on a node that has left the cluster'
     return 'its node has left the cluster, and may still run it. If it is off, choose another one: ' +
@@ -90,7 +90,7 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
   }
   if (host?.reachable !== true || !host.isDraining || vm.moveTo !== '') return ''
   if (capacity.rank(vm).some(({ id, score }) => score !== null && id !== vm.parent)) return WAITS_TO_LEAVE
-  return `it cannot leave ${host.name}: ${capacity.explainError(vm)}`
+  return `it cannot leave ${host.name}: ${capacity.explainRefusal(vm)}`
 }
 
 function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefined): Revision | null {

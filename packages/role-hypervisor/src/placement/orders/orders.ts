@@ -74,7 +74,7 @@ export const migrate = (to: string | undefined, { hosts }: PlacementView, capaci
     ? nodes.find(({ score }) => score !== null)
     : nodes.find(({ id, name }) => id === to || name === to)
   if (target === undefined) throw to === undefined
-    ? new Error(`no other node can run ${vm.name}: ${capacity.explainError(vm)}`)
+    ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
     : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
   if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
   return { moveTo: target.id, move: vm.move + 1, problem: '' }

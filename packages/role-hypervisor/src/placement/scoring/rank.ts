@@ -129,7 +129,7 @@ export class ClusterCapacity {
   }
 
   /** Why no node can run a guest, besides the one that it leaves. */
-  explainError (vm: Vm): string {
+  explainRefusal (vm: Vm): string {
     const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
     return nodes.map(({ name, reasons }) => `${name}: ${reasons.join(', ')}`).join('; ') ||
       (vm.parent === '' ? 'no node has the role hypervisor' : 'there is no other node')
