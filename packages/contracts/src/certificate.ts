@@ -14,7 +14,7 @@ export const CERTIFICATE_KEY_PREFIX = 'certificates.key.'
 /** The label at which a CA looks for the answer to a DNS-01 challenge (RFC 8555 8.4). */
 export const CHALLENGE_LABEL = '_acme-challenge'
 
-/** Their form keeps whoever writes certificates from putting anything else into DNS. */
+/** Their form keeps a writer of certificates from putting anything else into DNS. */
 const challengeRecord = z.strictObject({
   name: z.string().max(253)
     .regex(/^([a-z0-9_-]{1,63}\.)*_acme-challenge(\.[a-z0-9_-]{1,63})+$/, `expected a name with ${CHALLENGE_LABEL}`),

@@ -32,7 +32,7 @@ export function followAuthority (certificate: Certificate, directory: string): C
     return next === undefined || next === present ? null : { ...FRESH, nextAt: '', tags: { 'next-ca': undefined } }
   // 0.1.1 did not record it. Most likely it is the present one.
   if (ca === undefined) return { tags: { ca: isStaging(issuer) === isStaging(directory) ? present : 'unknown' } }
-  // Whoever tries something out at a staging CA keeps the certificates that clients trust.
+  // A trial at a staging CA must not replace the certificates that clients trust.
   if (ca !== present && !isStaging(directory))
     return next === present ? null : { ...FRESH, nextAt: '', tags: { 'next-ca': present } }
   if (next === undefined) return null

@@ -20,7 +20,7 @@ export interface Observation {
   readonly unready?: string | null
   /** It is deleted only after a report from so long after the start of its drain. */
   readonly drainMs: number
-  /** After a drain of that length it is deleted, whoever is connected; absent or 0 for never. */
+  /** After a drain of that length it is deleted, also with open sessions; absent or 0 for never. */
   readonly drainLimitMs?: number
   /** How long it may take to join, and then to get ready. */
   readonly bootMs?: number

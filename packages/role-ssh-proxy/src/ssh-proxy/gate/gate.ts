@@ -129,7 +129,7 @@ export class Gate implements Answers {
   #makeRoom (from: string): boolean {
     const entry = decideEntry(sourceOf(from), this.#clients(), this.#limits)
     if ('refusal' in entry) logLogin('refused', from, entry.refusal)
-    else if (entry.displaces !== null) this.#dismiss(entry.displaces, 'another client needs the room')
+    else if (entry.displaces !== null) this.#dismiss(entry.displaces, 'too many pending connections')
     return !('refusal' in entry)
   }
 
