@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { applyMutant, type Mutant, pathOf } from './mutant.ts'
 
 /** Compiler errors of the mutants, one sentence each. */

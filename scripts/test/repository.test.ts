@@ -10,6 +10,8 @@ import t, { type Test } from 'tap'
 
 const root = join(import.meta.dirname, '..', '..')
 const bin = join(root, 'node_modules', '.bin')
+/** The `tsc` in `bin` may be that of version 6, which tidy needs as a library. */
+const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
 const source = ['--conditions=hivemind-src']
 
 function runs (t: Test, program: string, ...words: string[]): void {
@@ -20,7 +22,7 @@ function runs (t: Test, program: string, ...words: string[]): void {
   else t.fail(`${program.split('/').at(-1)} fails`, { found: `${stdout}${stderr}`.trim() })
 }
 
-t.test('types check', async t => runs(t, 'tsc', '-p', 'tsconfig.check.json'))
+t.test('types check', async t => runs(t, process.execPath, compiler, '-p', 'tsconfig.check.json'))
 t.test('lint passes', async t => runs(t, 'biome', 'check', '--max-diagnostics=50', '.'))
 t.test('tidy passes', async t => runs(t, process.execPath, ...source, join('scripts', 'tidy.ts')))
 t.test('documents and code agree', async t => runs(t, process.execPath, ...source, join('scripts', 'docs-check.ts')))

@@ -5,7 +5,7 @@
  * package-graph.ts excludes cycles. Pure.
  */
 import { posix } from 'node:path'
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { lineOf, type Problem, type Source } from './source.ts'
 
 interface Edge { readonly from: string, readonly to: string, readonly line: number }

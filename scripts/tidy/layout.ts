@@ -3,7 +3,7 @@
  *
  * Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { inText, type Problem, type Source, walk } from './source.ts'
 
 interface LayoutError { readonly from: number, readonly to: number, readonly instead: string, readonly reason: string }

@@ -3,7 +3,7 @@
  *
  * Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { inText, type Problem, type Source } from './source.ts'
 
 interface Leak { readonly pattern: RegExp, readonly reason: string, readonly where: 'anywhere' | 'code' }

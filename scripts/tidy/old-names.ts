@@ -3,7 +3,7 @@
  *
  * Only declarations count, so a name is reported in the package that owns it. Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { GLOSSARY } from './glossary.ts'
 import { lineOf, type Problem, type Source, walk, wordsOf } from './source.ts'
 

@@ -3,7 +3,7 @@
  *
  * Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { PURE_PACKAGES } from './package-graph.ts'
 import { importsOf, lineOf, type Problem, type Source, walk } from './source.ts'
 

@@ -5,7 +5,7 @@
  */
 import { posix } from 'node:path'
 import type { ShippedRole } from '@hivemind/catalogue'
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { lineOf, type Problem, type Source, walk } from './source.ts'
 
 const FOLDER_FILES_MAX = 15

@@ -4,7 +4,7 @@
  * A size above the warning limit must be listed in ratchet.json; it may shrink but not grow. No size may exceed the
  * maximum. New entries are added by hand, so that reviewers see them. Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { isTest, lineOf, type Problem, type Source, walk } from './source.ts'
 
 /** Allowed sizes: files by path, functions by `path#name`, and the number of wide lines by path. */

@@ -3,7 +3,7 @@
  *
  * Pure; TypeScript parses.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 
 export interface Source {
   /** Path from the root of the repository. */

@@ -5,7 +5,7 @@
  * Imports count, and so do strings with the path of a file, as for workers and child processes. Pure.
  */
 import { posix } from 'node:path'
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { isTest, type Manifest, type Problem, type Source, walk } from './source.ts'
 
 /** @param started - files that are started from outside: by npm scripts, as examples or as benchmarks */

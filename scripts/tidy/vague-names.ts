@@ -3,7 +3,7 @@
  *
  * Fields and methods are allowed, since others define many of them: `log.info`, the `data` of a DOM event. Pure.
  */
-import ts from 'typescript'
+import ts from '@typescript/typescript6'
 import { lineOf, type Problem, type Source, walk, wordsOf } from './source.ts'
 
 /** Never allowed, not even as part of a name. */
