@@ -4,24 +4,20 @@ import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Context, Metric, Problem } from '@hivemind/role'
-import {
-  factName, GUESTS, type GuestFact, HYPERVISORS, type HypervisorFact, MOVES, storageProblem
-} from '../shared/facts.ts'
+import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblem } from '../shared/facts.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
-import { readVm, type Vm } from '../shared/vm.ts'
-import type { ConsoleGuest } from './commands/console.ts'
-import type { SnapshotGuest } from './commands/snapshots.ts'
 import type { Config } from './config.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Directories } from './guests/directories.ts'
 import { Guests } from './guests/guests.ts'
-import type { MovePeer, NodeServices, Storage } from './guests/services.ts'
+import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
+import { GuestLookup } from './lookup.ts'
 import { guestMetrics } from './metrics.ts'
 import { NodeNetworks } from './networks/node-networks.ts'
 import { hypervisorProblems } from './problems.ts'
 import { MIB, measureStorages } from './storages.ts'
-import { type DiskCopy, type OfferedDisks, PeerTransfer } from './transfer/peer-transfer.ts'
+import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
 
 export type HypervisorContext = Context<Config, View>
@@ -31,9 +27,6 @@ const TELL_MS = 20
 const RETRY_MS = 1_000
 /** A fact is short, and nodes that have an image are only preferred. */
 const OFFERED_IMAGES_MAX = 80
-
-/** States of a guest that has a process. */
-const HAS_CONSOLE: ReadonlySet<GuestFact['state']> = new Set(['running', 'restarting', 'stopping', 'migrating'])
 
 export class Hypervisor {
   readonly #drivers = new Drivers()
@@ -57,7 +50,7 @@ export class Hypervisor {
     imageSources: sha256 => this.#now.view.others
       .filter(({ reachable, images }) => reachable && images.includes(sha256))
       .flatMap(({ name, port, addresses }) => addresses.slice(0, 1).map(host => ({ name, host, port }))),
-    disksOf: copy => this.#disksOf(copy),
+    disksOf: copy => this.lookup.disksOf(copy),
     log: (level, message) => this.#now.log(level, message),
     changed: () => this.#tell()
   })
@@ -65,7 +58,13 @@ export class Hypervisor {
     const { cluster, self, view: { networks, networkNodes } } = this.#now
     return { cluster: cluster.id, self: self.id, networks, networkNodes }
   })
-  readonly #snapshotting = new Set<string>()
+  readonly lookup: GuestLookup = new GuestLookup({
+    context: () => this.#now,
+    guests: () => this.#guests,
+    driver: name => this.#drivers.get(name),
+    storage: name => this.#storage(name),
+    changed: () => this.#tell()
+  })
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
   #guests: Guests | null = null
@@ -182,32 +181,6 @@ export class Hypervisor {
     }
   }
 
-  /** @throws when it does not run on this node */
-  findRunning (id: string): ConsoleGuest {
-    const vm = this.#find(id)
-    const worker = this.#guests?.get(id)
-    if (vm === null || worker === undefined || !HAS_CONSOLE.has(worker.fact?.state ?? 'stopped'))
-      throw new Error(`${vm?.name ?? id} does not run on ${this.#now.self.name}; hivemind vm list shows where it is`)
-    const driver = this.#drivers.get(vm.driver)
-    return { id, name: vm.name, openConsole: async () => await driver.console(worker.placeOf(vm)) }
-  }
-
-  /** @throws when the guest is not on this node, or has none */
-  findSnapshots (id: string): SnapshotGuest {
-    const vm = this.#find(id)
-    const worker = this.#guests?.get(id)
-    if (vm === null || worker === undefined || vm.parent !== this.#now.self.id)
-      throw new Error(`${vm?.name ?? id} is not on ${this.#now.self.name}; hivemind vm list shows where it is`)
-    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
-    const { snapshots } = this.#drivers.get(vm.driver)
-    if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
-    const wake = (): void => {
-      worker.wake()
-      this.#tell()
-    }
-    return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, changing: this.#snapshotting, wake }
-  }
-
   get #now (): HypervisorContext {
     if (this.#context === null) throw new Error('the role has not started yet')
     return this.#context
@@ -230,21 +203,14 @@ export class Hypervisor {
     return { path, isShared: given?.shared ?? false }
   }
 
-  #find (id: string): Vm | null {
-    const row = this.#now.view.vms.get(id)
-    const vm = row === undefined ? null : readVm(row)
-    if (typeof vm === 'string') throw new Error(vm)
-    return vm
-  }
-
   #services (): NodeServices {
     return {
       self: this.#now.self.id,
       images: this.images, networks: this.#networks, transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
-      find: id => this.#find(id),
-      peerOf: vm => peerOf(vm, this.#now),
+      find: id => this.lookup.find(id),
+      peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
       unknownGuests: () => this.#now.config.unknownGuests,
@@ -255,16 +221,6 @@ export class Hypervisor {
     }
   }
 
-  /** The files of a guest that another node fetches. A stopped one does not start before the move has ended. */
-  #disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
-    const vm = this.#find(id)
-    const guest = this.#guests?.get(id)
-    if (vm?.moveTo !== node || vm.install !== install || guest?.move?.move !== move) return null
-    const isRunning = guest.move.source === 'running'
-    const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
-    return isReady ? { directory: join(this.#storage(vm.storage).path, id), isRunning } : null
-  }
-
   #tell (): void {
     this.#telling ??= setTimeout(() => {
       this.#telling = null
@@ -272,18 +228,12 @@ export class Hypervisor {
       const { publish, observe, log } = this.#now
       try {
         publish(MOVES, {
-          [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes), ...this.#guests.moves(this.#snapshotting)
+          [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes),
+          ...this.#guests.moves(this.lookup.snapshotting)
         })
         publish(GUESTS, this.#guests.facts())
         observe(this.#guests.observations())
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
     }, TELL_MS)
   }
-}
-
-function peerOf ({ id, parent, moveTo }: Vm, { self, view }: HypervisorContext): MovePeer | null {
-  const other = view.others.find(one => one.id === (parent === self.id ? moveTo : parent))
-  const fact = other?.moves[factName(id)]
-  const [host] = other?.addresses ?? []
-  return other === undefined || fact === undefined || host === undefined ? null : { fact, host, port: other.port }
 }

@@ -37,7 +37,8 @@ export const role = defineRole({
   problems: context => hypervisor.problems(context),
   metrics: () => hypervisor.metrics(),
   asks: {
-    ...consoleAsks(id => hypervisor.findRunning(id)), ...snapshotAsks(id => hypervisor.findSnapshots(id)),
+    ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
+    ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     'image-import': imageImportAsk(hypervisor.images)
   },
   commands: { 'image import': imageImportCommand },

@@ -1,0 +1,88 @@
+/** Finds the guests of this node for those who ask for one: commands, and the other node of a move. */
+import { join } from 'node:path'
+import type { Context } from '@hivemind/role'
+import { factName, type GuestFact } from '../shared/facts.ts'
+import { readVm, type Vm } from '../shared/vm.ts'
+import type { ConsoleGuest } from './commands/console.ts'
+import type { SnapshotGuest } from './commands/snapshots.ts'
+import type { Config } from './config.ts'
+import type { Driver } from './drivers/driver.ts'
+import type { Guests } from './guests/guests.ts'
+import type { MovePeer, Storage } from './guests/services.ts'
+import type { DiskCopy, OfferedDisks } from './transfer/peer-transfer.ts'
+import type { View } from './view.ts'
+
+/** States of a guest that has a process. */
+const HAS_CONSOLE: ReadonlySet<GuestFact['state']> = new Set(['running', 'restarting', 'stopping', 'migrating'])
+
+/** The node as it is now. */
+export interface LookupSources {
+  readonly context: () => Context<Config, View>
+  /** Null until the role has started. */
+  readonly guests: () => Guests | null
+  readonly driver: (name: string) => Driver
+  readonly storage: (name: string) => Storage
+  readonly changed: () => void
+}
+
+export class GuestLookup {
+  /** Ids of the guests whose snapshots are being changed. */
+  readonly snapshotting = new Set<string>()
+  readonly #node: LookupSources
+
+  constructor (node: LookupSources) { this.#node = node }
+
+  /** The newest state of a guest in the log; null when it was removed. */
+  find (id: string): Vm | null {
+    const row = this.#node.context().view.vms.get(id)
+    const vm = row === undefined ? null : readVm(row)
+    if (typeof vm === 'string') throw new Error(vm)
+    return vm
+  }
+
+  /** @throws when it does not run on this node */
+  findRunning (id: string): ConsoleGuest {
+    const { self } = this.#node.context()
+    const vm = this.find(id)
+    const worker = this.#node.guests()?.get(id)
+    if (vm === null || worker === undefined || !HAS_CONSOLE.has(worker.fact?.state ?? 'stopped'))
+      throw new Error(`${vm?.name ?? id} does not run on ${self.name}; hivemind vm list shows where it is`)
+    const driver = this.#node.driver(vm.driver)
+    return { id, name: vm.name, openConsole: async () => await driver.console(worker.placeOf(vm)) }
+  }
+
+  /** @throws when the guest is not on this node, or has none */
+  findSnapshots (id: string): SnapshotGuest {
+    const { self } = this.#node.context()
+    const vm = this.find(id)
+    const worker = this.#node.guests()?.get(id)
+    if (vm === null || worker === undefined || vm.parent !== self.id)
+      throw new Error(`${vm?.name ?? id} is not on ${self.name}; hivemind vm list shows where it is`)
+    if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
+    const { snapshots } = this.#node.driver(vm.driver)
+    if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
+    const wake = (): void => {
+      worker.wake()
+      this.#node.changed()
+    }
+    return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, changing: this.snapshotting, wake }
+  }
+
+  /** The files of a guest that another node fetches. A stopped one does not start before the move has ended. */
+  disksOf ({ vm: id, install, move, node }: DiskCopy): OfferedDisks | null {
+    const vm = this.find(id)
+    const guest = this.#node.guests()?.get(id)
+    if (vm?.moveTo !== node || vm.install !== install || guest?.move?.move !== move) return null
+    const isRunning = guest.move.source === 'running'
+    const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
+    return isReady ? { directory: join(this.#node.storage(vm.storage).path, id), isRunning } : null
+  }
+
+  peerOf ({ id, parent, moveTo }: Vm): MovePeer | null {
+    const { self, view } = this.#node.context()
+    const other = view.others.find(one => one.id === (parent === self.id ? moveTo : parent))
+    const fact = other?.moves[factName(id)]
+    const [host] = other?.addresses ?? []
+    return other === undefined || fact === undefined || host === undefined ? null : { fact, host, port: other.port }
+  }
+}
