@@ -3,20 +3,17 @@
  * not wait for each other.
  */
 
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs } from '@hivemind/system'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isChangedSince, restoreVm, startDefinition, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../drivers/driver.ts'
+import { isChangedSince, restoreVm, type Vm } from '../../shared/vm.ts'
+import { DisksBusyError, type Driver, type GuestPlace, type Process } from '../drivers/driver.ts'
+import { GuestActions } from './guest-actions.ts'
 import { GuestReport, NO_FACT, shortDefinition } from './guest-report.ts'
-import { Mover } from './mover.ts'
-import { GuestFile, type GuestRecord } from './record.ts'
-import { Restarts } from './restarts.ts'
 import type { NodeServices } from './services.ts'
-import { claimDisks, forgetInstallation, hasClaimed, sharedGuest, writeInstallation } from './shared-disks.ts'
-import { ShutdownRequests } from './shutdown.ts'
-import { type Action, exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from './step.ts'
+import { claimDisks, forgetInstallation, hasClaimed, sharedGuest } from './shared-disks.ts'
+import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from './step.ts'
 import { Waker } from './waker.ts'
 
 /** How often a guest is looked at when nothing has changed: it may have shut itself down. */
@@ -30,16 +27,10 @@ const NO_PROCESS: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 export class GuestWorker {
   readonly id: string
   readonly #node: NodeServices
-  readonly #directory: string
   readonly #waker = new Waker()
   readonly #signal: AbortSignal
-  readonly #file: GuestFile
-  readonly #mover: Mover
-  readonly #shutdown = new ShutdownRequests()
-  readonly #restarts = new Restarts()
+  readonly #actions: GuestActions
   readonly #report: GuestReport
-  /** Whether there may be network devices of it. */
-  #isConnected = true
   #failures = 0
   /** What is wrong with a guest that runs. */
   #pause = ''
@@ -50,9 +41,7 @@ export class GuestWorker {
     this.#report = new GuestReport(id, node)
     this.#node = node
     this.#signal = signal
-    this.#directory = join(directory, id)
-    this.#file = new GuestFile(this.#directory)
-    this.#mover = new Mover(this.#file, node, signal, async (...given) => await this.#prepare(...given))
+    this.#actions = new GuestActions(join(directory, id), node, this.#report, signal)
   }
 
   get report (): Pick<GuestReport, 'name' | 'failure'> { return this.#report }
@@ -61,7 +50,7 @@ export class GuestWorker {
 
   /** Something that it depends on has changed. */
   wake (): void {
-    this.#mover.update()
+    this.#actions.mover.update()
     this.#waker.wake()
   }
 
@@ -97,35 +86,30 @@ export class GuestWorker {
     const around: Surroundings = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
       isCurrent,
-      peer: peer?.fact.move === vm.move ? this.#mover.withoutOldPorts(peer.fact) : null,
-      refused: this.#mover.refused
+      peer: peer?.fact.move === vm.move ? this.#actions.mover.withoutOldPorts(peer.fact) : null,
+      refused: this.#actions.mover.refused
     }
     const { action, state } = nextStep(vm, local, around)
     this.#show(place, local, around, state)
-    if (action !== 'rest') return await this.#act(action, vm, local, driver)
-    this.#shutdown.reset()
-    if (this.#file.present?.removedAt) this.#file.write(vm, {})
-    if (local.process === 'none') await this.#disconnect(vm)
+    if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
+    this.#actions.shutdown.reset()
+    if (this.#actions.file.present?.removedAt) this.#actions.file.write(vm, {})
+    if (local.process === 'none') await this.#actions.disconnect(vm)
     const isHere = vm.parent === around.self || vm.moveTo === around.self || vm.parent === ''
     const hasFiles = local.hasFiles && !storage.isShared
     if (vm.moveTo !== '' && isHere) return 'soon'
     if (isHere || hasFiles || local.process !== 'none') return 'rest'
-    await this.#forget(place, driver)
+    await this.#actions.forget(place, driver)
     return 'gone'
   }
 
-  get startedWith (): Readonly<Record<string, unknown>> { return this.#file.present?.definition ?? {} }
-  placeOf (vm: Vm): GuestPlace {
-    const disks = join(this.#node.storage(vm.storage).path, this.id)
-    mkdirSync(disks, { recursive: true, mode: 0o700 })
-    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
-    return { vm, disks, directory: this.#directory }
-  }
+  get startedWith (): Readonly<Record<string, unknown>> { return this.#actions.file.present?.definition ?? {} }
+  placeOf (vm: Vm): GuestPlace { return this.#actions.placeOf(vm) }
 
   async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
-    const record = this.#file.present
+    const record = this.#actions.file.present
     const process = record === null ? NO_PROCESS : await driver.status(place)
-    this.#pause = process.problem ?? this.#restarts.problemOf(place.vm, performance.now())
+    this.#pause = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
       ...process, install, origin, copy, hasFiles: record !== null && readdirSync(place.disks).length > 0,
@@ -135,99 +119,12 @@ export class GuestWorker {
       move: process.process === 'incoming' && Object.keys(ports).length === 0 ? 0 : process.move
     }
     const { vm, disks } = place
-    return this.#isShared(vm) ? sharedGuest(vm, this.#node.self, local, disks) : local
-  }
-
-  async #act (action: Exclude<Action, 'rest'>, vm: Vm, local: LocalGuest, driver: Driver): Promise<'again' | 'soon'> {
-    const place = this.placeOf(vm)
-    switch (action) {
-      case 'provision': await this.#provision(place, driver); break
-      case 'deprovision':
-        this.#setInstalled(place, 0)
-        await driver.deprovision(place)
-        break
-      case 'start': await this.#start(place, driver); break
-      case 'resume':
-        this.#file.write(vm, { copy: '' })
-        await driver.resume(place)
-        await this.#node.networks.announce(vm)
-        break
-      case 'stop':
-        this.#file.write(vm, { asked: local.run })
-        await driver.stop(place)
-        break
-      case 'reboot': return await this.#shutDown(vm, local, driver, true)
-      case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
-      case 'refuse': this.#mover.refused = vm.move; break
-      case 'accept': this.#file.write(vm, { install: vm.install }); break
-      default: await this.#mover.run(action, place, driver)
-    }
-    return 'again'
-  }
-
-  async #provision (place: GuestPlace, driver: Driver): Promise<void> {
-    this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
-    await driver.deprovision(place)
-    await driver.provision(await this.#prepare(place, driver))
-    this.#setInstalled(place, place.vm.install)
-  }
-
-  #isShared (vm: Vm): boolean { return this.#node.storage(vm.storage).isShared }
-
-  #setInstalled ({ vm, disks }: GuestPlace, install: number, change: Partial<GuestRecord> = {}): void {
-    if (this.#isShared(vm)) writeInstallation(disks, install, this.#node.self)
-    this.#file.write(vm, { ...change, install })
-  }
-
-  async #start (place: GuestPlace, driver: Driver): Promise<void> {
-    this.#shutdown.reset()
-    const { vm } = place
-    const guest = await this.#prepare(place, driver)
-    this.#file.write(vm, { definition: startDefinition(vm), copy: '' })
-    await driver.define(guest)
-    await driver.start(guest)
-    this.#restarts.started(vm, performance.now())
-    // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
-    if (this.#file.present?.asked === vm.run) this.#file.write(vm, { asked: 0 })
-    await this.#node.networks.announce(vm)
-  }
-
-  /** Ask it to shut down. One that has to go on elsewhere, or again, is stopped when it does not. */
-  async #shutDown (vm: Vm, { run }: LocalGuest, driver: Driver, isForced: boolean): Promise<'soon'> {
-    const place = this.placeOf(vm)
-    const next = this.#shutdown.next(run, this.#node.shutdownMs())
-    if (next === 'ask') {
-      this.#file.write(vm, { asked: run })
-      await driver.shutdown(place)
-    } else if (next === 'give-up') {
-      if (isForced) await driver.stop(place)
-      else this.#report.complain(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
-    }
-    return 'soon'
-  }
-
-  async #disconnect (vm: Vm): Promise<void> {
-    if (!this.#isConnected) return
-    await this.#node.networks.detach(vm)
-    this.#isConnected = false
-  }
-
-  async #prepare (
-    place: GuestPlace, driver: Driver, wanted = driver.imageOf?.(place) ?? place.vm.image
-  ): Promise<Guest> {
-    const { images, networks, log } = this.#node
-    const { vm } = place
-    this.#isConnected = true
-    return {
-      ...place, signal: this.#signal, log,
-      image: wanted === '' ? null : await images.get(wanted, this.#signal, text => this.#report.show(text)),
-      links: await networks.attach(vm, driver.device)
-    }
+    return this.#node.storage(vm.storage).isShared ? sharedGuest(vm, this.#node.self, local, disks) : local
   }
 
   /** Its resource was removed. A guest that still runs is not ended: somebody may have removed the wrong one. */
   async #withoutVm (): Promise<'rest' | 'gone'> {
-    const record = this.#file.present
+    const record = this.#actions.file.present
     if (record === null) return 'gone'
     const { name, definition, storage } = record
     this.#report.name = name
@@ -248,36 +145,26 @@ export class GuestWorker {
     }
     if (process !== 'none') await driver.stop(place)
     this.#report.publish(null)
-    if (this.#isShared(vm) && !hasClaimed(place.disks, this.#node.self)) {
-      await this.#forget(place, driver)
+    if (this.#node.storage(vm.storage).isShared && !hasClaimed(place.disks, this.#node.self)) {
+      await this.#actions.forget(place, driver)
       return 'gone'
     }
     const { removedAt } = record
-    if (removedAt === 0) this.#file.write(vm, { removedAt: Date.now() })
+    if (removedAt === 0) this.#actions.file.write(vm, { removedAt: Date.now() })
     else if (Date.now() - removedAt >= this.#node.keepMs()) {
       await driver.deprovision(place)
       forgetInstallation(place.disks)
-      await this.#forget(place, driver)
+      await this.#actions.forget(place, driver)
       return 'gone'
     }
     return 'rest'
-  }
-
-  async #forget (place: GuestPlace, driver: Driver): Promise<void> {
-    await driver.undefine(place)
-    await this.#disconnect(place.vm)
-    const isOwn = this.#file.present !== null || readdirSync(place.disks).length === 0
-    const directories = isOwn && !this.#isShared(place.vm) ? [place.disks, this.#directory] : [this.#directory]
-    for (const path of directories) if (existsSync(path)) rmSync(path, { recursive: true })
-    this.#file.forget()
-    this.#report.publish(null)
   }
 
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
     if (vm === null) this.#report.complain(error.message)
     else this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
-    if (vm !== null && vm.moveTo !== '') this.#mover.noteFailure(vm, error)
+    if (vm !== null && vm.moveTo !== '') this.#actions.mover.noteFailure(vm, error)
     return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
 
@@ -285,12 +172,12 @@ export class GuestWorker {
     const { vm } = place
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
     if (isSettled) this.#report.solve()
-    const { ports = {}, definition = {} } = this.#file.present ?? {}
-    this.#report.publishMove(this.#mover.withStart(moveFactOf(vm, local, around, ports), place, local.run))
+    const { ports = {}, definition = {} } = this.#actions.file.present ?? {}
+    this.#report.publishMove(this.#actions.mover.withStart(moveFactOf(vm, local, around, ports), place, local.run))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: exchanged(vm, local, around),
-      refused: this.#mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
+      refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })
   }

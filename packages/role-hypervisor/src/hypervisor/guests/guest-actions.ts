@@ -1,0 +1,141 @@
+/** Does the steps that `step.ts` chooses for one guest. Each can be interrupted at any moment, and repeated. */
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { startDefinition, type Vm } from '../../shared/vm.ts'
+import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
+import type { GuestReport } from './guest-report.ts'
+import { Mover } from './mover.ts'
+import { GuestFile, type GuestRecord } from './record.ts'
+import { Restarts } from './restarts.ts'
+import type { NodeServices } from './services.ts'
+import { writeInstallation } from './shared-disks.ts'
+import { ShutdownRequests } from './shutdown.ts'
+import type { Action, LocalGuest } from './step.ts'
+
+export class GuestActions {
+  readonly file: GuestFile
+  readonly mover: Mover
+  readonly shutdown = new ShutdownRequests()
+  readonly restarts = new Restarts()
+  readonly #directory: string
+  readonly #node: NodeServices
+  readonly #report: GuestReport
+  readonly #signal: AbortSignal
+  /** Whether there may be network devices of it. */
+  #isConnected = true
+
+  /** @param directory - of this guest */
+  constructor (directory: string, node: NodeServices, report: GuestReport, signal: AbortSignal) {
+    this.#directory = directory
+    this.#node = node
+    this.#report = report
+    this.#signal = signal
+    this.file = new GuestFile(directory)
+    this.mover = new Mover(this.file, node, signal, async (...given) => await this.#prepare(...given))
+  }
+
+  placeOf (vm: Vm): GuestPlace {
+    const disks = join(this.#node.storage(vm.storage).path, vm.id)
+    mkdirSync(disks, { recursive: true, mode: 0o700 })
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+    return { vm, disks, directory: this.#directory }
+  }
+
+  async run (action: Exclude<Action, 'rest'>, vm: Vm, local: LocalGuest, driver: Driver): Promise<'again' | 'soon'> {
+    const place = this.placeOf(vm)
+    switch (action) {
+      case 'provision': await this.#provision(place, driver); break
+      case 'deprovision':
+        this.#setInstalled(place, 0)
+        await driver.deprovision(place)
+        break
+      case 'start': await this.#start(place, driver); break
+      case 'resume':
+        this.file.write(vm, { copy: '' })
+        await driver.resume(place)
+        await this.#node.networks.announce(vm)
+        break
+      case 'stop':
+        this.file.write(vm, { asked: local.run })
+        await driver.stop(place)
+        break
+      case 'reboot': return await this.#shutDown(vm, local, driver, true)
+      case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
+      case 'refuse': this.mover.refused = vm.move; break
+      case 'accept': this.file.write(vm, { install: vm.install }); break
+      default: await this.mover.run(action, place, driver)
+    }
+    return 'again'
+  }
+
+  async #provision (place: GuestPlace, driver: Driver): Promise<void> {
+    this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
+    await driver.deprovision(place)
+    await driver.provision(await this.#prepare(place, driver))
+    this.#setInstalled(place, place.vm.install)
+  }
+
+  #isShared (vm: Vm): boolean { return this.#node.storage(vm.storage).isShared }
+
+  #setInstalled ({ vm, disks }: GuestPlace, install: number, change: Partial<GuestRecord> = {}): void {
+    if (this.#isShared(vm)) writeInstallation(disks, install, this.#node.self)
+    this.file.write(vm, { ...change, install })
+  }
+
+  async #start (place: GuestPlace, driver: Driver): Promise<void> {
+    this.shutdown.reset()
+    const { vm } = place
+    const guest = await this.#prepare(place, driver)
+    this.file.write(vm, { definition: startDefinition(vm), copy: '' })
+    await driver.define(guest)
+    await driver.start(guest)
+    this.restarts.started(vm, performance.now())
+    // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
+    if (this.file.present?.asked === vm.run) this.file.write(vm, { asked: 0 })
+    await this.#node.networks.announce(vm)
+  }
+
+  /** Ask it to shut down. One that has to go on elsewhere, or again, is stopped when it does not. */
+  async #shutDown (vm: Vm, { run }: LocalGuest, driver: Driver, isForced: boolean): Promise<'soon'> {
+    const place = this.placeOf(vm)
+    const next = this.shutdown.next(run, this.#node.shutdownMs())
+    if (next === 'ask') {
+      this.file.write(vm, { asked: run })
+      await driver.shutdown(place)
+    } else if (next === 'give-up') {
+      if (isForced) await driver.stop(place)
+      else this.#report.complain(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
+    }
+    return 'soon'
+  }
+
+  async disconnect (vm: Vm): Promise<void> {
+    if (!this.#isConnected) return
+    await this.#node.networks.detach(vm)
+    this.#isConnected = false
+  }
+
+  async #prepare (
+    place: GuestPlace, driver: Driver, wanted = driver.imageOf?.(place) ?? place.vm.image
+  ): Promise<Guest> {
+    const { images, networks, log } = this.#node
+    const { vm } = place
+    this.#isConnected = true
+    return {
+      ...place, signal: this.#signal, log,
+      image: wanted === '' ? null : await images.get(wanted, this.#signal, text => this.#report.show(text)),
+      links: await networks.attach(vm, driver.device)
+    }
+  }
+
+  /** Remove the last traces of it. */
+  async forget (place: GuestPlace, driver: Driver): Promise<void> {
+    await driver.undefine(place)
+    await this.disconnect(place.vm)
+    const isOwn = this.file.present !== null || readdirSync(place.disks).length === 0
+    const directories = isOwn && !this.#isShared(place.vm) ? [place.disks, this.#directory] : [this.#directory]
+    for (const path of directories) if (existsSync(path)) rmSync(path, { recursive: true })
+    this.file.forget()
+    this.#report.publish(null)
+  }
+}
