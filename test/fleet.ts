@@ -76,20 +76,23 @@ export interface AgentPlace {
   readonly hivemind?: string
 }
 
-/** Poll every 20 ms until a condition holds. The deadline is generous: it only limits broken tests. */
+/** Poll until a condition holds. The deadline is generous: it only limits broken tests. */
 export async function until<Found>(
   what: string,
   look: () => Promise<Found | null | false | undefined>,
   deadlineMs = 180_000
 ): Promise<Found> {
-  const end = Date.now() + deadlineMs
+  const start = Date.now()
   let last: unknown = 'the condition never held'
-  while (Date.now() < end) {
+  while (Date.now() < start + deadlineMs) {
+    const lookedAt = Date.now()
     try {
       const found = await look()
       if (found !== null && found !== false && found !== undefined) return found
     } catch (error) { last = error }
-    await new Promise(resolve => setTimeout(resolve, 20))
+    // A look that starts a command would otherwise take a whole core from what it waits for.
+    const pauseMs = Math.min(1_000, 2 * (Date.now() - lookedAt), (Date.now() - start) / 2)
+    await new Promise(resolve => setTimeout(resolve, Math.max(20, pauseMs)))
   }
   throw new Error(`timed out after ${deadlineMs} ms: ${what}`, { cause: last })
 }

@@ -18,7 +18,7 @@ const IS_ROOT = process.getuid?.() === 0
 /** Debian's `nobody`. */
 const NOBODY = 65_534
 
-const { HOME: ownHome = '/root', PATH: ownPath = '', ...inherited } = process.env
+const { HOME: ownHome = '/root', PATH: ownPath = '', NODE_COMPILE_CACHE: _shared, ...inherited } = process.env
 /** Folders with programs, without those of npm packages. */
 export const PROGRAMS = ownPath.split(':').filter(folder => !folder.includes('node_modules'))
 const OF_THIS_RUN = /^(npm_|HIVEMIND_|TAP|NODE_(?!EXTRA_CA_CERTS))/

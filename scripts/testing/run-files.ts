@@ -5,7 +5,7 @@
  * test starts, agents and commands included: that costs as much CPU time as a short test.
  */
 import { spawn } from 'node:child_process'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { readEnd, readLine, type TapEvent, tapReader } from './tap-stream.ts'
 
@@ -27,7 +27,8 @@ export interface RunOptions {
  */
 const FILE_SECONDS = 1_800
 const LAST_WORDS_MS = 10_000
-const PRELOADED = import.meta.resolve('./compile-cache.ts')
+/** All tests, commands and agents share their compiled code; each new agent would compile its own otherwise. */
+const COMPILED = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'compiled')
 
 export async function runFiles ({ root, workers, env = {}, tell }: RunOptions): Promise<void> {
   await Promise.all(workers.map(async (queues, worker) => {
@@ -39,7 +40,7 @@ export async function runFiles ({ root, workers, env = {}, tell }: RunOptions): 
 
 async function runFile (root: string, file: string, env: Readonly<Record<string, string>>): Promise<TapEvent[]> {
   const startedMs = performance.now()
-  const child = spawn(process.execPath, ['--conditions=hivemind-src', `--import=${PRELOADED}`, file], {
+  const child = spawn(process.execPath, ['--conditions=hivemind-src', file], {
     cwd: root, env: { ...environment(), ...env }, stdio: ['ignore', 'pipe', 'inherit']
   })
   const ended = new Promise<string>((resolve, reject) => {
@@ -72,5 +73,5 @@ async function runFile (root: string, file: string, env: Readonly<Record<string,
  */
 function environment (): NodeJS.ProcessEnv {
   const path = [dirname(process.execPath), process.env['PATH'] ?? '', '/usr/sbin', '/sbin'].join(':')
-  return { ...process.env, PATH: path, TAP_TIMEOUT: '0' }
+  return { ...process.env, PATH: path, TAP_TIMEOUT: '0', NODE_COMPILE_CACHE: COMPILED }
 }
