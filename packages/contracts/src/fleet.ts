@@ -28,6 +28,12 @@ export const announcement = z.object({
 })
 export type Announcement = z.output<typeof announcement>
 
+const refresh = z.object({
+  generation: z.int().min(1).describe('Machines of an earlier generation are replaced.'),
+  cancelled: z.boolean().describe('Whether an operator has ended it.').optional(),
+  failure: z.string().max(512).describe('Why it has stopped by itself.').optional()
+})
+
 /** Machines at one provider, and how many of them there may be. */
 export const POOL = defineKind('pool', {
   provider,
@@ -41,6 +47,12 @@ export const POOL = defineKind('pool', {
   bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
   minimum: count(0, 1_000, 'Fewest machines.').default(0),
   maximum: count(0, 1_000, 'Most machines.'),
+  spares: count(0, 100, 'Further machines that are ready, and get no traffic until another one is lost or full.')
+    .optional(),
+  scaleBy: z.enum(['connections', 'cpu', 'none'])
+    .describe('What the pool follows, unless it has a service; connections if absent. With none, it keeps its minimum.')
+    .optional(),
+  cpuPercent: count(10, 95, 'With a higher average CPU load, a pool that scales by it grows; 70 if absent.').optional(),
   connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
   freeLow: count(1, 1_000_000, 'With fewer free connections, the pool grows.').default(25),
   freeHigh: count(0, 1_000_000, 'A machine is drained only if so many connections stay free.').default(50),
@@ -56,7 +68,8 @@ export const POOL = defineKind('pool', {
     .describe('Grow while the median response time of a route is above so many baselines.').default(2),
   slowSeconds: seconds(1, 1, 'Time that a route must be slow before the pool grows.').default(30),
   announcements: z.array(announcement).max(32).describe('Machines that are needed at known times.').default([]),
-  paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default('')
+  paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default(''),
+  refresh: refresh.describe('The last order to replace its machines.').optional()
 })
 
 /**
@@ -84,7 +97,10 @@ export const MACHINE = defineKind('machine', {
   ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
   retired: z.boolean().describe('Whether an operator has deleted it, so that its drain is not cancelled.')
     .default(false),
-  forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional()
+  forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional(),
+  spare: z.boolean().describe('Whether it gets traffic only while no other machine can.').optional(),
+  generation: z.int().min(1).describe('That of the last refresh of its pool before it was wanted.').optional(),
+  replaces: z.string().max(63).describe('The machine for which a refresh has ordered it.').optional()
 })
 
 /** Each node reports its connections at an interval. Unchanged facts are not published again, so it adds the time. */

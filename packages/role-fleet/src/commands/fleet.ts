@@ -39,7 +39,7 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
     z.strictObject({ pool: poolName }),
     async ({ pool }, context) => {
       const fleet = holder.require()
-      return await fleet.inTurn(async () => await createMachine(fleet, pool, context))
+      return await fleet.scaler.inTurn(async () => await createMachine(fleet, pool, context))
     },
     { needs: 'operator', dryRun: true, audit: ({ pool }) => pool }
   ),
@@ -102,11 +102,11 @@ export function listMachines (holder: FleetHolder, context: CommandContext, pool
 }
 
 const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.pools.map(pool => {
-  const { inputs: { policy, machines, at }, decision: { change, reasons } } = fleet.decide(pool, view)
+  const { inputs: { policy, machines, at }, decision: { change, reasons } } = fleet.scaler.decide(pool, view)
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at))
   return {
     name: pool.name, provider: pool.provider, machines: view.machines.filter(one => one.pool === pool.name).length,
-    limit: limitOf(policy, living), price: fleet.priceOf(pool), change: changeText(change),
+    limit: limitOf(policy, living), price: fleet.scaler.priceOf(pool), change: changeText(change),
     reason: reasons.join('; '), problem: fleet.problemOf(pool, view)
   }
 })
@@ -127,14 +127,14 @@ const writerOf = ({ resources, log, dryRun }: CommandContext): Pick<CommandConte
 async function createMachine (fleet: Fleet, name: string, context: CommandContext): Promise<object> {
   const { view } = context
   const pool = findPool(view, name)
-  const { inputs: { policy: { affordable = Infinity, maximum }, machines, at } } = fleet.decide(pool, view)
+  const { inputs: { policy: { affordable = Infinity, maximum }, machines, at } } = fleet.scaler.decide(pool, view)
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at)).length
   if (roomOf(maximum, { all: machines.length, living }) < 1)
     throw new Error(`pool ${name} has ${machines.length} machines, its maximum`)
   if (affordable < 1) throw new Error(`the budget allows no further machine in pool ${name}: hivemind scale budget`)
   const reason = 'an operator wants it'
   return {
-    name: await fleet.createMachine(pool, reason, writerOf(context), pool.changedIndex),
+    name: await fleet.scaler.createMachine(pool, reason, writerOf(context), pool.changedIndex),
     state: 'wanted',
     reason
   }

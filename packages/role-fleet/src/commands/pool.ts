@@ -19,7 +19,7 @@ const amount = (mostCents: number, about: string) => z.number().min(0).max(mostC
   .multipleOf(0.01, 'expected an amount with at most two decimals, such as 4.51')
   .describe(about).transform(value => Math.round(value * 100)).optional()
 
-const { announcements: _announcements, paused: _paused, ...fields } = POOLS.schema.shape
+const { announcements: _announcements, paused: _paused, refresh: _refresh, ...fields } = POOLS.schema.shape
 const options = {
   ...fields,
   region: fields.region.optional(), size: fields.size.optional(), image: fields.image.optional(),

@@ -38,7 +38,7 @@ const simulationInput = z.strictObject({
 export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
   'scale-status': defineAsk(z.strictObject({}), (_input, { view }) => view.pools.map(pool => {
     const fleet = holder.require()
-    const { inputs, decision } = fleet.decide(pool, view)
+    const { inputs, decision } = fleet.scaler.decide(pool, view)
     return { pool: pool.name, ...numbersOf(inputs), ...textOf(decision), problem: fleet.problemOf(pool, view), inputs }
   }), { reads: true }),
   'scale-history': defineAsk(historyInput, async ({ pool, count }, context) =>

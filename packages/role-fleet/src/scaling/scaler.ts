@@ -1,0 +1,149 @@
+/** Has the pools grow and shrink: collects the inputs of the policy, records its decisions, and writes machines. */
+
+import { randomBytes } from 'node:crypto'
+import type { MachineState } from '@hivemind/contracts'
+import { affordable, budgetsOf } from '../budgets/spending.ts'
+import { deletionStateOf, enterState } from '../machines/machine-records.ts'
+import { type FleetContext, REFUSED } from '../machines/provisioner.ts'
+import { billedOf, MACHINES, type MachineRow, type PoolRow } from '../pool.ts'
+import type { FleetView } from '../view.ts'
+import type { WaitLog } from '../waits/wait-log.ts'
+import { announcedAt, startMsOf } from './announcements.ts'
+import { DECISION_EVENT, DecisionFilter, decideOn, type Inputs, isChange, recordOf } from './decision-log.ts'
+import { outsideRoom } from './outside-room.ts'
+import type { Decision, ScaledMachine } from './policy.ts'
+import type { ReportLog } from './report-log.ts'
+
+export interface ScalerNeeds {
+  readonly now: () => number
+  /** That of all pools, in cents; 0 for none. */
+  readonly budget: number
+  readonly reports: ReportLog
+  readonly waits: WaitLog
+  readonly priceOf: (pool: PoolRow) => number | null
+}
+
+/** A decision, and what it was made from. */
+export interface ExplainedDecision { readonly inputs: Inputs, readonly decision: Decision }
+
+/** States of machines that the provider has, and that nobody deletes yet. */
+const EXISTING: ReadonlySet<MachineState> = new Set(['booting', 'joined', 'ready'])
+
+export class Scaler {
+  readonly #needs: ScalerNeeds
+  readonly #filter = new DecisionFilter()
+  #lastTurn: Promise<unknown> = Promise.resolve()
+
+  constructor (needs: ScalerNeeds) { this.#needs = needs }
+
+  /** Highest price of a machine of a pool a month, in cents; null while it is not known. */
+  priceOf (pool: PoolRow): number | null { return this.#needs.priceOf(pool) }
+
+  /** What the policy of a pool wants now, and why. */
+  decide (pool: PoolRow, view: FleetView): ExplainedDecision {
+    const { ledger, balancers } = view
+    const machines = billedOf(view.machines)
+    const at = this.#needs.now()
+    const own = machines.filter(machine => machine.pool === pool.name)
+    const price = this.priceOf(pool)
+    const waits = this.#needs.waits.waits(pool, balancers, at)
+    const announced = announcedAt(pool.announcements, startMsOf(own), at)
+    const inputs: Inputs = {
+      pool: pool.name, at, ...waits === undefined ? {} : { waits },
+      policy: {
+        ...pool, price: price ?? 0, ...announced === null ? {} : { announced },
+        outside: outsideRoom(view, node => this.#needs.reports.statistic(node, at)),
+        affordable: affordable(price, budgetsOf(pool, this.#needs.budget), machines, ledger, at)
+      },
+      machines: own.map(machine => ({
+        ...scaledMachine(machine, view), statistic: this.#needs.reports.statistic(machine.name, at),
+        ageMs: this.#needs.reports.ageMs(machine.name, at), price: pool.price || machine.price
+      }))
+    }
+    return { inputs, decision: decideOn(inputs) }
+  }
+
+  /** @returns the budgets that forbid a machine which is needed: names of pools, and null for that of all */
+  async scale (context: FleetContext): Promise<ReadonlySet<string | null>> {
+    const exhausted = new Set<string | null>()
+    for (const pool of context.view.pools.filter(({ provider }) => context.config.providers[provider] !== undefined)) {
+      await this.#addPrice(pool, context)
+      await this.inTurn(async () => {
+        const explained = this.decide(pool, context.view)
+        const { isOverBudget = false } = explained.decision
+        for (const budget of isOverBudget ? this.exhausted(pool, context.view) : []) exhausted.add(budget)
+        await this.#change(pool, explained, context)
+      })
+    }
+    const { poolNames, machines } = context.view
+    const removed = machines.filter(({ pool, state }) => EXISTING.has(state) && !poolNames.includes(pool))
+    for (const machine of removed) {
+      const change = { state: deletionStateOf(machine), reason: 'its pool was removed' }
+      await enterState(machine, change, this.#needs.now(), context)
+    }
+    return exhausted
+  }
+
+  /** Machines that were created before their price was known count for the budgets from now on. */
+  async #addPrice (pool: PoolRow, { view: { machines }, resources }: FleetContext): Promise<void> {
+    const price = this.priceOf(pool) ?? 0
+    const unpriced = price === 0 ? [] : machines.filter(machine => machine.pool === pool.name && machine.price === 0)
+    for (const { row } of unpriced)
+      await resources.change(row, { definition: { ...row.definition, price } }, { cause: pool.changedIndex })
+  }
+
+  exhausted (pool: PoolRow, { machines, ledger }: FleetView): ReadonlyArray<string | null> {
+    const price = this.priceOf(pool)
+    return price === null ? [] : budgetsOf(pool, this.#needs.budget)
+      .filter(budget => affordable(price, [budget], billedOf(machines), ledger, this.#needs.now()) === 0)
+      .map(({ pool }) => pool)
+  }
+
+  async #change (pool: PoolRow, { inputs, decision }: ExplainedDecision, context: FleetContext): Promise<void> {
+    const { change, reasons } = decision
+    if (!this.#filter.isNew(pool.name, decision, inputs.at)) return
+    const payload = recordOf(inputs, decision)
+    const recorded = await context.propose(
+      { type: 'event-appended', body: { event: DECISION_EVENT, payload } }, { cause: pool.changedIndex }
+    )
+    this.#needs.waits.learn(payload)
+    if (!isChange(change)) return
+    const reason = reasons.join('; ').slice(0, 512)
+    const since = this.#needs.now()
+    for (const [state, names] of [['ready', change.keep], ['draining', change.drain]] as const) {
+      for (const machine of context.view.machines.filter(({ name }) => names.includes(name)))
+        await enterState(machine, { state, reason }, since, context, recorded)
+    }
+    for (let created = 0; created < change.create; created++) await this.createMachine(pool, reason, context, recorded)
+  }
+
+  /** Check limits and create machines, one after the other, so that each check sees the machines before. */
+  async inTurn<Result> (work: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastTurn.then(work)
+    this.#lastTurn = result.catch(() => {})
+    return await result
+  }
+
+  /** Write that a machine is wanted. @returns its name */
+  async createMachine (
+    pool: PoolRow, reason: string, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
+    cause: Parameters<typeof enterState>[4]
+  ): Promise<string> {
+    const name = `${pool.name}-${randomBytes(4).toString('hex')}`
+    const definition = {
+      pool: pool.name, provider: pool.provider, state: 'wanted', since: this.#needs.now(), reason, instance: '',
+      price: this.priceOf(pool) ?? 0
+    }
+    await resources.create(MACHINES.name, name, { definition }, { cause })
+    log('info', `machine ${name} is wanted: ${reason}`)
+    return name
+  }
+}
+
+export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
+  const { name, pool, state, since, retired, reason } = machine
+  const refused = state === 'wanted' && reason.startsWith(REFUSED)
+  const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds
+  const reachable = nodes.some(node => node.name === name && node.reachable)
+  return { name, state, since, retired, reachable, refused, ...bootSeconds === undefined ? {} : { bootSeconds } }
+}
