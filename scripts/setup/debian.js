@@ -9,7 +9,7 @@ const PACKAGES = `
   gunicorn haproxy postgresql python3-django
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
   openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
-  systemd-container unbound xfsprogs zsh
+  ovmf systemd-container unbound xfsprogs zsh
 `.trim().split(/\s+/)
 
 /** Guests boot any kernel in /boot. Containers have none. */

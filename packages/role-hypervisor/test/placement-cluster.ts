@@ -18,6 +18,8 @@ export class Cluster {
   readonly role = harness(role, { self: { id: 'a', name: 'a' }, secrets: {} })
   /** What nodes say besides what was ordered, by node. */
   readonly more: Record<string, Record<string, unknown>> = {}
+  /** What nodes offer besides `OFFER`, by node. */
+  readonly offers: Record<string, object> = {}
   #feeds: readonly FeedRow[] = []
   #seq = 0
 
@@ -42,7 +44,8 @@ export class Cluster {
     const feeds = this.nodes.filter(({ reachable }) => reachable).flatMap(({ id: origin }) => {
       const said = { origin, boot: 1, seq: ++this.#seq, at: 0 }
       const facts = this.#factsOf(origin)
-      return [{ topic: HYPERVISORS, ...said, facts: { node: OFFER } }, { topic: GUESTS, ...said, facts }]
+      const node = { ...OFFER, ...this.offers[origin] }
+      return [{ topic: HYPERVISORS, ...said, facts: { node } }, { topic: GUESTS, ...said, facts }]
     })
     const silent = this.#feeds.filter(({ origin }) => !feeds.some(one => one.origin === origin))
     this.#feeds = [...feeds, ...silent]

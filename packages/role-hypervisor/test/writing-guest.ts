@@ -1,4 +1,4 @@
-/** A guest of one sector that boots at once, and writes numbers to its disk without a pause. */
+/** Guests of one sector that boot at once, and write numbers without a pause: to their disk, or to their memory. */
 import { createHash } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,9 +21,19 @@ const PROGRAM = '31c08ed88816007066c70600800000000066ff060080660fb7060080664066a
   '0600800f75d9668b1e0080b9080066c1c30488d8240f0461e81100e2f1b00ae80a00ebbbb021e80300f4ebf888c4bafd03ec' +
   'a82074fbbaf80388e0eec3100001000080'
 
-export function writingGuest (directory: string): ImageFile {
+/**
+ * Enters protected mode without paging, and fills 28 MiB of memory with ones. Then, again and again, it checks that a
+ * number on each 65th page is that of the round, and adds one. It prints '.' after 65,536 rounds, and only '!' once a
+ * number was wrong.
+ */
+export const CHECKS_MEMORY =
+  'fa31c08ed8e4920c02e6920f0116877c0f20c00c010f22c0ea1d7c080066b810008ed88ec0bf00002000b900007000b80100' +
+  '0000f3abbb0100000066baf803bf00002000391f751bff0781c70010040081ff0000e00172ec436685db75e1b02eeeebdcb0' +
+  '21eeb900000001e2feebf40000000000000000ffff0000009acf00ffff00000092cf0017006f7c0000'
+
+export function writingGuest (directory: string, program = PROGRAM): ImageFile {
   const content = Buffer.alloc(DISK_BYTES)
-  content.write(PROGRAM, 'hex')
+  content.write(program, 'hex')
   content.writeUInt16LE(0xAA55, SECTOR - 2)
   const path = join(directory, 'image')
   writeFileSync(path, content)

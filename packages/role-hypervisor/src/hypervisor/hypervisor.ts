@@ -134,6 +134,7 @@ export class Hypervisor {
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
       storages,
       drivers: [...this.#drivers.working],
+      features: [...this.#drivers.features],
       problems: {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))

@@ -5,6 +5,7 @@ import type { Vm } from '../shared/vm.ts'
 import type { config } from './config.ts'
 import { guestState } from './guest-state.ts'
 import { findVm, rowsOf } from './lookup.ts'
+import { withProcessor } from './orders/machines.ts'
 import { giveOrder } from './orders/order-writes.ts'
 import { migrate, type Order, reboot, shutdown, start, stop } from './orders/orders.ts'
 import { awaitGuests } from './orders/progress.ts'
@@ -32,7 +33,7 @@ const action = (about: string, prepare: (view: PlacementView) => Order) => ({
   async run ({ name }: z.output<typeof guest>, context: ActionContext<unknown, PlacementView>) {
     await context.refresh()
     const { view } = context
-    return await carryOut(prepare(view), findVm(name, view), context)
+    return await carryOut(withProcessor(prepare(view), view), findVm(name, view), context)
   }
 })
 

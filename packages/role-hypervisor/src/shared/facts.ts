@@ -52,6 +52,8 @@ export const hypervisorFact = z.object({
   storages: z.record(z.string(), z.object({ freeMiB: z.int().min(0), shared: z.boolean().default(false) })),
   /** Drivers that work there. */
   drivers: z.array(z.string()),
+  /** What guests can ask for there, besides what every release has. */
+  features: z.array(z.string()).optional(),
   /** Why the others do not work, by driver; and storages, by `storageProblem`. */
   problems: z.record(z.string(), z.string()).default({}),
   /** How long it keeps the disks of removed guests. */
@@ -77,7 +79,9 @@ export const moveFact = z.object({
    * SHA-256 of the image that its disks need.
    */
   started: z.object({
-    run: z.int(), definition: z.record(z.string(), z.unknown()), image: z.string().optional()
+    run: z.int(), definition: z.record(z.string(), z.unknown()), image: z.string().optional(),
+    /** What its driver needs to know on the next node. */
+    machine: z.record(z.string(), z.int()).optional()
   }).optional(),
   /** From the next node: TCP ports at which its driver receives the guest; empty while it gets ready. */
   ports: z.record(z.string(), z.int()).optional(),

@@ -35,6 +35,8 @@ const fields = z.object({
   image: z.string().max(63).default('').describe('Name of an `image` resource.'),
   cpus: z.int().min(1).max(1_024).default(1).describe('Number of CPUs.'),
   memoryMiB: z.int().min(8).max(67_108_864).default(512).describe('Its memory.'),
+  processor: word.optional().describe('Processor of a virtual machine; by default `best`, for `commonProcessor`.'),
+  firmware: z.enum(['bios', 'uefi']).optional().describe('What boots a virtual machine on x86; by default `bios`.'),
   disks: z.array(disk).max(16).default([{ name: 'root', sizeMiB: 0 }]).describe('Its disks.'),
   networks: z.array(networkCard).max(8).default([]).describe('Its network cards.'),
   userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
@@ -53,6 +55,8 @@ const fields = z.object({
   wanted: z.enum(['running', 'stopped']).default('stopped').describe('Whether it should run.'),
   run: z.int().min(0).default(0)
     .describe('Number of the wanted start. A guest that runs for an earlier one is restarted.'),
+  commonProcessor: z.string().max(31).optional()
+    .describe('The best processor that all hypervisors had when that start was ordered; by default a Westmere.'),
   force: z.boolean().default(false).describe('Whether it is stopped without asking it to shut down.'),
   install: z.int().min(0).default(0)
     .describe('Number of the wanted installation, whose disks are made afresh from the image.'),
@@ -103,6 +107,9 @@ export const vmSchema = {
         properties: { network: text, address: text, mac: text }
       }
     },
+    processor: text,
+    commonProcessor: text,
+    firmware: { type: 'string', enum: ['bios', 'uefi'] },
     userData: text,
     command: { type: 'array', maxItems: 256, items: text },
     environment: { type: 'object' },
@@ -145,6 +152,7 @@ function problemOf ({ issues: [issue] }: z.ZodError): string {
 
 /** The fields that a guest is started with. A change of them waits for its next start. */
 const STARTED_WITH = [
+  'processor', 'commonProcessor', 'firmware',
   'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'networks', 'userData', 'command', 'environment',
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
@@ -155,7 +163,10 @@ export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> =>
 /** A guest as it was started. Fields that the definition lacks are as they are now. */
 export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Vm {
   const started = fields.parse(definition)
-  const known = STARTED_WITH.filter(field => definition[field] !== undefined)
+  // A field without a default was not set then, unless nothing at all is known.
+  const isKnown = Object.keys(definition).length > 0
+  const known = STARTED_WITH
+    .filter(field => definition[field] !== undefined || (isKnown && started[field] === undefined))
   return { ...vm, ...Object.fromEntries(known.map(field => [field, started[field]])) }
 }
 

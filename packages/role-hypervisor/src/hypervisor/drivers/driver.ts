@@ -72,17 +72,21 @@ export class MoveRefusedError extends Error {}
 /** The disks of a guest are copied or replaced now. */
 export class DisksBusyError extends Error {}
 
+export type Machine = Readonly<Record<string, number>>
+
 export interface LiveMigration {
   /**
    * Receive a guest: make its disks, listen, and return the TCP ports. The guest is `incoming`, and `held` when it is
    * complete. It never goes on by itself.
    */
-  readonly receive: (guest: Guest, key: Buffer) => Promise<Readonly<Record<string, number>>>
+  readonly receive: (guest: Guest, key: Buffer, machine?: Machine) => Promise<Readonly<Record<string, number>>>
+  /** What `receive` must know of a guest that runs, besides its definition. */
+  readonly machineOf?: (place: GuestPlace) => Machine
   /**
    * Send a running guest. Resolves when it is complete at the other node, and `held` here; if it throws, it runs. If
    * that was interrupted, it goes on or begins again. A guest that was `held` once never runs again by itself.
    */
-  readonly send: (guest: Guest, to: Peer) => Promise<void>
+  readonly send: (guest: Guest, to: Peer, say?: (progress: string) => void) => Promise<void>
 }
 
 export interface Driver {
@@ -90,6 +94,8 @@ export interface Driver {
   readonly device: 'tap' | 'veth'
   /** Why this node cannot run such guests, and what to do; null when it can. */
   readonly problem: () => Promise<string | null>
+  /** What its guests can ask for on this node. */
+  readonly features?: () => Promise<readonly string[]>
   /** Make the disks of a new installation. They count as complete when this resolves. */
   readonly provision: (guest: Guest) => Promise<void>
   /** Delete the disks, so that nothing can be read from them. */

@@ -10,6 +10,8 @@ export class Drivers {
   readonly #drivers = new Map<string, Driver>()
   /** Why drivers do not work here. */
   readonly problems: Record<string, string> = {}
+  /** What the guests of those that work can ask for. */
+  features: readonly string[] = []
 
   /** @param modules - paths by name; each module exports `driver` */
   async load (modules: Readonly<Record<string, string>>): Promise<void> {
@@ -26,11 +28,16 @@ export class Drivers {
 
   /** Look again whether they work: somebody may have installed what was missing. */
   async check (): Promise<void> {
+    const features: string[] = []
     for (const [name, driver] of this.#drivers) {
-      const problem = await driver.problem().catch((error: Error) => error.message)
-      if (problem === null) delete this.problems[name]
-      else this.problems[name] = problem
+      try {
+        const problem = await driver.problem()
+        if (problem !== null) throw new Error(problem)
+        features.push(...await driver.features?.() ?? [])
+        delete this.problems[name]
+      } catch (error) { this.problems[name] = (error as Error).message }
     }
+    this.features = features
   }
 
   get working (): readonly string[] {

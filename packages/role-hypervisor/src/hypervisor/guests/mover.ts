@@ -60,9 +60,11 @@ export class Mover {
   /** Tell the next node what a guest that runs was started with. */
   withStart (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
     if (fact?.source !== 'running') return fact
-    const image = this.#node.driver(place.vm.driver).imageOf?.(place) ?? null
+    const driver = this.#node.driver(place.vm.driver)
+    const image = driver.imageOf?.(place) ?? null
+    const machine = driver.migration?.machineOf?.(place) ?? {}
     const definition = shortDefinition(this.#file.present?.definition ?? {}) ?? {}
-    return { ...fact, started: { run, definition, ...image === null ? {} : { image } } }
+    return { ...fact, started: { run, definition, machine, ...image === null ? {} : { image } } }
   }
 
   async run (action: Extract<Action, 'send' | 'receive' | 'fetch'>, place: GuestPlace, driver: Driver): Promise<void> {
@@ -95,7 +97,7 @@ export class Mover {
 
   async #receive (place: GuestPlace, driver: Driver, peer: MovePeer, signal: AbortSignal): Promise<void> {
     const { fact, host, port } = peer
-    const { run = place.vm.run, definition = {}, image } = fact.started ?? {}
+    const { run = place.vm.run, definition = {}, image, machine } = fact.started ?? {}
     const vm = { ...withDefinition(place.vm, definition), run }
     await this.#clear(place, driver, 'live')
     // What is beside the disks, such as snapshots. It does not change while the guest moves.
@@ -103,7 +105,7 @@ export class Mover {
     const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
     this.#file.write(vm, { definition: startDefinition(vm) })
     await driver.define(guest)
-    const ports = await driver.migration?.receive(guest, await this.#keyOf(vm))
+    const ports = await driver.migration?.receive(guest, await this.#keyOf(vm), machine)
     this.#file.write(vm, { ports: { ...ports, [ATTEMPT]: randomInt(2 ** 47) } })
   }
 

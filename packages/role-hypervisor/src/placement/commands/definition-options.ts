@@ -2,6 +2,7 @@
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
 import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+import { dataDisks, machineOptions } from './machine-options.ts'
 
 const MIB = 1_048_576
 
@@ -20,6 +21,7 @@ export const definitionOptions = {
   cpus: z.int().min(1).max(1_024).optional().describe('Number of CPUs; 1 for a new guest.'),
   memory: size('Memory, such as 2G; 512M for a new guest.'),
   disk: size('Size of its first disk, such as 20G; by default that of the image.'),
+  ...machineOptions,
   network: z.array(z.string().min(1).max(80)).max(8).optional()
     .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
   'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
@@ -60,12 +62,17 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
     image, cpus, memory, disk, network, command, environment, driver, storage, hint,
     'user-data': userData, 'when-lost': whenLost, 'node-tags': nodeTags
   } = options
-  const [root, ...others] = (present ?? newVm('')).disks
+  const vm = { ...present ?? newVm(''), ...driver === undefined ? {} : { driver } }
+  const [root = { name: 'root', sizeMiB: 0 }] = vm.disks
   const all = {
+    processor: options.processor, firmware: options.firmware,
     image, cpus, command, driver, storage, hint, userData, whenLost, nodeTags,
     environment: environment && pairsOf(environment),
     memoryMiB: memory === undefined ? undefined : parseMiB(memory),
-    disks: disk === undefined ? undefined : [{ name: root?.name ?? 'root', sizeMiB: parseMiB(disk) }, ...others],
+    disks: disk === undefined && options['data-disk'] === undefined ? undefined : [
+      disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
+      ...dataDisks(options['data-disk'] ?? [], vm, parseMiB)
+    ],
     networks: network?.map(text => readCard(text, present?.networks ?? []))
   }
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Partial<VmFields>

@@ -6,6 +6,7 @@ import type { Vm } from '../../shared/vm.ts'
 import { expectStopped } from '../checks/installations.ts'
 import { guestState } from '../guest-state.ts'
 import { findVms, guestNames, rowsOf, } from '../lookup.ts'
+import { withProcessor } from '../orders/machines.ts'
 import { giveOrder } from '../orders/order-writes.ts'
 import { deprovision, migrate, type Order, provision, reboot, shutdown, start, stop } from '../orders/orders.ts'
 import { awaitGuests, describeProgress, type Progress } from '../orders/progress.ts'
@@ -30,7 +31,7 @@ async function * carryOut (
   await context.refresh()
   const { view } = context
   const vms = findVms(names, view)
-  const ordered = await giveOrder(prepare(view, vms), rowsOf(vms, view), context)
+  const ordered = await giveOrder(withProcessor(prepare(view, vms), view), rowsOf(vms, view), context)
   if (!detach && !context.dryRun) return yield * awaitGuests(ordered, waitMs, context)
   for (const after of ordered) {
     const vm = context.view.vms.get(after.id)

@@ -8,6 +8,7 @@ import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { storageProblem } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { machineRefusals } from '../orders/machines.ts'
 import type { Host } from '../view.ts'
 
 /** What a node has left for guests. */
@@ -88,6 +89,7 @@ export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
+  refusals.push(...machineRefusals(vm, capacity.host))
   if (freeMemoryMiB < vm.memoryMiB)
     refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)

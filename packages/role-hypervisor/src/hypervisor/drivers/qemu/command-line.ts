@@ -1,5 +1,7 @@
 /** The options that QEMU is started with. Pure. */
 import { join } from 'node:path'
+import { PROCESSORS, type Processor, processorOf } from '../../../shared/processors.ts'
+import type { Vm } from '../../../shared/vm.ts'
 import type { Guest, GuestLink, ImageFile } from '../driver.ts'
 import { hostName } from './cloud-init.ts'
 
@@ -13,21 +15,35 @@ export const diskNode = (index: number): string => `disk${index}`
 
 export const diskPath = (disks: string, name: string): string => join(disks, `${name}.qcow2`)
 
+/** Name of the file with the variables of UEFI, and of its node in QEMU. No disk can have it. */
+export const VARIABLES = 'uefi_variables'
+
+/** What a guest writes to, and so what moves with it and is in its snapshots. */
+export interface BlockFile { readonly node: string, readonly name: string, readonly sizeMiB: number }
+
+export const blockFiles = (vm: Vm, { uefi }: Architecture): readonly BlockFile[] => [
+  ...vm.disks.map((disk, index) => ({ ...disk, node: diskNode(index) })),
+  ...vm.firmware === 'uefi' && uefi !== undefined ? [{ node: VARIABLES, name: VARIABLES, sizeMiB: 0 }] : []
+]
+
 export interface Architecture {
   readonly program: string
   /** With a version, so that guests can move between versions of QEMU. */
   readonly machine: string
-  /** A processor that all servers of the last ten years have, so that guests can move between them. */
+  /** For guests that were given none: all servers of the last ten years have it. */
   readonly processor: string
   /** Serial port in the guest. */
   readonly console: string
   /** File that boots disks; empty for the one that QEMU has. */
   readonly firmware: string
+  /** For guests that want UEFI instead: its program, and what its variables begin with. */
+  readonly uefi?: { readonly code: string, readonly variables: string }
 }
 
 export const ARCHITECTURES: Readonly<Record<string, Architecture>> = {
   x64: {
-    program: 'qemu-system-x86_64', machine: 'pc-q35-6.2', processor: 'Westmere', console: 'ttyS0', firmware: ''
+    program: 'qemu-system-x86_64', machine: 'pc-q35-6.2', processor: 'Westmere', console: 'ttyS0', firmware: '',
+    uefi: { code: '/usr/share/OVMF/OVMF_CODE_4M.fd', variables: '/usr/share/OVMF/OVMF_VARS_4M.fd' }
   },
   arm64: {
     program: 'qemu-system-aarch64', machine: 'virt-6.2,gic-version=max', processor: 'max', console: 'ttyAMA0',
@@ -41,6 +57,8 @@ export interface StartOptions {
   readonly accelerator: 'kvm' | 'tcg'
   /** Whether the kernel carries the packages of guests, which is faster. */
   readonly vhost: boolean
+  /** Memory besides that of its definition: see migration/emulation.ts. */
+  readonly paddingKiB?: number
   /** More options, such as for a guest that is received from another node. */
   readonly more?: readonly string[]
 }
@@ -50,13 +68,13 @@ export function commandLine (
   guest: Pick<Guest, 'vm' | 'disks' | 'directory' | 'image' | 'links'>, options: StartOptions
 ): readonly string[] {
   const { vm, directory, image, links } = guest
-  const { architecture, accelerator, vhost, more = [] } = options
+  const { architecture, accelerator, vhost, paddingKiB = 0, more = [] } = options
   return [
     '-name', `guest=${escapeComma(vm.name)}`, '-pidfile', join(directory, FILES.pid),
     '-nodefaults', '-no-user-config', '-display', 'none', '-S', '-action', 'shutdown=pause',
     '-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny',
-    '-machine', architecture.machine, '-accel', accelerator, '-cpu', architecture.processor,
-    '-smp', String(vm.cpus), '-m', `${vm.memoryMiB}M`,
+    '-machine', architecture.machine, '-accel', accelerator, '-cpu', processorOption(vm, architecture),
+    '-smp', String(vm.cpus), '-m', `${vm.memoryMiB * 1_024 + paddingKiB}K`, ...uefiOptions(guest, architecture),
     '-chardev', `socket,id=qmp,path=${FILES.qmp},server=on,wait=off`, '-mon', 'chardev=qmp,mode=control',
     '-chardev', `socket,id=console,path=${FILES.console},server=on,wait=off,` +
       `logfile=${FILES.consoleLog},logappend=on`,
@@ -66,6 +84,28 @@ export function commandLine (
       ? kernelOptions(image, vm.name, links, architecture)
       : architecture.firmware === '' ? [] : ['-bios', architecture.firmware],
     ...more
+  ]
+}
+
+/** With `enforce`, QEMU does not start rather than leave out a feature, which a guest that arrives would miss. */
+function processorOption (vm: Vm, architecture: Architecture): string {
+  const name = processorOf(vm)
+  if (name === '') return architecture.processor
+  const known: Readonly<Record<string, Processor>> = PROCESSORS
+  const found = Object.hasOwn(known, name) ? known[name] : undefined
+  if (found === undefined) throw new Error(`there is no processor "${name}"; there are: ${Object.keys(known).join(', ')}`)
+  return [found.model, ...found.flags.map(flag => `${flag}=on`), 'enforce=on'].join(',')
+}
+
+function uefiOptions ({ vm, disks }: Pick<Guest, 'vm' | 'disks'>, { uefi }: Architecture): readonly string[] {
+  if (vm.firmware !== 'uefi' || uefi === undefined) return []
+  return [
+    ...json('-blockdev', { driver: 'file', 'node-name': 'uefi', 'read-only': true, filename: uefi.code }),
+    ...json('-blockdev', {
+      driver: 'qcow2', 'node-name': VARIABLES, file: { driver: 'file', filename: diskPath(disks, VARIABLES) },
+      backing: null
+    }),
+    '-machine', `pflash0=uefi,pflash1=${VARIABLES}`
   ]
 }
 

@@ -1,12 +1,13 @@
 /** The disks of a guest: qcow2 files, of which the first one begins as a copy of the image without copying it. */
 
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { syncFile } from '../../images/copy-file.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
-import { diskPath, isDisk } from './command-line.ts'
+import { architecture } from './architecture.ts'
+import { diskPath, isDisk, VARIABLES } from './command-line.ts'
 
 const MIB = 1_048_576
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
@@ -49,6 +50,19 @@ export async function createDisks ({ vm, disks, image, signal }: Guest): Promise
     await createFile(diskPath(disks, name), bytes, ['-b', image.path, '-F', image.format], signal)
     replaceFileSync(join(disks, ORIGIN), JSON.stringify({ disk: name, sha256: image.sha256 }))
   }
+  syncDirectory(disks)
+}
+
+/** Before a start: a guest with UEFI keeps its variables beside its disks. They appear when they are complete. */
+export async function ensureVariables ({ vm, disks, signal }: Guest): Promise<void> {
+  const { uefi } = architecture()
+  if (vm.firmware !== 'uefi' || uefi === undefined) return
+  if (!existsSync(uefi.code)) throw new Error('it needs UEFI: apt-get install --no-install-recommends ovmf')
+  const path = diskPath(disks, VARIABLES)
+  if (existsSync(path)) return
+  await run('qemu-img', ['convert', '-f', 'raw', '-O', 'qcow2', uefi.variables, `${path}.new`], { signal })
+  await syncFile(`${path}.new`)
+  renameSync(`${path}.new`, path)
   syncDirectory(disks)
 }
 

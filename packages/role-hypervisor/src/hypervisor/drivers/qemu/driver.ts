@@ -8,7 +8,9 @@ import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
 import { commandLine, FILES } from './command-line.ts'
 import { beginConsoleLog, limitConsoleLog, openConsole } from './console.ts'
-import { createDisks, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { createDisks, ensureVariables, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { features } from './features.ts'
+import { paddingFor } from './migration/emulation.ts'
 import { liveMigration, resume } from './migration/migration.ts'
 import { endProcess, findProcess, processId, startProcess } from './qemu-process.ts'
 import { readRun, writeRun } from './run-record.ts'
@@ -47,8 +49,11 @@ async function start (guest: Guest): Promise<void> {
   const started = await useDisks(guest, async () => {
     finishRestore(guest)
     await updateDisks(guest)
-    const options = commandLine(guest, await startOptions())
-    writeRun(guest, { run: guest.vm.run, ended: 0, move: 0 })
+    await ensureVariables(guest)
+    const node = await startOptions()
+    const paddingKiB = paddingFor(guest, node.accelerator)
+    const options = commandLine(guest, { ...node, paddingKiB })
+    writeRun(guest, { run: guest.vm.run, ended: 0, move: 0, paddingKiB })
     beginConsoleLog(guest)
     return await startProcess(guest, architecture().program, options, guest.signal)
   })
@@ -90,6 +95,7 @@ async function execute (place: GuestPlace, command: string): Promise<void> {
 export const driver: Driver = {
   device: 'tap',
   problem,
+  features,
   provision: createDisks,
   async deprovision (place) {
     await endProcess(place)

@@ -14,14 +14,16 @@ const record = z.object({
   /** Number of the start after which the guest shut itself down; 0 for none. */
   ended: z.int().default(0),
   /** Number of the move that the process belongs to; 0 for none. */
-  move: z.int().default(0)
+  move: z.int().default(0),
+  /** Memory that the process has besides that of its definition. */
+  paddingKiB: z.int().default(0)
 })
 export type RunRecord = z.output<typeof record>
 
 export function readRun ({ directory }: Pick<GuestPlace, 'directory'>): RunRecord {
   try {
     return record.parse(JSON.parse(readFileSync(join(directory, FILE), 'utf8')))
-  } catch { return { run: 0, ended: 0, move: 0 } }
+  } catch { return record.parse({}) }
 }
 
 /** Change what is given. It is on the disk when this returns. */

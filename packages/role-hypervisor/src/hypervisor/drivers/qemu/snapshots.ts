@@ -10,7 +10,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { replaceFile, syncDirectory } from '@hivemind/system'
 import { syncFile } from '../../images/copy-file.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
-import { diskNode, diskPath } from './command-line.ts'
+import { architecture } from './architecture.ts'
+import { blockFiles, diskPath } from './command-line.ts'
 import { createCopyTarget } from './disks.ts'
 import { dropMirrors } from './migration/mirrors.ts'
 import { findProcess } from './qemu-process.ts'
@@ -84,8 +85,8 @@ async function copyDisks (from: string, to: string): Promise<void> {
 
 /** QEMU copies all disks as they are at one moment, while the guest goes on. */
 async function backUp ({ vm, disks }: GuestPlace, directory: string, qmp: Qmp): Promise<void> {
-  const copies = vm.disks
-    .map(({ name }, index) => ({ device: diskNode(index), target: `${COPY}${index}`, from: diskPath(disks, name) }))
+  const copies = blockFiles(vm, architecture())
+    .map(({ name, node }, index) => ({ device: node, target: `${COPY}${index}`, from: diskPath(disks, name) }))
     .filter(({ from }) => existsSync(from))
   await dropCopies(qmp)
   const ended = new JobEnds(qmp)

@@ -4,22 +4,25 @@
  */
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { Waker } from '../../../guests/waker.ts'
-import { type Guest, type GuestPlace, type LiveMigration, MoveRefusedError, type Peer } from '../../driver.ts'
+import {
+  type Guest, type GuestPlace, type LiveMigration, type Machine, MoveRefusedError, type Peer
+} from '../../driver.ts'
 import { architecture, startOptions } from '../architecture.ts'
-import { commandLine, diskNode, diskPath } from '../command-line.ts'
-import { createDisks, originOf } from '../disks.ts'
+import { blockFiles, commandLine, diskPath } from '../command-line.ts'
+import { createDisks, ensureVariables, originOf } from '../disks.ts'
 import { findProcess, type QemuProcess, startProcess } from '../qemu-process.ts'
 import type { Qmp } from '../qmp.ts'
-import { writeRun } from '../run-record.ts'
+import { readRun, writeRun } from '../run-record.ts'
 import { dropCopies } from '../snapshots.ts'
+import { missesWrites } from './emulation.ts'
 import { addCredentials, CREDENTIALS, removeCredentials } from './keys.ts'
-import { dropMirrors, exportName, Mirrors } from './mirrors.ts'
+import { dropMirrors, type Export, exportName, Mirrors } from './mirrors.ts'
+import { listenAtFreePort } from './ports.ts'
 import { MigrationProgress } from './progress.ts'
 
-/** As libvirt uses them, so that the rules of firewalls fit. */
-const PORTS = { first: 49_152, count: 64 } as const
 const POLL_MS = 500
 const QUICK_MS = 5
 /** QEMU sends 128 MiB/s by default. */
@@ -28,62 +31,59 @@ const BYTES_PER_SECOND = 100 * 1_024 ** 3
 const SWITCH_MS = 10_000
 /** How long the last part of the memory may take. */
 const PAUSE_MS = 50
+/** The longest pause that QEMU accepts. With it, the whole memory is the last part. */
+const WHOLE_PAUSE_MS = 2_000_000
 
-const exportNames = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly string[] =>
-  vm.disks.map((disk, index) => exportName(index, disk, originOf({ disks })?.sha256 ?? ''))
+const exportsOf = ({ vm, disks }: Pick<GuestPlace, 'vm' | 'disks'>): readonly Export[] => blockFiles(vm, architecture())
+  .map((file, index) => ({ node: file.node, name: exportName(index, file, originOf({ disks })?.sha256 ?? '') }))
 
-async function receive (guest: Guest, key: Buffer): Promise<Readonly<Record<string, number>>> {
+/** What the steps of one attempt to send a guest share. */
+interface Sending {
+  readonly mirrors: Mirrors
+  /** Until something happens. */
+  readonly wait: () => Promise<void>
+  readonly say: (progress: string) => void
+}
+
+async function receive (
+  guest: Guest, key: Buffer, { paddingKiB = 0 }: Machine = {}
+): Promise<Readonly<Record<string, number>>> {
   const { vm, signal } = guest
   // On a shared storage, they are the ones that the guest uses.
   const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
   if (!isShared) await createDisks(guest)
-  writeRun(guest, { run: vm.run, ended: 0, move: vm.move })
-  const options = commandLine(guest, { ...await startOptions(), more: ['-incoming', 'defer'] })
+  await ensureVariables(guest)
+  writeRun(guest, { run: vm.run, ended: 0, move: vm.move, paddingKiB })
+  const options = commandLine(guest, { ...await startOptions(), paddingKiB, more: ['-incoming', 'defer'] })
   const { qmp } = await startProcess(guest, architecture().program, options, signal)
   await addCredentials(guest, qmp, key, 'server')
   const disks = isShared ? {} : { disks: await offerDisks(guest, qmp) }
   await setUp(qmp)
-  const memory = await findPort(async port => await qmp.execute('migrate-incoming', { uri: `tcp::${port}` }))
+  const memory = await listenAtFreePort(async port => await qmp.execute('migrate-incoming', { uri: `tcp::${port}` }))
   return { ...disks, memory }
 }
 
 async function offerDisks (guest: Guest, qmp: Qmp): Promise<number> {
-  const server = await findPort(async port => await qmp.execute('nbd-server-start', {
+  const server = await listenAtFreePort(async port => await qmp.execute('nbd-server-start', {
     addr: { type: 'inet', data: { host: '', port: String(port) } }, 'tls-creds': CREDENTIALS
   }))
-  for (const [index, name] of exportNames(guest).entries()) {
-    const node = diskNode(index)
+  for (const { node, name } of exportsOf(guest))
     await qmp.execute('block-export-add', { type: 'nbd', id: node, 'node-name': node, name, writable: true })
-  }
   return server
-}
-
-/** QEMU cannot tell which port it was given, so free ones are tried, from any one on. */
-async function findPort (listen: (port: number) => Promise<unknown>): Promise<number> {
-  const first = Math.floor(Math.random() * PORTS.count)
-  let problem: unknown = null
-  for (let tried = 0; tried < PORTS.count; tried++) {
-    const port = PORTS.first + (first + tried) % PORTS.count
-    try {
-      await listen(port)
-      return port
-    } catch (error) { problem = error }
-  }
-  throw problem
 }
 
 const CAPABILITIES = ['pause-before-switchover', 'auto-converge', 'events', 'return-path'] as const
 
-async function setUp (qmp: Qmp): Promise<void> {
+async function setUp (qmp: Qmp, pauseMs = PAUSE_MS): Promise<void> {
   await qmp.execute('migrate-set-capabilities', {
     capabilities: CAPABILITIES.map(capability => ({ capability, state: true }))
   })
   await qmp.execute('migrate-set-parameters', {
-    'tls-creds': CREDENTIALS, 'max-bandwidth': BYTES_PER_SECOND, 'downtime-limit': PAUSE_MS
+    'tls-creds': CREDENTIALS, 'max-bandwidth': BYTES_PER_SECOND, 'downtime-limit': pauseMs
   })
 }
 
-async function send (guest: Guest, to: Peer): Promise<void> {
+async function send (guest: Guest, to: Peer, say: Sending['say'] = () => {}): Promise<void> {
   const found = await findProcess(guest)
   if (found === null) throw new Error('the guest has ended')
   if (await endOfSwitch(found) === 'postmigrate') return
@@ -98,8 +98,8 @@ async function send (guest: Guest, to: Peer): Promise<void> {
   }
   try {
     await addCredentials(guest, found.qmp, to.key, 'client')
-    if (to.ports['disks'] !== undefined) await sendDisks(guest, to, mirrors, wait)
-    await sendMemory(guest, to, found.qmp, mirrors, wait)
+    if (to.ports['disks'] !== undefined) await sendDisks(guest, to, { mirrors, wait, say })
+    await sendMemory(guest, to, found.qmp, { mirrors, wait, say })
   } catch (error) {
     if (await endOfSwitch(found) === 'postmigrate') return
     await cancel(guest, found.qmp)
@@ -125,13 +125,14 @@ const runState = async (qmp: Qmp): Promise<string> =>
   (await qmp.execute('query-status') as { readonly status: string }).status
 
 async function sendDisks (
-  guest: Guest, { host, ports: { disks = 0 } }: Peer, mirrors: Mirrors, wait: () => Promise<void>
+  guest: Guest, { host, ports: { disks = 0 } }: Peer, { mirrors, wait, say }: Sending
 ): Promise<void> {
   const progress = new MigrationProgress()
-  await mirrors.start(exportNames(guest), host, disks)
+  await mirrors.start(exportsOf(guest), host, disks)
   for (;;) {
-    const { bytes, isReady } = await mirrors.state()
+    const { bytes, allBytes, isReady } = await mirrors.state()
     if (isReady) return
+    say(`copying its disks: ${formatSize(bytes)} of ${formatSize(allBytes)}`)
     progress.noteSent(bytes, performance.now())
     await wait()
   }
@@ -141,18 +142,18 @@ const migration = z.object({
   status: z.string().default('none'),
   'error-desc': z.string().default('it broke off'),
   'cpu-throttle-percentage': z.int().default(0),
-  ram: z.object({ transferred: z.int(), 'dirty-sync-count': z.int() }).optional()
+  ram: z.object({ transferred: z.int(), remaining: z.int(), 'dirty-sync-count': z.int() }).optional()
 })
 
 const migrationState = async (qmp: Qmp): Promise<z.output<typeof migration>> =>
   migration.parse(await qmp.execute('query-migrate'))
 
 async function sendMemory (
-  guest: Guest, { host, ports: { memory = 0 } }: Peer, qmp: Qmp, mirrors: Mirrors, wait: () => Promise<void>
+  guest: Guest, { host, ports: { memory = 0 } }: Peer, qmp: Qmp, { mirrors, wait, say }: Sending
 ): Promise<void> {
   const progress = new MigrationProgress()
   let hasBegun = false
-  await setUp(qmp)
+  await setUp(qmp, await missesWrites(guest, qmp) ? WHOLE_PAUSE_MS : PAUSE_MS)
   writeRun(guest, { move: guest.vm.move })
   await qmp.execute('migrate', { uri: `tcp:${host.includes(':') ? `[${host}]` : host}:${memory}` })
   for (;;) {
@@ -175,6 +176,7 @@ async function sendMemory (
       const [rounds, slowedPercent] = [ram?.['dirty-sync-count'] ?? 0, state['cpu-throttle-percentage']]
       if (progress.isHopeless({ rounds, slowedPercent }))
         throw new MoveRefusedError('it changes its memory faster than the network carries it')
+      if (ram !== undefined) say(`copying its memory: ${formatSize(ram.remaining)} left in round ${rounds}`)
       progress.noteSent(ram?.transferred ?? 0, performance.now())
     }
     await wait()
@@ -210,4 +212,6 @@ export async function resume (place: GuestPlace): Promise<void> {
   await qmp.execute('announce-self', { initial: 50, max: 550, rounds: 5, step: 100 })
 }
 
-export const liveMigration: LiveMigration = { receive, send }
+export const liveMigration: LiveMigration = {
+  receive, send, machineOf: place => ({ paddingKiB: readRun(place).paddingKiB })
+}

@@ -1,16 +1,17 @@
 /** Copies the disks of a running guest to another QEMU process, and all that it writes from then on. */
 import * as z from 'zod'
 import type { Disk } from '../../../../shared/vm.ts'
-import { diskNode } from '../command-line.ts'
 import type { Qmp, QmpEvent } from '../qmp.ts'
 import { checkDiskServer } from './disk-server.ts'
 import { CREDENTIALS } from './keys.ts'
 
-const jobs = z.array(z.object({ device: z.string(), offset: z.int(), ready: z.boolean() }))
+const jobs = z.array(z.object({ device: z.string(), offset: z.int(), len: z.int(), ready: z.boolean() }))
 
 const OPEN_SECONDS = 5
 const PREFIX = 'move-'
-const nodeOf = (index: number): string => `${PREFIX}${diskNode(index)}`
+
+/** A node of QEMU, and the name under which the next node offers it. */
+export interface Export { readonly node: string, readonly name: string }
 
 /**
  * Name under which the next node offers a disk. It contains what the copy depends on, so nothing is copied when that
@@ -38,18 +39,17 @@ export class Mirrors {
       this.#ended.set(device, this.#ended.get(device) || (typeof error === 'string' ? error : ''))
   }
 
-  /** @param names - as the other node offers them, by the position of the disk */
-  async start (names: readonly string[], host: string, port: number): Promise<void> {
+  async start (exports: readonly Export[], host: string, port: number): Promise<void> {
     await checkDiskServer(host, port)
-    for (const [index, name] of names.entries()) {
-      const node = nodeOf(index)
+    for (const { node: device, name } of exports) {
+      const node = `${PREFIX}${device}`
       await this.#qmp.execute('blockdev-add', {
         driver: 'nbd', 'node-name': node, server: { type: 'inet', host, port: String(port) }, export: name,
         'tls-creds': CREDENTIALS, 'open-timeout': OPEN_SECONDS
       })
       await this.#qmp.execute('blockdev-mirror', {
         // Only what is not in the image, which is there already.
-        'job-id': node, device: diskNode(index), target: node, sync: 'top',
+        'job-id': node, device, target: node, sync: 'top',
         // Writes wait for both nodes, so little is left to do while the guest is paused.
         'copy-mode': 'write-blocking'
       })
@@ -58,14 +58,16 @@ export class Mirrors {
   }
 
   /**
-   * @returns how much was copied, and whether both sides are the same now
+   * @returns how much was copied and of how much, and whether both sides are the same now
    * @throws when a copy has failed
    */
-  async state (): Promise<{ readonly bytes: number, readonly isReady: boolean }> {
+  async state (): Promise<{ readonly bytes: number, readonly allBytes: number, readonly isReady: boolean }> {
     const present = await presentMirrors(this.#qmp)
     this.#check()
     return {
-      bytes: present.reduce((sum, { offset }) => sum + offset, 0), isReady: present.every(({ ready }) => ready)
+      bytes: present.reduce((sum, { offset }) => sum + offset, 0),
+      allBytes: present.reduce((sum, { len }) => sum + len, 0),
+      isReady: present.every(({ ready }) => ready)
     }
   }
 

@@ -1,0 +1,43 @@
+/** The processors that virtual machines on x86 can have. Pure. */
+import type { Vm } from './vm.ts'
+
+export interface Processor {
+  /** Of QEMU, with its version: a name without one means something else with each machine type. */
+  readonly model: string
+  /** Features besides those of the model. */
+  readonly flags: readonly string[]
+}
+
+/** The models lack what newer microcode offers against Spectre v4 and MDS (QEMU's manual, "CPU models"). */
+const intel = (model: string): Processor => ({ model, flags: ['ssbd', 'md-clear'] })
+const amd = (model: string): Processor => ({ model, flags: ['virt-ssbd'] })
+
+/** By name, the best one first. A name keeps its meaning for ever, since guests move between releases. */
+export const PROCESSORS = {
+  icelake: intel('Icelake-Server-v4'),
+  cascadelake: intel('Cascadelake-Server-v4'),
+  skylake: intel('Skylake-Server-v4'),
+  'epyc-milan': amd('EPYC-Milan-v1'),
+  'epyc-rome': amd('EPYC-Rome-v1'),
+  epyc: amd('EPYC-v2'),
+  broadwell: intel('Broadwell-v4'),
+  haswell: intel('Haswell-v4'),
+  // What Intel, AMD and the emulation have in common: level 3 of the x86-64 psABI.
+  'x86-64-v3': { model: 'Westmere-v1', flags: ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave'] },
+  ivybridge: intel('IvyBridge-v2'),
+  sandybridge: intel('SandyBridge-v2'),
+  westmere: { model: 'Westmere-v1', flags: [] }
+} as const satisfies Readonly<Record<string, Processor>>
+
+export const PROCESSOR_NAMES = Object.keys(PROCESSORS) as ReadonlyArray<keyof typeof PROCESSORS>
+
+/** The choice that leaves it to `placement`. */
+export const BEST = 'best'
+
+/** The one that it starts with; empty for the one of release 0.1.1, which every hypervisor has. */
+export const processorOf = ({ processor = BEST, commonProcessor = '' }: Pick<Vm, 'processor' | 'commonProcessor'>) =>
+  processor === BEST ? commonProcessor : processor
+
+/** How the offer of a node says that it has one, or firmware for UEFI. */
+export const processorFeature = (name: string): string => `processor ${name}`
+export const UEFI_FEATURE = 'uefi'
