@@ -1,5 +1,5 @@
 /** What the file of a provider implements, and the labels by which machines are found again. */
-import type { HttpClient } from './http-client.ts'
+import type { Action, HttpClient } from './http-client.ts'
 
 export interface Cloud {
   /** Its name in prose. */
@@ -36,10 +36,30 @@ export interface Order {
   readonly size: string
   readonly image: string
   readonly userData: string
+  /** Ids of what the account has. */
+  readonly sshKeys?: readonly string[]
+  readonly firewall?: string
+  readonly network?: string
 }
 
+/** What an account has, and a machine can be ordered with. */
+export type Attachment = 'ssh key' | 'firewall' | 'network'
+export interface Named { readonly id: string, readonly name: string }
+
 /** A machine that the provider has, and the name of the `machine` resource on its label. */
-export interface Instance { readonly id: string, readonly machine: string }
+export interface Instance {
+  readonly id: string
+  readonly machine: string
+  /** Its IP address on the internet; null while it has none yet, and absent if the provider does not tell. */
+  readonly address?: string | null | undefined
+}
+
+export interface Created extends Instance {
+  /** If there is more to say than that the machine was created. */
+  readonly reason?: string
+  /** Id of the work that the provider goes on with, and that may still fail: see `readAction`. */
+  readonly action?: number
+}
 
 /** A size of machines that a provider sells. */
 export interface Size {
@@ -57,16 +77,17 @@ export const centsOf = (amount: number): number => Math.ceil(Number((amount * 10
 export interface Provider {
   /** All machines with the label of the cluster. */
   readonly list: (cluster: string) => Promise<readonly Instance[]>
-  /**
-   * @returns with a reason, if there is more to say than that the machine was created
-   * @throws {ProviderError} with `refused` when it has certainly not been created
-   */
-  readonly create: (order: Order) => Promise<Instance & { readonly reason?: string }>
+  /** @throws {ProviderError} with `refused` when it has certainly not been created */
+  readonly create: (order: Order) => Promise<Created>
+  readonly readAction?: (id: number) => Promise<Action>
   /** Delete a machine. It may be gone already. */
   readonly delete: (id: string) => Promise<void>
   /** Absent where machines have no sizes, and cost nothing. */
   readonly sizes?: () => Promise<readonly Size[]>
   readonly hasImage?: (image: string) => Promise<boolean>
+  readonly attachments?: (kind: Attachment) => Promise<readonly Named[]>
+  /** What happens to a machine without an ssh key, if that is worth a warning. */
+  readonly withoutKey?: string
 }
 
 export const CLUSTER_LABEL = 'hivemind-cluster'

@@ -107,6 +107,14 @@ export class HttpClient {
   }
 }
 
+/** The schema of a page whose rows are in the field `key`. Its result has them as `rows`. */
+export function pageOf<Row, Shape extends z.ZodRawShape> (
+  key: string, row: z.ZodType<Row>, others: Shape
+): z.ZodType<z.output<z.ZodObject<Shape>> & { readonly rows: readonly Row[] }> {
+  const page = z.object({ ...others, [key]: z.array(row) }) as z.ZodType<Record<string, unknown>>
+  return page.transform(found => ({ ...found, rows: found[key] })) as never
+}
+
 /** Read all pages. @param next - reads a page, and returns the mark of the next one, or null after the last */
 export async function readPages<Row, Mark> (
   first: Mark, next: (mark: Mark) => Promise<{ readonly rows: readonly Row[], readonly next: Mark | null }>

@@ -6,8 +6,9 @@ import * as z from 'zod'
 import { type DefinitionOf, defineKind } from './kind.ts'
 import { defineTopic } from './topic.ts'
 
-/** Any name, so that readers need no list of providers. The role `fleet` narrows it for the log. */
-const provider = z.string().describe('Provider of the machines.')
+/** Any name, since teams add providers of their own. */
+const provider = z.string().min(1).max(64).describe('Provider of the machines.')
+const providerId = z.string().max(64).regex(/^[\w:.-]*$/, 'expected an ID of letters, digits and _:.-')
 const count = (least: number, most: number, about: string): z.ZodInt => z.int().min(least).max(most).describe(about)
 const seconds = (least: number, hours: number, about: string): z.ZodInt =>
   z.int().min(least).max(hours * 3_600, `expected at most ${hours}h`).describe(about)
@@ -42,8 +43,14 @@ export const POOL = defineKind('pool', {
   image: z.string().min(1).max(128).describe('Image or snapshot that machines start from.'),
   fallbackSizes: fallbacks('Sizes to order, in this order, when the provider refuses the size.'),
   fallbackRegions: fallbacks('Regions to order in, in this order, when the provider refuses all sizes in the region.'),
-  ports: z.array(port).max(32).describe('Ports that new machines open if ufw is installed: 2222, 53/udp, 8000-8099.')
+  sshKeys: z.array(providerId).max(16).describe('IDs of ssh keys at the provider, for root on new machines.')
     .optional(),
+  firewall: providerId.describe('ID of a firewall at the provider; "" for none.').optional(),
+  network: providerId.describe('ID of a private network at the provider; "" for none.').optional(),
+  ports: z.array(port).max(32).describe('Ports to open in ufw beside those of the roles: 2222, 53/udp, 8000-8099.')
+    .optional(),
+  portCheck: z.enum(['on', 'off'])
+    .describe('Whether a voter must reach the ports of a new machine before it gets clients; on if absent.').optional(),
   bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
   minimum: count(0, 1_000, 'Fewest machines.').default(0),
   maximum: count(0, 1_000, 'Most machines.'),
@@ -85,6 +92,9 @@ export type MachineState = typeof MACHINE_STATES[number]
 export const isLeaving = ({ state }: Pick<DefinitionOf<typeof MACHINE>, 'state'>): boolean =>
   state === 'draining' || state === 'deleting' || state === 'failed'
 
+/** Whether no other node has reached the ports of a new machine yet, so that it gets no clients. */
+export const isUnreached = ({ reached }: Pick<DefinitionOf<typeof MACHINE>, 'reached'>): boolean => reached === false
+
 /** A machine has the name of its node. */
 export const MACHINE = defineKind('machine', {
   pool: z.string().describe('Name of its pool.'),
@@ -97,11 +107,36 @@ export const MACHINE = defineKind('machine', {
   ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
   retired: z.boolean().describe('Whether an operator has deleted it, so that its drain is not cancelled.')
     .default(false),
+  bootKey: z.string().max(64).describe('SHA-256 of the key with which it reports on its first boot.').optional(),
+  reached: z.boolean().describe('Whether another node has reached its ports; absent if none has to.').optional(),
+  publicAddress: z.string().max(45).describe('Its address on the internet, if its node announces a private one.')
+    .optional(),
+  publicPorts: z.array(z.string().max(16)).max(256).describe('Ports whose services have that address in DNS.')
+    .optional(),
   forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional(),
   spare: z.boolean().describe('Whether it gets traffic only while no other machine can.').optional(),
   generation: z.int().min(1).describe('That of the last refresh of its pool before it was wanted.').optional(),
   replaces: z.string().max(63).describe('The machine for which a refresh has ordered it.').optional()
 })
+
+/** Whether a list such as `2222, 53/udp, 8000-8099` has a port. */
+export const includesPort = (ports: readonly string[], port: number, protocol: 'tcp' | 'udp'): boolean =>
+  ports.some(text => {
+    const [range = '', listed = 'tcp'] = text.split('/')
+    const [first = 0, last = first] = range.split('-').map(Number)
+    return listed === protocol && first <= port && port <= last
+  })
+
+export const BOOT_REPORT_LENGTH = 300
+const bootReport = z.object({
+  text: z.string().max(BOOT_REPORT_LENGTH).regex(/^[ -~]*$/),
+  /** When it arrived, in milliseconds since 1970. */
+  at: z.int()
+})
+export type BootReport = z.output<typeof bootReport>
+
+/** What machines have told the role `package-server` of a node about their first boot, by their name. */
+export const BOOT_REPORTS = defineTopic('hivemind-boot', z.record(z.string(), bootReport))
 
 /** Each node reports its connections at an interval. Unchanged facts are not published again, so it adds the time. */
 export const CONNECTIONS = defineTopic('connections', z.object({

@@ -1,7 +1,8 @@
 /** Settings of the role. Tokens are secrets: settings are in the log, where everybody reads them. */
 
 import { isAbsolute } from 'node:path'
-import { accountSettings, TOKEN_SECRETS } from '@hivemind/clouds'
+import { accountSettings, loadModule, MODULE_SECRETS, moduleSetting, TOKEN_SECRETS } from '@hivemind/clouds'
+import type { ConfigCheck } from '@hivemind/role'
 import * as z from 'zod'
 import { isolationSetting } from './local/isolation.ts'
 
@@ -15,9 +16,10 @@ const localProvider = z.strictObject({
 })
 
 export const config = z.strictObject({
-  providers: z.strictObject({
+  providers: z.object({
     ...accountSettings, local: localProvider.optional().describe('Agents on this computer, for tests and demos.')
-  }).default({}).describe('Providers that pools may use.'),
+  }).catchall(moduleSetting).default({})
+    .describe('Providers that pools may use. Any other name is one of your own, with the path of its `module`.'),
   package: z.strictObject({
     url: z.string().max(512).regex(
       /^https?:\/\/[A-Za-z0-9._:[\]/@%+-]+$/, 'expected a URL of letters, digits and ._:/@%+-'
@@ -33,10 +35,34 @@ export const config = z.strictObject({
 })
 export type Config = z.output<typeof config>
 
+/** The setting of a provider that a team has added; undefined for any other name. */
+export const moduleOf = ({ providers }: Config, name: string): z.output<typeof moduleSetting> | undefined =>
+  moduleSetting.safeParse(providers[name]).data
+
+export const hasProvider = ({ providers }: Pick<Config, 'providers'>, name: string): boolean =>
+  Object.hasOwn(providers, name)
+
+export async function checkConfig (config: Config, { runsHere }: ConfigCheck<Config>): Promise<string | null> {
+  for (const name of Object.keys(config.providers)) {
+    if (!/^[a-z][a-z0-9-]{0,39}$/.test(name))
+      return `provider "${name}": expected at most 40 lower-case letters, digits and dashes`
+    const path = moduleOf(config, name)?.module
+    const error =
+      path !== undefined && runsHere
+        ? await loadModule(path).then(
+            () => null,
+            (error: Error) => error
+          )
+        : null
+    if (error !== null) return `the module of provider ${name} cannot be used: ${error.message}`
+  }
+  return null
+}
+
 /** The text that new machines run at their first start, instead of the default. */
 export const USER_DATA_SECRET = 'fleet-user-data'
 /** URL that gets notices about budgets as JSON. */
 export const WEBHOOK_SECRET = 'fleet-webhook'
 /** URL of the mail server, such as `smtps://user:password@mail.example.org`. */
 export const MAIL_SECRET = 'fleet-smtp'
-export const SECRETS = [...TOKEN_SECRETS, USER_DATA_SECRET, WEBHOOK_SECRET, MAIL_SECRET]
+export const SECRETS = [...TOKEN_SECRETS, MODULE_SECRETS, USER_DATA_SECRET, WEBHOOK_SECRET, MAIL_SECRET]

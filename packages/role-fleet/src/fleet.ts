@@ -4,10 +4,10 @@ import { type Provider, ProviderError } from '@hivemind/clouds'
 import type { MachineState } from '@hivemind/contracts'
 import { BudgetWatch, usesOf } from './budgets/budget-watch.ts'
 import type { Notifier } from './budgets/notifier.ts'
-import type { Config } from './config.ts'
+import { type Config, hasProvider } from './config.ts'
 import { PriceList } from './machines/price-list.ts'
 import { type FleetContext, Provisioner } from './machines/provisioner.ts'
-import { type MachineRow, type PoolRow, PROVIDERS, type ProviderName } from './pool.ts'
+import type { MachineRow, PoolRow, ProviderName } from './pool.ts'
 import { type Failure, type PoolSituation, poolProblems, type Situation } from './problems.ts'
 import { DECISION_EVENT, readDecision } from './scaling/decision-log.ts'
 import { isLost, type Statistic } from './scaling/policy.ts'
@@ -41,11 +41,11 @@ export class Fleet {
   /** Why the last turn at a provider has failed. */
   readonly #failures = new Map<ProviderName, Failure>()
 
-  constructor (needs: FleetNeeds, { reportSeconds, budget }: Pick<Config, 'reportSeconds' | 'budget'>) {
+  constructor (needs: FleetNeeds, { reportSeconds, budget, providers }: Config) {
     this.#needs = needs
     this.#reports = new ReportLog(reportSeconds * 1_000)
     this.#waits = new WaitLog(reportSeconds * 1_000)
-    this.#supplies = new Map(PROVIDERS.map(name => {
+    this.#supplies = new Map(Object.keys(providers).map(name => {
       const prices = new PriceList(needs.now)
       return [name, { provisioner: new Provisioner(needs.now, this.#reports, prices), prices }]
     }))
@@ -68,14 +68,13 @@ export class Fleet {
 
   /** @throws the first error, when everything else has been done */
   async reconcile (context: FleetContext): Promise<void> {
-    const { view, config: { providers, reportSeconds } } = context
+    const { view, config: { reportSeconds } } = context
     context.again(this.#needs.now() + reportSeconds * 1_000)
     const now = this.#needs.now()
     this.#waits.update(view, now)
     this.#reports.update({ ...view, reports: this.#waits.addRequests(view, now) }, now)
-    const used = [...this.#supplies].filter(([name]) => providers[name] !== undefined)
     const results = await Promise.allSettled(
-      used.map(async ([name, supply]) => await this.#supply(name, supply, context))
+      [...this.#supplies].map(async ([name, supply]) => await this.#supply(name, supply, context))
     )
     const exhausted = await this.scaler.scale(context)
     const problem = await this.#budgetWatch.notify(exhausted, context)
@@ -105,7 +104,7 @@ export class Fleet {
   /** All that problems and metrics are made from. */
   situation ({ view, config }: Pick<FleetContext, 'view' | 'config'>): Situation {
     const now = this.#needs.now()
-    const isServed = ({ provider }: PoolRow): boolean => config.providers[provider] !== undefined
+    const isServed = ({ provider }: PoolRow): boolean => hasProvider(config, provider)
     const pools = view.pools.filter(isServed)
     const exhausted = pools.filter(pool => this.scaler.decide(pool, view).decision.isOverBudget)
       .flatMap(pool => this.scaler.exhausted(pool, view))
@@ -148,14 +147,14 @@ export class Fleet {
   statistic (node: string): Statistic { return this.#reports.statistic(node, this.#needs.now()) }
 }
 
-function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config: { providers } }: FleetContext): string {
+function summaryOf (states: ReadonlyArray<Condition['state']>, { view, config }: FleetContext): string {
   const { machines, pools, invalid } = view
   const groups = Map.groupBy(states, state => state)
   const counts = [...groups].map(([state, some]) => `${some.length} ${state}`).join(', ') || 'no machines'
-  const missing = PROVIDERS.filter(name => providers[name] === undefined).flatMap(name => {
+  const named = new Set([...machines, ...pools].map(({ provider }) => provider))
+  const missing = [...named].filter(name => !hasProvider(config, name)).map(name => {
     const [left, idle] = [machines, pools].map(some => some.filter(({ provider }) => provider === name).length)
-    return left === 0 && idle === 0 ? []
-      : [`the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`]
+    return `the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`
   })
   return [counts, ...missing, ...invalid.map(({ name, problem }) => `pool ${name}: ${problem}`)].join('; ')
 }

@@ -1,6 +1,7 @@
 /** The state of the role's process: the fleet while this node holds the role, and the real clock and providers. */
-import { openServers } from '@hivemind/clouds'
+import { type CloudName, openModule, openServers } from '@hivemind/clouds'
 import { notify } from './budgets/notifier.ts'
+import { moduleOf } from './config.ts'
 import { Fleet, type FleetNeeds } from './fleet.ts'
 import { local } from './local/local.ts'
 import type { FleetContext } from './machines/provisioner.ts'
@@ -10,7 +11,9 @@ const REAL: FleetNeeds = {
   now: Date.now,
   notify,
   async openProvider (name, context) {
-    if (name !== 'local') return await openServers(name, context)
+    const module = moduleOf(context.config, name)
+    if (module !== undefined) return await openModule(name, module, context)
+    if (name !== 'local') return await openServers(name as CloudName, context)
     const settings = context.config.providers.local
     if (settings === undefined) throw new Error('the settings of the role have no provider "local"')
     return local(settings)

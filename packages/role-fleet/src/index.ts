@@ -8,10 +8,10 @@ import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
 import { poolAsks, poolCommands } from './commands/pool.ts'
 import { scaleAsks, scaleCommands } from './commands/scale.ts'
-import { config, SECRETS } from './config.ts'
+import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { fleetMetrics } from './metrics.ts'
-import { MACHINES, POOLS, poolRowProblem } from './pool.ts'
+import { ADMIN_FIELDS, MACHINES, POOLS, poolRowProblem, providerProblem } from './pool.ts'
 import { fleetProblems } from './problems.ts'
 import { DECISION_EVENT } from './scaling/decision-log.ts'
 import { SPENDING_KIND, selectView } from './view.ts'
@@ -32,12 +32,14 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   },
   secrets: SECRETS,
   protects: {
-    reserved: ['spending'], privileged: ['machine', 'pool'], admin: ['pool.image', 'pool.provider', 'pool.ports']
+    reserved: ['spending'], privileged: ['machine', 'pool'], admin: ADMIN_FIELDS.map(field => `pool.${field}`)
   },
   kinds: logSchemas(POOLS, MACHINES),
   config,
+  checkConfig,
   select: selectView,
-  checkResource: (row, { pools }) => row.kind === POOLS.name ? poolRowProblem(row, pools) : null,
+  checkResource: (row, { pools }, config) =>
+    row.kind === POOLS.name ? providerProblem(row, config) ?? poolRowProblem(row, pools) : null,
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems (context) {
     const situation = holder.situation(context)

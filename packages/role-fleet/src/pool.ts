@@ -1,24 +1,42 @@
 /** The resources of the fleet, `pool` and `machine`, and their schemas. */
-import { CLOUD_NAMES } from '@hivemind/clouds'
-import { type DefinitionOf, defineKind, MACHINE, POOL } from '@hivemind/contracts'
+import { CLOUD_NAMES, type Order } from '@hivemind/clouds'
+import { type DefinitionOf, MACHINE, POOL } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import * as z from 'zod'
+import { type Config, hasProvider } from './config.ts'
 import { nextStart } from './scaling/announcements.ts'
 
-/** The providers that pools can name. */
-export const PROVIDERS = [...CLOUD_NAMES, 'local'] as const
-export type ProviderName = typeof PROVIDERS[number]
+/** The providers that are shipped. The settings of the role may have further ones. */
+export const PROVIDERS: readonly string[] = [...CLOUD_NAMES, 'local']
+export type ProviderName = string
 
-const provider = z.enum(PROVIDERS).describe('Provider of the machines.')
-
-/** The kinds as the log checks them: with the providers of this release. */
-export const POOLS = defineKind(POOL.name, { ...POOL.schema.shape, provider })
-export const MACHINES = defineKind(MACHINE.name, { ...MACHINE.schema.shape, provider })
+export const POOLS = POOL
+export const MACHINES = MACHINE
 export type Pool = DefinitionOf<typeof POOLS>
 export type MachineDefinition = DefinitionOf<typeof MACHINES>
 
 export interface PoolRow extends Pool, Pick<ResourceRow, 'id' | 'name' | 'changedIndex'> {}
 export interface MachineRow extends MachineDefinition { readonly name: string, readonly row: ResourceRow }
+
+/** Fields of a pool that say what runs on its machines, and who can get into them. */
+export const ADMIN_FIELDS = ['image', 'provider', 'ports', 'sshKeys', 'firewall', 'network'] as const
+
+/** The error for a provider that is neither shipped nor in the settings. */
+export const unknownProvider = (name: string, { providers }: Pick<Config, 'providers'>): string =>
+  `provider: expected one of ${[...new Set([...PROVIDERS, ...Object.keys(providers)])].join(', ')}, found "${name}"`
+
+/** What the machines of a pool are ordered with. An empty text takes one away. */
+export function attachmentsOf ({
+  sshKeys = [],
+  firewall,
+  network
+}: Pool): Pick<Order, 'sshKeys' | 'firewall' | 'network'> {
+  const keys = sshKeys.filter(key => key !== '')
+  return {
+    ...(keys.length === 0 ? {} : { sshKeys: keys }),
+    ...(firewall ? { firewall } : {}),
+    ...(network ? { network } : {})
+  }
+}
 
 /** A size in a region. */
 export interface Offer { readonly size: string, readonly region: string }
@@ -65,4 +83,13 @@ export function poolRowProblem (
   const other = data.service === '' ? undefined
     : pools.find(other => other.name !== name && other.service === data.service)
   return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
+}
+
+/** Why the provider of a pool cannot be meant, or null. A shipped one may still be added to the settings. */
+export function providerProblem (
+  { definition: { provider } }: Pick<ResourceRow, 'definition'>,
+  config: Config
+): string | null {
+  const isKnown = typeof provider !== 'string' || PROVIDERS.includes(provider) || hasProvider(config, provider)
+  return isKnown ? null : unknownProvider(provider, config)
 }

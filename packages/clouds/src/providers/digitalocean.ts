@@ -2,11 +2,14 @@
 
 import * as z from 'zod'
 import {
-  type Addresses, type Cloud, centsOf, type Instance, machineOnTags, only, type Provider, type Size, tagsOf
+  type Addresses,
+  type Attachment, type Cloud, centsOf, type Instance, machineOnTags, type Named, only, type Provider, type Size, tagsOf
 } from '../cloud.ts'
-import { type HttpClient, readPages } from '../http-client.ts'
+import { type HttpClient, ProviderError, pageOf, readPages } from '../http-client.ts'
 
-const droplet = z.object({ id: z.int(), tags: z.array(z.string()).nullish() })
+const tags = z.array(z.string()).nullish()
+const networks = z.object({ v4: z.array(z.object({ ip_address: z.string(), type: z.string() })).nullish() }).nullish()
+const droplet = z.object({ id: z.int(), tags, networks })
 const links = z.object({ pages: z.object({ next: z.string().optional() }).optional() }).optional()
 const list = z.object({ droplets: z.array(droplet), links })
 const sizes = z.object({
@@ -18,6 +21,13 @@ const action = z.object({ action: z.object({ id: z.int(), status: z.string() }) 
 const created = z.object({ droplet })
 const named = z.object({ droplets: z.array(z.object({ id: z.int(), name: z.string() })) })
 const reserved = z.object({ reserved_ip: z.object({ droplet: z.object({ id: z.int() }).nullable() }) })
+const firewall = z.object({ firewall: z.object({ tags }) })
+const attachment = z.object({ id: z.union([z.string(), z.int()]).transform(String), name: z.string() })
+
+/** The path of each list, and the field with its rows. */
+const ATTACHMENTS = {
+  'ssh key': ['/account/keys', 'ssh_keys'], firewall: ['/firewalls', 'firewalls'], network: ['/vpcs', 'vpcs']
+} as const
 
 export const digitalocean: Cloud = { title: 'DigitalOcean', url: 'https://api.digitalocean.com/v2', servers, addresses }
 
@@ -26,16 +36,18 @@ function servers (http: HttpClient): Provider {
     list: async cluster => await readPages<Instance, number>(1, async page => {
       const tag = encodeURIComponent(tagsOf({ cluster, machine: '' })[0])
       const { droplets, links } = await http.request('GET', `/droplets?tag_name=${tag}&per_page=200&page=${page}`, list)
-      const rows = droplets.flatMap(({ id, tags }) => {
+      const rows = droplets.flatMap(({ id, tags, networks }) => {
         const machine = machineOnTags(tags ?? [], cluster)
-        return machine === null ? [] : [{ id: String(id), machine }]
+        const address = networks?.v4?.find(({ type }) => type === 'public')?.ip_address ?? null
+        return machine === null ? [] : [{ id: String(id), machine, address }]
       })
       return { rows, next: links?.pages?.next === undefined ? null : page + 1 }
     }),
     async create (order) {
-      const { machine: name, region, size, image, userData: user_data } = order
+      const { machine: name, region, size, image, userData: user_data, sshKeys, firewall, network: vpc_uuid } = order
       const body = {
-        name, region, size, image: /^\d+$/.test(image) ? Number(image) : image, user_data, tags: tagsOf(order)
+        name, region, size, image: numberOrName(image), user_data, ssh_keys: sshKeys?.map(numberOrName), vpc_uuid,
+        tags: [...tagsOf(order), ...firewall === undefined ? [] : [await tagOfFirewall(http, firewall)]]
       }
       const { droplet: { id } } = await http.request('POST', '/droplets', created, body)
       return { id: String(id), machine: name }
@@ -47,8 +59,36 @@ function servers (http: HttpClient): Provider {
         ({ name, regions, priceIn: () => centsOf(price) }))
       return { rows, next: links?.pages?.next === undefined ? null : page + 1 }
     }),
-    hasImage: async image => await http.exists(`/images/${encodeURIComponent(image)}`)
+    hasImage: async image => await http.exists(`/images/${encodeURIComponent(image)}`),
+    attachments: async kind => await listAttachments(http, kind),
+    withoutKey: 'it refuses images that have no root password, and mails that of all others'
   }
+}
+
+const numberOrName = (text: string): number | string => /^\d+$/.test(text) ? Number(text) : text
+
+/** An order cannot name a firewall. One that has a tag of the droplet protects it from its start. */
+async function tagOfFirewall (http: HttpClient, id: string): Promise<string> {
+  const tag = `hivemind-firewall:${id}`
+  const path = `/firewalls/${encodeURIComponent(id)}`
+  try {
+    if ((await http.request('GET', path, firewall)).firewall.tags?.includes(tag) === true) return tag
+    await http.post('/tags', { name: tag })
+    await http.post(`${path}/tags`, { tags: [tag] })
+    return tag
+  } catch (error) {
+    const { message, retryMs } = error as ProviderError
+    // No droplet has been ordered, whatever the error.
+    throw new ProviderError(message, { refused: true, ...(retryMs === null ? {} : { retryMs }) })
+  }
+}
+
+async function listAttachments (http: HttpClient, kind: Attachment): Promise<readonly Named[]> {
+  const [path, key] = ATTACHMENTS[kind]
+  return await readPages<Named, number>(1, async page => {
+    const found = await http.request('GET', `${path}?per_page=200&page=${page}`, pageOf(key, attachment, { links }))
+    return { rows: found.rows, next: found.links?.pages?.next === undefined ? null : page + 1 }
+  })
 }
 
 function addresses (http: HttpClient): Addresses {

@@ -2,11 +2,25 @@
 
 import * as z from 'zod'
 import {
-  type Addresses, CLUSTER_LABEL, type Cloud, centsOf, type Instance, MACHINE_LABEL, only, type Provider, type Size
+  type Addresses,
+  type Attachment,
+  CLUSTER_LABEL,
+  type Cloud,
+  centsOf,
+  type Instance,
+  MACHINE_LABEL,
+  type Named,
+  type Order,
+  only,
+  type Provider,
+  type Size
 } from '../cloud.ts'
-import { type HttpClient, readPages } from '../http-client.ts'
+import { type HttpClient, pageOf, readPages } from '../http-client.ts'
 
-const server = z.object({ id: z.int(), labels: z.record(z.string(), z.string()) })
+const server = z.object({
+  id: z.int(), labels: z.record(z.string(), z.string()),
+  public_net: z.object({ ipv4: z.object({ ip: z.string() }).nullish() }).nullish()
+})
 const meta = z.object({ pagination: z.object({ next_page: z.int().nullable() }) })
 const list = z.object({ servers: z.array(server), meta })
 const amount = z.object({ gross: z.string().regex(/^\d{1,9}(\.\d+)?$/) }).transform(({ gross }) => Number(gross))
@@ -20,11 +34,15 @@ const action = z.object({
   action: z.object({ id: z.int(), status: z.string(), error: z.object({ message: z.string() }).nullish() })
 }).transform(({ action: { id, status, error } }) =>
   ({ id, isRunning: status === 'running', error: status === 'success' ? null : error?.message ?? status }))
-const created = z.object({ server })
+const created = z.object({ server, action: z.object({ id: z.int() }) })
+const attachment = z.object({ id: z.int().transform(String), name: z.string() })
 const named = z.object({ servers: z.array(z.object({ id: z.int() })) })
 const floating = z.object({
   floating_ips: z.array(z.object({ id: z.int(), ip: z.string(), server: z.int().nullable() })), meta
 })
+
+/** The name of each list, in its path and in its answer. */
+const ATTACHMENTS = { 'ssh key': 'ssh_keys', firewall: 'firewalls', network: 'networks' } as const
 
 /** Budgets take an hour to cost this part of a month. Hetzner reaches its monthly price in fewer hours. */
 const HOURS = 672
@@ -37,26 +55,45 @@ function servers (http: HttpClient): Provider {
       const selector = encodeURIComponent(`${CLUSTER_LABEL}==${cluster}`)
       const path = `/servers?label_selector=${selector}&per_page=50&page=${page}`
       const { servers, meta: { pagination } } = await http.request('GET', path, list)
-      const rows = servers.flatMap(({ id, labels }) => {
+      const rows = servers.flatMap(({ id, labels, public_net: net }) => {
         const machine = labels[MACHINE_LABEL]
-        return labels[CLUSTER_LABEL] === cluster && machine !== undefined ? [{ id: String(id), machine }] : []
+        if (labels[CLUSTER_LABEL] !== cluster || machine === undefined) return []
+        return [{ id: String(id), machine, address: net?.ipv4?.ip ?? null }]
       })
       return { rows, next: pagination.next_page }
     }),
-    async create ({ cluster, machine: name, region: location, size: server_type, image, userData: user_data }) {
-      const labels = { [CLUSTER_LABEL]: cluster, [MACHINE_LABEL]: name }
-      const body = { name, location, server_type, image, user_data, labels }
-      const { server: { id } } = await http.request('POST', '/servers', created, body)
-      return { id: String(id), machine: name }
+    async create (order) {
+      const { server, action } = await http.request('POST', '/servers', created, bodyOf(order))
+      return { id: String(server.id), machine: order.machine, action: action.id }
     },
+    readAction: async id => await http.request('GET', `/actions/${id}`, action),
     delete: async id => await http.delete(`/servers/${encodeURIComponent(id)}`),
     sizes: async () => sizesOf(await http.request('GET', '/pricing', pricing)),
     async hasImage (image) {
       if (/^\d+$/.test(image)) return await http.exists(`/images/${image}`)
       const path = `/images?name=${encodeURIComponent(image)}&include_deprecated=true`
       return (await http.request('GET', path, images)).images.length > 0
-    }
+    },
+    attachments: async kind => await listAttachments(http, kind),
+    withoutKey: 'it mails a root password for each'
   }
+}
+
+function bodyOf ({ cluster, machine: name, region, size, image, userData, sshKeys, firewall, network }: Order): object {
+  return {
+    name, location: region, server_type: size, image, user_data: userData, ssh_keys: sshKeys?.map(Number),
+    labels: { [CLUSTER_LABEL]: cluster, [MACHINE_LABEL]: name },
+    ...firewall === undefined ? {} : { firewalls: [{ firewall: Number(firewall) }] },
+    ...network === undefined ? {} : { networks: [Number(network)] }
+  }
+}
+
+async function listAttachments (http: HttpClient, kind: Attachment): Promise<readonly Named[]> {
+  const key = ATTACHMENTS[kind]
+  return await readPages<Named, number>(1, async page => {
+    const found = await http.request('GET', `/${key}?per_page=50&page=${page}`, pageOf(key, attachment, { meta }))
+    return { rows: found.rows, next: found.meta.pagination.next_page }
+  })
 }
 
 /** Each server gets an IPv4 address, which is billed beside it. */

@@ -2,9 +2,9 @@
 
 import * as z from 'zod'
 import { type Addresses, type Cloud, centsOf, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
-import { type HttpClient, readPages } from '../http-client.ts'
+import { type HttpClient, pageOf, readPages } from '../http-client.ts'
 
-const instance = z.object({ id: z.string(), tags: z.array(z.string()).nullish() })
+const instance = z.object({ id: z.string(), tags: z.array(z.string()).nullish(), main_ip: z.string().nullish() })
 const meta = z.object({ links: z.object({ next: z.string() }).optional() }).optional()
 const cost = z.number().min(0)
 const plan = z.object({
@@ -14,19 +14,27 @@ const plan = z.object({
 const created = z.object({ instance })
 const labelled = z.object({ instances: z.array(z.object({ id: z.string(), label: z.string() })) })
 const reserved = z.object({ id: z.string(), subnet: z.string(), instance_id: z.string() })
+const attachment = z.object({ id: z.string(), name: z.string().optional(), description: z.string().optional() })
+  .transform(({ id, name, description }) => ({ id, name: name ?? description ?? '' }))
+
+/** The path of each list, and the field with its rows. */
+const ATTACHMENTS = {
+  'ssh key': ['/ssh-keys', 'ssh_keys'], firewall: ['/firewalls', 'firewall_groups'], network: ['/vpcs', 'vpcs']
+} as const
+/** The address of an instance that has none yet. */
+const NO_ADDRESS = '0.0.0.0'
 
 export const vultr: Cloud = { title: 'Vultr', url: 'https://api.vultr.com/v2', servers, addresses }
 
 /** All pages of a list, whose rows are in the field `key`. */
-async function readAll<Key extends string, Row> (
-  http: HttpClient, path: string, key: Key, row: z.ZodType<Row>, filter: Readonly<Record<string, string>> = {}
+async function readAll<Row> (
+  http: HttpClient, path: string, key: string, row: z.ZodType<Row>, filter: Readonly<Record<string, string>> = {}
 ): Promise<readonly Row[]> {
-  const page = z.object({ [key]: z.array(row), meta }) as unknown as
-    z.ZodType<Record<Key, Row[]> & { readonly meta: z.output<typeof meta> }>
+  const page = pageOf(key, row, { meta })
   return await readPages<Row, string>('', async cursor => {
     const query = new URLSearchParams({ ...filter, per_page: '500', ...cursor === '' ? {} : { cursor } })
     const found = await http.request('GET', `${path}?${query}`, page)
-    return { rows: found[key], next: found.meta?.links?.next || null }
+    return { rows: found.rows, next: found.meta?.links?.next || null }
   })
 }
 
@@ -34,15 +42,16 @@ function servers (http: HttpClient): Provider {
   return {
     async list (cluster) {
       const [tag] = tagsOf({ cluster, machine: '' })
-      return (await readAll(http, '/instances', 'instances', instance, { tag })).flatMap(({ id, tags }) => {
+      return (await readAll(http, '/instances', 'instances', instance, { tag })).flatMap(({ id, tags, main_ip }) => {
         const machine = machineOnTags(tags ?? [], cluster)
-        return machine === null ? [] : [{ id, machine }]
+        return machine === null ? [] : [{ id, machine, address: main_ip === NO_ADDRESS ? null : main_ip || null }]
       })
     },
     async create (order) {
-      const { machine: label, region, size: plan, image, userData } = order
+      const { machine: label, region, size: plan, image, userData, sshKeys, firewall, network } = order
       const body = {
         region, plan, label, hostname: label, tags: tagsOf(order), user_data: Buffer.from(userData).toString('base64'),
+        sshkey_id: sshKeys, firewall_group_id: firewall, ...network === undefined ? {} : { attach_vpc: [network] },
         // Operating systems have numbers, snapshots have UUIDs.
         ...(/^\d+$/.test(image) ? { os_id: Number(image) } : { snapshot_id: image })
       }
@@ -56,7 +65,8 @@ function servers (http: HttpClient): Provider {
     })),
     hasImage: async image => /^\d+$/.test(image)
       ? (await readAll(http, '/os', 'os', z.object({ id: z.int() }))).some(({ id }) => id === Number(image))
-      : z.guid().safeParse(image).success && await http.exists(`/snapshots/${image}`)
+      : z.guid().safeParse(image).success && await http.exists(`/snapshots/${image}`),
+    attachments: async kind => await readAll(http, ATTACHMENTS[kind][0], ATTACHMENTS[kind][1], attachment)
   }
 }
 

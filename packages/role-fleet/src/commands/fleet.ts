@@ -6,7 +6,6 @@ import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { deletionStateOf, enterState } from '../machines/machine-records.ts'
 import { orphansOf } from '../machines/provisioner.ts'
-import { PROVIDERS } from '../pool.ts'
 import { changeText } from '../scaling/decision-log.ts'
 import { isLost, limitOf, roomOf } from '../scaling/policy.ts'
 import { simulate } from '../scaling/simulation.ts'
@@ -112,7 +111,7 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] => view.poo
 })
 
 async function listOrphans ({ needs }: FleetHolder, context: CommandContext): Promise<readonly object[]> {
-  const used = PROVIDERS.filter(name => context.config.providers[name] !== undefined)
+  const used = Object.keys(context.config.providers).sort()
   const found = await Promise.all(used.map(async provider => {
     const instances = await (await needs.openProvider(provider, context)).list(context.cluster.id)
     return orphansOf(instances, context.view.machines).map(({ id, machine }) => ({ provider, id, machine }))

@@ -1,8 +1,8 @@
-/** Asks the provider whether it has the sizes, regions and image of a pool, before the pool is written. */
+/** Asks the provider whether it has all that a pool orders, before the pool is written. */
 import { setTimeout } from 'node:timers/promises'
-import type { Provider, Size } from '@hivemind/clouds'
+import type { Attachment, Provider, Size } from '@hivemind/clouds'
 import type { FleetNeeds } from '../fleet.ts'
-import { type Offer, offersOf, type Pool } from '../pool.ts'
+import { attachmentsOf, type Offer, offersOf, type Pool } from '../pool.ts'
 import type { CommandContext } from './shared.ts'
 
 /** A provider that does not answer must not hold up the command. */
@@ -10,7 +10,13 @@ const TIMEOUT_MS = 4_000
 const NAMES_MAX = 40
 
 /** What a pool orders that it did not order before. */
-interface Additions { readonly sizes: readonly string[], readonly regions: readonly string[], readonly image: boolean }
+interface Additions {
+  readonly sizes: readonly string[]
+  readonly regions: readonly string[]
+  readonly image: boolean
+  readonly attachments: readonly Attached[]
+}
+interface Attached { readonly kind: Attachment, readonly id: string }
 
 /**
  * @param before - the pool that is changed. What it has already is not checked: it may be sold out or retired by now.
@@ -21,20 +27,45 @@ export async function checkOrder (
   pool: Pool, { openProvider }: FleetNeeds, context: CommandContext, before?: Pool
 ): Promise<readonly string[]> {
   const added = additionsOf(pool, before?.provider === pool.provider ? before : undefined)
-  if (!added.image && !hasOffers(added)) return []
+  if (!added.image && !hasOffers(added) && added.attachments.length === 0) return []
+  const notes: string[] = []
+  const check = async (provider: Provider): Promise<string | null> => {
+    if (added.image && attachmentsOf(pool).sshKeys === undefined && provider.withoutKey !== undefined)
+      notes.push(`the pool has no --ssh-keys; for such machines at ${pool.provider}, ${provider.withoutKey}`)
+    return await orderProblem(pool, added, provider) ?? await attachmentProblem(added.attachments, provider)
+  }
   const problem = await Promise.race([
-    openProvider(pool.provider, context).then(async provider => await orderProblem(pool, added, provider)),
-    setTimeout(TIMEOUT_MS, new Error('no answer'), { ref: false })
+    openProvider(pool.provider, context).then(check), setTimeout(TIMEOUT_MS, new Error('no answer'), { ref: false })
   ]).catch((error: Error) => error)
   if (typeof problem === 'string') throw new Error(`${pool.provider} ${problem}`)
-  return problem === null ? [] : [`size, region and image were not checked with ${pool.provider}: ${problem.message}`]
+  if (problem === null) return notes
+  return [`size, region and image were not checked with ${pool.provider}: ${problem.message}`, ...notes]
 }
 
 function additionsOf (pool: Pool, before: Pool | undefined): Additions {
   const known = before === undefined ? [] : offersOf(before)
   const added = (field: keyof Offer): readonly string[] =>
     offersOf(pool).map(offer => offer[field]).filter(name => !known.some(offer => offer[field] === name))
-  return { sizes: added('size'), regions: added('region'), image: pool.image !== before?.image }
+  const had = before === undefined ? [] : attachedTo(before)
+  const attachments = attachedTo(pool).filter(({ kind, id }) => !had.some(one => one.kind === kind && one.id === id))
+  return { sizes: added('size'), regions: added('region'), image: pool.image !== before?.image, attachments }
+}
+
+function attachedTo (pool: Pool): readonly Attached[] {
+  const { sshKeys = [], firewall, network } = attachmentsOf(pool)
+  return ([['ssh key', sshKeys], ['firewall', [firewall]], ['network', [network]]] as const)
+    .flatMap(([kind, ids]) => ids.flatMap(id => id === undefined ? [] : [{ kind, id }]))
+}
+
+async function attachmentProblem (added: readonly Attached[], { attachments }: Provider): Promise<string | null> {
+  if (attachments === undefined) return null
+  for (const [kind, wanted] of Map.groupBy(added, ({ kind }) => kind)) {
+    const known = await attachments(kind)
+    const unknown = wanted.find(({ id }) => !known.some(one => one.id === id))
+    const names = listOf(known.map(({ id, name }) => `${id} (${name})`)) || 'none'
+    if (unknown !== undefined) return `has no ${kind} with the ID "${unknown.id}"; it has: ${names}`
+  }
+  return null
 }
 
 const hasOffers = ({ sizes, regions }: Additions): boolean => sizes.length + regions.length > 0

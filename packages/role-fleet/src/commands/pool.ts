@@ -1,14 +1,24 @@
 /** `hivemind pool`: commands that add, change, show and remove pools. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { publicUrl } from '@hivemind/clouds'
+import { CLOUD_NAMES, publicUrl } from '@hivemind/clouds'
 import { isLeaving, readDefinition, withoutDefaults } from '@hivemind/contracts'
 import { type CommandInput, defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { amountText } from '../budgets/spending.ts'
+import { hasProvider } from '../config.ts'
 import type { FleetNeeds } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
-import { type MachineRow, POOLS, type Pool, type PoolRow, poolProblem, poolRowProblem } from '../pool.ts'
+import {
+  ADMIN_FIELDS,
+  type MachineRow,
+  POOLS,
+  type Pool,
+  type PoolRow,
+  poolProblem,
+  poolRowProblem,
+  unknownProvider
+} from '../pool.ts'
 import { limitOf } from '../scaling/policy.ts'
 import { listMachines } from './fleet.ts'
 import { checkOrder } from './order-check.ts'
@@ -33,7 +43,7 @@ const nameInput = z.strictObject({ name: poolName })
 /** The provider `local` has no regions, sizes or images, but the kind requires them. */
 const LOCAL = { region: 'here', size: 'process', image: 'installed' }
 /** Fields that say what to order. */
-const ORDERED = ['provider', 'region', 'size', 'image'] as const
+const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
 
 export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   // The image of a machine is code that runs on a node of the cluster.
@@ -43,8 +53,8 @@ export const poolAsks = (holder: FleetHolder): FleetAsks => ({
   'pool-change': defineAsk(changeInput, async (input, context) => await changePool(input, holder.needs, context), {
     needs: 'operator', dryRun: true, audit: ({ name }) => name,
     stricter: {
-      needs: 'admin', about: 'with a provider, an image or ports',
-      when: one => 'provider' in one || 'image' in one || 'ports' in one
+      needs: 'admin', about: 'with a provider, an image, ssh keys, a firewall, a network or ports',
+      when: one => ADMIN_FIELDS.some(field => field in one)
     }
   }),
   'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
@@ -139,8 +149,10 @@ function orderAt (
   input: Readonly<Record<string, unknown>>,
   context: CommandContext
 ): object {
-  if (context.config.providers[provider] === undefined) {
-    const setting = provider === 'local' ? 'directory=/srv/machines' : `url=${publicUrl(provider)}`
+  if (!hasProvider(context.config, provider)) {
+    const cloud = CLOUD_NAMES.find(name => name === provider)
+    if (cloud === undefined && provider !== 'local') throw new Error(unknownProvider(provider, context.config))
+    const setting = cloud === undefined ? 'directory=/srv/machines' : `url=${publicUrl(cloud)}`
     throw new Error(`the settings of the role have no provider ${provider}; ` +
       `add it: hivemind role update fleet --set providers.${provider}.${setting}`)
   }
@@ -209,7 +221,7 @@ function effectsOf (pool: Pool, changed: readonly Field[], all: readonly Machine
   const machines = all.filter(machine => !isLeaving(machine))
   const limit = pool.price > 0 ? limitOf(pool)
     : limitOf({ ...pool, price: Math.max(0, ...machines.map(({ price }) => price)) }, machines)
-  const isOtherOrder = machines.length > 0 && [...ORDERED, 'ports' as const].some(field => changed.includes(field))
+  const isOtherOrder = machines.length > 0 && ORDERED.some(field => changed.includes(field))
   return [
     ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
     ...isOtherOrder ? ['existing machines stay as they are; replace one with hivemind fleet delete NAME'] : [],

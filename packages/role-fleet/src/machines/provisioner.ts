@@ -4,7 +4,7 @@ import { type Instance, type Order, type Provider, ProviderError } from '@hivemi
 import type { MachineState } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Config } from '../config.ts'
-import { type MachineRow, type Offer, offersOf, type PoolRow } from '../pool.ts'
+import { attachmentsOf, type MachineRow, type Offer, offersOf, type PoolRow } from '../pool.ts'
 import type { ReportLog } from '../scaling/report-log.ts'
 import type { FleetView } from '../view.ts'
 import { serviceProblem } from '../waits/service-load.ts'
@@ -150,7 +150,9 @@ export class Provisioner {
     const row = await enterState(machine, { ...asked, price }, this.#now(), context)
     await context.confirm()
     const { name, price: highest } = machine
-    const order = { ...offer, cluster: context.cluster.id, machine: name, image: pool.image, userData }
+    const order = {
+      ...offer, ...attachmentsOf(pool), cluster: context.cluster.id, machine: name, image: pool.image, userData
+    }
     const outcome = await this.#order(order, pool, provider, context)
     // The budget has allowed the highest price, which the next offer may have.
     const undone = outcome.state === 'wanted' ? { ordered: 0, price: highest } : {}

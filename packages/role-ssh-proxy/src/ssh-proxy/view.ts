@@ -1,5 +1,7 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
-import { type DefinitionOf, isLeaving, type Kind, MACHINE, POOL, pickFields, readRows, USER } from '@hivemind/contracts'
+import {
+  type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, POOL, pickFields, readRows, USER
+} from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
   type StateTracker
@@ -8,7 +10,7 @@ import { USERS, type User, userOf } from '../shared/user.ts'
 import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
 import type { SyncFacts } from './proxy.ts'
 
-const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state')
+const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state', 'reached')
 const POOL_CAPACITY = pickFields(POOL, 'connections')
 
 /** What a node has applied; null when that is unknown. */
@@ -25,7 +27,7 @@ export interface View {
   /** Nodes with room for new clients; no part of the view either. */
   readonly candidates: (own: Load) => readonly Candidate[]
   readonly isVoter: (node: string) => boolean
-  /** The node is drained, or the role `fleet` wants to delete this machine. So it gets no new clients. */
+  /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
   readonly isDraining: boolean
   /** Connections that a machine of this node's pool carries, if it has a pool. */
   readonly poolCapacity?: number
@@ -69,7 +71,8 @@ class ViewTracker implements StateTracker<View> {
     const own = this.#members.get(self.id)
     const machine = this.#definition(MACHINE_STATE, self.name)
     const poolCapacity = this.#definition(POOL_CAPACITY, machine?.pool)?.connections
-    const isDraining = own?.isDraining === true || (machine !== undefined && isLeaving(machine))
+    const isDraining = own?.isDraining === true ||
+      (machine !== undefined && (isLeaving(machine) || isUnreached(machine)))
     const [address] = own?.addresses.flatMap(one => addressesOf({ addresses: [one] })) ?? [] // In the node's own order.
     const before = this.#view
     const fields = {
