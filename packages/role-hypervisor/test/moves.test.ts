@@ -86,6 +86,7 @@ t.test('the next node has the snapshots of a guest before it receives its disks'
   const services = {
     self: 'B', peerOf: () => ({ fact: { move: 1, source: 'running' }, host: '127.0.0.1', port: 1 }),
     storage: () => ({ path: directory, isShared: false }),
+    volume: () => { throw new Error('there are no volumes') },
     transfer: { fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
   } as unknown as NodeServices
   const driver = {

@@ -6,7 +6,7 @@ import { factName, GUESTS, HYPERVISORS } from '../src/shared/facts.ts'
 import { readVm, } from '../src/shared/vm.ts'
 
 export const OFFER = {
-  cpus: 8, memoryMiB: 8_192, drivers: ['qemu'], keepRemovedDays: 7,
+  cpus: 8, memoryMiB: 8_192, drivers: ['qemu', 'container', 'hivemind-volume'], keepRemovedDays: 7,
   storages: { local: { freeMiB: 100_000 }, san: { freeMiB: 100_000, shared: true } }
 }
 

@@ -6,7 +6,7 @@ export const hypervisor: ShippedRole = {
   about: "Runs virtual machines and containers. They go on when the agent or the role stops.",
   module: "@hivemind/role-hypervisor",
   holders: "every",
-  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","runc","conmon","iproute2","nftables"],
+  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables"],
   topics: ["guests","hypervisors","guest-moves"],
   secrets: ["placement.transfer"],
   settings: [

@@ -19,6 +19,7 @@ import { hypervisorProblems } from './problems.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
+import { findVolume } from './volumes/local-volumes.ts'
 
 export type HypervisorContext = Context<Config, View>
 
@@ -210,6 +211,7 @@ export class Hypervisor {
       images: this.images, networks: this.#networks, transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
+      volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
       find: id => this.lookup.find(id),
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.

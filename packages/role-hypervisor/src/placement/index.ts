@@ -25,6 +25,7 @@ import { networkAsks, networkCommands } from './commands/networks.ts'
 import { orderAsks, orderCommands } from './commands/orders.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { snapshotAsks, snapshotCommands } from './commands/snapshots.ts'
+import { volumeAsks, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
@@ -62,10 +63,10 @@ export const role = defineRole({
   actions,
   asks: {
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
-    ...snapshotAsks
+    ...snapshotAsks, ...volumeAsks
   },
   commands: {
     ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
-    ...consoleCommands, ...snapshotCommands
+    ...consoleCommands, ...snapshotCommands, ...volumeCommands
   }
 })

@@ -2,6 +2,7 @@
 import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { readVm, type Vm } from '../shared/vm.ts'
+import { isVolume } from '../shared/volume.ts'
 import type { PlacementView } from './view.ts'
 
 export const guestName = z.string().min(1).max(128)
@@ -44,7 +45,7 @@ export function findVms (names: readonly string[], { vms, invalid }: PlacementVi
     const one = byName.get(name) ?? vms.get(name)
     const matches = one !== undefined
       ? [one]
-      : name.includes('*') ? [...vms.values()].filter(vm => matcherOf(name)(vm.name)) : []
+      : name.includes('*') ? [...vms.values()].filter(vm => !isVolume(vm) && matcherOf(name)(vm.name)) : []
     if (matches.length === 0) {
       const unusable = invalid.find(vm => vm.name === name || vm.id === name)
       if (unusable !== undefined) throw invalidVm(unusable.name, unusable.problem)

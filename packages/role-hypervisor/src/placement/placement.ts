@@ -9,11 +9,12 @@ import { adoptions } from './adoption.ts'
 import type { Config } from './config.ts'
 import { FailedMoves } from './failed-moves.ts'
 import { Fencing } from './fencing.ts'
-import { type Revision, reviseVm } from './revise.ts'
+import type { Revision } from './revise.ts'
 import { ClusterCapacity } from './scoring/rank.ts'
 import { scorers } from './scoring/scorers.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
+import { reviseWithGroup } from './volumes/follow.ts'
 
 export type PlacementContext = Context<Config, PlacementView>
 
@@ -39,7 +40,7 @@ export class Placement {
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
-      const revision = this.#failedMoves.allow(vm, reviseVm(vm, view, capacity), context.again)
+      const revision = this.#failedMoves.allow(vm, reviseWithGroup(vm, view, capacity), context.again)
       const networks = assigned.cards.get(vm.id)
       const row = view.rows.get(vm.id)
       if (row === undefined || (revision === null && networks === undefined)) continue

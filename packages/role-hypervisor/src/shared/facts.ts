@@ -30,6 +30,8 @@ export const guestFact = z.object({
   changed: z.boolean().default(false),
   /** Why it is not as it was ordered; empty if it is. */
   problem: z.string().default(''),
+  /** For a volume: how full it is. */
+  usedPercent: z.int().optional(),
   /** Since when it has the state, in milliseconds since 1970. */
   since: z.int().default(0),
   /** A guest that runs here and that no resource describes, and how it was started. */

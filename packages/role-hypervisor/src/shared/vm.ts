@@ -1,6 +1,7 @@
 /** The resource kind `vm`: a virtual machine or container, as operators order it and `placement` assigns it. Pure. */
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { volumeMount } from './volume.ts'
 
 export const VM_KIND = 'vm'
 
@@ -44,6 +45,7 @@ const fields = z.object({
     .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
   environment: z.record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument).default({})
     .describe('For containers: variables besides those of the image.'),
+  volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
@@ -67,6 +69,7 @@ const fields = z.object({
   move: z.int().min(0).default(0).describe('Number of the last move.'),
   moved: z.int().min(0).default(0)
     .describe('Number of the last move that is complete: the node before it deletes its copy.'),
+  followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
     .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.')
@@ -113,6 +116,7 @@ export const vmSchema = {
     userData: text,
     command: { type: 'array', maxItems: 256, items: text },
     environment: { type: 'object' },
+    volumes: { type: 'array', maxItems: 16, items: { type: 'object', required: ['name', 'path'] } },
     storage: text,
     hint: text,
     nodeTags: text,
@@ -126,6 +130,7 @@ export const vmSchema = {
     moveTo: text,
     move: count,
     moved: count,
+    followed: count,
     problem: text,
     task: text
   }
@@ -153,7 +158,7 @@ function problemOf ({ issues: [issue] }: z.ZodError): string {
 /** The fields that a guest is started with. A change of them waits for its next start. */
 const STARTED_WITH = [
   'processor', 'commonProcessor', 'firmware',
-  'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'networks', 'userData', 'command', 'environment',
+  'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'volumes', 'networks', 'userData', 'command', 'environment',
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
 

@@ -33,6 +33,9 @@ export interface ImageFile {
   readonly parameters: string
 }
 
+/** A file of this node with the file system of a volume. */
+export interface VolumeFile { readonly file: string, readonly sizeMiB: number }
+
 export interface Guest {
   readonly vm: Vm
   /** For its disks: exists, and is empty before `provision`. It may be shared with other nodes. */
@@ -41,6 +44,8 @@ export interface Guest {
   readonly directory: string
   readonly image: ImageFile | null
   readonly links: readonly GuestLink[]
+  /** @throws unless that volume is on this node now, and stays there */
+  readonly volume?: (name: string) => VolumeFile
   readonly signal: AbortSignal
   readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
 }
@@ -48,7 +53,7 @@ export interface Guest {
 /** What is known before anything of the guest was prepared. */
 export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 
-export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move'> {
+export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent'> {
   /** Why a guest that runs does not go on. */
   readonly problem?: string
 }

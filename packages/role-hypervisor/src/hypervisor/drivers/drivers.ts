@@ -1,10 +1,12 @@
 /** The drivers of this node: the built-in ones, and modules that a team names in the settings. */
 import { pathToFileURL } from 'node:url'
+import { VOLUME_DRIVER } from '../../shared/volume.ts'
+import { volume } from '../volumes/driver.ts'
 import { container } from './container/driver.ts'
 import type { Driver } from './driver.ts'
 import { driver as qemu } from './qemu/driver.ts'
 
-const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu }
+const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu, [VOLUME_DRIVER]: volume }
 
 export class Drivers {
   readonly #drivers = new Map<string, Driver>()

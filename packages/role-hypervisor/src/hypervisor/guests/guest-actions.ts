@@ -122,7 +122,7 @@ export class GuestActions {
     const { vm } = place
     this.#isConnected = true
     return {
-      ...place, signal: this.#signal, log,
+      ...place, signal: this.#signal, log, volume: this.#node.volume,
       image: wanted === '' ? null : await images.get(wanted, this.#signal, text => this.#report.show(text)),
       links: await networks.attach(vm, driver.device)
     }

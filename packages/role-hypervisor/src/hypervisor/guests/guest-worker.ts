@@ -177,6 +177,7 @@ export class GuestWorker {
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: exchanged(vm, local, around),
+      ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })

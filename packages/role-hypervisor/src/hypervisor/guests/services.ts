@@ -2,7 +2,7 @@
 
 import type { MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
-import type { Driver, GuestLink, ImageFile } from '../drivers/driver.ts'
+import type { Driver, GuestLink, ImageFile, VolumeFile } from '../drivers/driver.ts'
 
 export interface Images {
   /**
@@ -51,6 +51,8 @@ export interface NodeServices {
   readonly driver: (name: string) => Driver
   /** @throws when the settings do not contain it */
   readonly storage: (name: string) => Storage
+  /** @throws unless the volume is complete on this node, and stays there */
+  readonly volume: (name: string) => VolumeFile
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
   readonly peerOf: (vm: Vm) => MovePeer | null

@@ -29,6 +29,8 @@ export interface LocalGuest {
   readonly ended: number
   /** Number of the move that the process is part of, if it does not run. */
   readonly move: number
+  /** For a volume: how full it is. */
+  readonly usedPercent?: number
 }
 
 /** What else the decision depends on. */

@@ -11,14 +11,14 @@ const extents = z.array(z.object({ start: z.int().min(0), length: z.int().min(1)
 
 /** Smaller holes are read: a request for each small range would take longer. */
 const ALIGN = 1_048_576
-const BLOCK = 512
 
 /** @returns everything that is not zero, and perhaps some that is */
 export async function dataRanges (path: string): Promise<readonly DataRange[]> {
-  const { size, blocks } = await stat(path)
+  const { size } = await stat(path)
   if (size === 0) return []
   const whole: readonly DataRange[] = [[0, size]]
-  if (blocks * BLOCK >= size) return whole
+  if (size <= ALIGN) return whole
+  // Also a file that has all its blocks: those of a volume are reserved, and mostly never written.
   try {
     const { stdout } = await run('qemu-img', ['map', '--force-share', '--format=raw', '--output=json', path])
     return alignRanges(extents.parse(JSON.parse(stdout)), size)

@@ -4,6 +4,7 @@ import { IMAGE_KIND, readImage } from '../../shared/image.ts'
 import { NETWORK_KIND, readNetwork } from '../../shared/network.ts'
 import { readVm, VM_KIND } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
+import { volumeProblem } from '../volumes/checks.ts'
 import { imageProblem } from './images.ts'
 import { installationProblem } from './installations.ts'
 import { networkProblem } from './networks.ts'
@@ -14,5 +15,7 @@ const READERS = { [VM_KIND]: readVm, [NETWORK_KIND]: readNetwork, [IMAGE_KIND]: 
 export function resourceProblem (row: ResourceRow, view: PlacementView): string | null {
   const read = READERS[row.kind as keyof typeof READERS]?.(row)
   if (typeof read === 'string') return read
-  return networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view)
+  return (
+    networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view) ?? volumeProblem(row, view)
+  )
 }

@@ -2,6 +2,7 @@
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
 import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+import { parseMount } from '../../shared/volume.ts'
 import { dataDisks, machineOptions } from './machine-options.ts'
 
 const MIB = 1_048_576
@@ -20,8 +21,10 @@ export const definitionOptions = {
   image: word.optional().describe('Image that its first disk begins with: hivemind image list.'),
   cpus: z.int().min(1).max(1_024).optional().describe('Number of CPUs; 1 for a new guest.'),
   memory: size('Memory, such as 2G; 512M for a new guest.'),
-  disk: size('Size of its first disk, such as 20G; by default that of the image.'),
   ...machineOptions,
+  disk: size('Size of its first disk, such as 20G; by default that of the image, and no limit for a container.'),
+  volume: z.array(z.string().max(400)).max(16).optional()
+    .describe('Volumes of a container, as NAME:PATH or NAME:PATH:ro. They replace all that it has; "" for none.'),
   network: z.array(z.string().min(1).max(80)).max(8).optional()
     .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
   'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
@@ -68,6 +71,7 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
     processor: options.processor, firmware: options.firmware,
     image, cpus, command, driver, storage, hint, userData, whenLost, nodeTags,
     environment: environment && pairsOf(environment),
+    volumes: options.volume?.filter(text => text !== '').map(parseMount),
     memoryMiB: memory === undefined ? undefined : parseMiB(memory),
     disks: disk === undefined && options['data-disk'] === undefined ? undefined : [
       disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
@@ -88,8 +92,9 @@ function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinit
 
 /** What a guest loses, because an option replaces its whole list. */
 export function describeRemoved (before: Vm, after: Vm): string[] {
-  const lists = ({ environment, tags, networks }: Vm) => Object.entries({
+  const lists = ({ environment, tags, networks, volumes = [] }: Vm) => Object.entries({
     'environment variable': Object.keys(environment), tag: Object.keys(tags),
+    'mount of the volume': volumes.map(({ name }) => name),
     network: networks.map(({ network }) => network)
   })
   const kept = new Map(lists(after))

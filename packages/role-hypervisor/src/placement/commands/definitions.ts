@@ -16,6 +16,7 @@ import {
   readOptions,
   tagsOf
 } from './definition-options.ts'
+import { createMissingVolumes } from './volumes.ts'
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
@@ -52,8 +53,9 @@ export const definitionAsks: Asks = {
       const definition = readOptions(options, null)
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
+      const notes = await createMissingVolumes(definition, context)
       await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
-      return { name, state: 'defined', note: '', removed: [] }
+      return { name, state: 'defined', note: notes.join('; '), removed: [] }
     }
     let before = present
     // Its node or its address may be written at the same time.
@@ -63,9 +65,11 @@ export const definitionAsks: Asks = {
       checkUses({ ...now, definition }, context)
       return { definition, keys: vmKeys(now, definition), tags: tagsOf(options) ?? now.tags }
     })
-    if (row.version === before.version) return { name, state: 'unchanged', note: '', removed: [] }
+    const notes = options.volume === undefined ? [] : await createMissingVolumes(expectVm(row), context)
+    if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
-    return { name, state: 'changed', note: noteOf(before, options.image, context.view), removed }
+    const note = [...notes, noteOf(before, options.image, context.view)].filter(text => text !== '').join('; ')
+    return { name, state: 'changed', note, removed }
   }, {
     ...WRITE_ONE,
     stricter: {
@@ -99,6 +103,7 @@ export const definitionCommands: Commands = {
     examples: [
       'hivemind vm define web --image debian-12 --cpus 2 --memory 2G --disk 20G --network lan --user-data web.yaml',
       'hivemind vm define web --memory 4G',
+      'hivemind vm define db --driver container --image postgres --volume pgdata:/var/lib/postgresql/data',
       'hivemind vm define app --driver container --image app --environment OPTS=a=1,b=2 --environment TZ=UTC',
       'hivemind vm define web-2 --image debian-12 --tags service=web --node-tags zone=ams'
     ]

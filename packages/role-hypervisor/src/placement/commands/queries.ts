@@ -4,6 +4,7 @@ import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
 import { factName } from '../../shared/facts.ts'
 import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { formatMount, isVolume } from '../../shared/volume.ts'
 import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
 import { findVm, guestName, matcherOf, } from '../lookup.ts'
 import { problemOf } from '../problems.ts'
@@ -41,7 +42,7 @@ export const queryAsks: Asks = {
         .filter(one => isNamed(one.name) && selector.length === 0 && node === undefined)
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
-        .filter(vm => isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
+        .filter(vm => !isVolume(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
         .map(vm => describe(vm, context))
         .filter(one => state === undefined || one.state === state)
       const all = [...valid, ...(state === undefined ? invalid : [])]
@@ -62,7 +63,7 @@ export const queryAsks: Asks = {
       return {
         ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
         changed: fact?.changed === true, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint,
-        whenLost, command: vm.command, environment: vm.environment
+        volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment
       }
     },
     { fromLog: true }

@@ -2,6 +2,7 @@
 import { factName } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Host, PlacementView } from '../view.ts'
+import { groupRefusals } from '../volumes/refusals.ts'
 import { diskMiB, type NodeCapacity, refusalsOf, type Scorer, scoreNode } from './scoring.ts'
 
 export interface RankedNode {
@@ -32,10 +33,12 @@ export class ClusterCapacity {
   readonly #tags = new Map<string, number>()
   readonly #images: ReadonlyMap<string, string>
   readonly #hosts: PlacementView['hosts']
+  readonly #vms: PlacementView['vms']
   readonly #score: Scorer
 
   constructor ({ hosts, vms, images = [] }: View, score: Scorer = scoreNode) {
     this.#hosts = hosts
+    this.#vms = vms
     this.#score = score
     this.#images = new Map(images.map(({ name, sha256 }) => [name, sha256]))
     for (const vm of vms.values()) {
@@ -118,7 +121,8 @@ export class ClusterCapacity {
   #rankHost (vm: Vm, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
-    const refusals = refusalsOf(vm, capacity)
+    const own = refusalsOf(vm, capacity)
+    const refusals = own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts })
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
     const { score, reasons } = this.#score(vm, capacity)
     const isHinted = vm.hint === id || vm.hint === name

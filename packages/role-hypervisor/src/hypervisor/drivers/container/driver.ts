@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
+import { fullDisk, hasMounts } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { cgroupOf, readBundle, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
@@ -26,9 +27,7 @@ export const container: Driver = {
   device: 'veth',
   problem: findProblem,
   async provision (guest) {
-    const { disks, name } = guest.vm
-    if (disks.length > 1 || disks.some(({ sizeMiB }) => sizeMiB > 0))
-      throw new Error(`a container has one disk without a limit; remove the sizes and other disks of ${name}`)
+    if (guest.vm.disks.length > 1) throw new Error(`a container has one disk; remove the others of ${guest.vm.name}`)
     mkdirSync(bundleOf(guest), { recursive: true, mode: 0o700 })
     await createDisk(guest)
   },
@@ -85,8 +84,15 @@ async function shutdown (place: GuestPlace): Promise<void> {
   await signalContainer(place, isDeaf ? 'SIGKILL' : signal)
 }
 
-/** Called every second for each guest, so it starts no program if it can. */
+/** One that does not run has nothing mounted, so that its files and volumes can be copied. */
 async function status (place: GuestPlace): Promise<Process> {
+  const found = await findProcess(place)
+  if (found.process === 'none' && hasMounts(place)) await unmount(place)
+  return found.process === 'running' ? { ...found, ...fullDisk(place) } : found
+}
+
+/** Called every second for each guest, so it starts no program if it can. */
+async function findProcess (place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
   const running: Process = { ...NONE, process: 'running', run: last.run }

@@ -9,6 +9,7 @@ import {
 import { basename, dirname, join } from 'node:path'
 import { run } from '@hivemind/system'
 import * as z from 'zod'
+import { mountChanges, releaseMounts } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace } from '../driver.ts'
 import type { ImageConfig } from './images/image-config.ts'
 import { type UnpackedImage, UnpackedImages } from './images/unpack.ts'
@@ -32,7 +33,7 @@ export async function createDisk (guest: Guest): Promise<void> {
   chmodSync(join(disk, 'upper'), 0o755) // The mode of the root directory, whatever the umask of the agent is.
   writeFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256 }))
   try {
-    await mountOverlay(guest, unpacked)
+    await mountOverlay(guest, unpacked, disk)
     await unmount(guest)
   } catch (error) {
     guest.log('info', `${guest.vm.name}: it gets a copy of its image, because ${(error as Error).message}`)
@@ -43,9 +44,11 @@ export async function createDisk (guest: Guest): Promise<void> {
 
 export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
   const unpacked = await findOrigin(guest)
-  const copy = join(diskOf(guest), COPY)
+  await unmount(guest)
+  const changes = await mountChanges(guest)
+  const copy = join(changes, COPY)
   if (existsSync(copy)) return { path: copy, config: unpacked.config }
-  return { path: await mountOverlay(guest, unpacked), config: unpacked.config }
+  return { path: await mountOverlay(guest, unpacked, changes), config: unpacked.config }
 }
 
 /** @throws when its changes belong to another image, with which they would make no sense */
@@ -74,17 +77,16 @@ export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): Reado
 }
 
 /** Short names in the current directory: options of a mount end at a comma, and at 4,096 bytes. */
-async function mountOverlay (guest: Guest, { files }: UnpackedImage): Promise<string> {
-  await unmount(guest)
+async function mountOverlay (guest: Guest, { files }: UnpackedImage, changes: string): Promise<string> {
   const bundle = bundleOf(guest)
   const path = join(bundle, 'files')
   mkdirSync(path, { recursive: true })
-  for (const [name, target] of Object.entries({ image: files, disk: diskOf(guest) })) {
+  for (const [name, target] of Object.entries({ image: files, disk: diskOf(guest), changes })) {
     rmSync(join(bundle, name), { force: true })
     symlinkSync(target, join(bundle, name))
   }
   // Without redirects and indexes the changes can be copied to another disk.
-  const options = 'lowerdir=image,upperdir=disk/upper,workdir=disk/work,redirect_dir=off,index=off,metacopy=off'
+  const options = 'lowerdir=image,upperdir=changes/upper,workdir=changes/work,redirect_dir=off,index=off,metacopy=off'
   await run('mount', ['-t', 'overlay', '-o', `nodev,${options}`, 'overlay', path], { cwd: bundle })
   return path
 }
@@ -92,9 +94,9 @@ async function mountOverlay (guest: Guest, { files }: UnpackedImage): Promise<st
 /** It may not be mounted. */
 export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<void> {
   const path = join(bundleOf(place), 'files')
-  if (!existsSync(path)) return
   const isMounted = (): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${escapeMount(path)} `)
   while (isMounted()) await run('umount', [path])
+  await releaseMounts(place)
 }
 
 /** As the kernel writes paths in its tables. */

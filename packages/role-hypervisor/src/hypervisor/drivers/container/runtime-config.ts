@@ -3,6 +3,7 @@
  * See https://github.com/opencontainers/runtime-spec
  */
 import type { Vm } from '../../../shared/vm.ts'
+import type { BindMount } from '../../volumes/container-mounts.ts'
 import type { GuestLink } from '../driver.ts'
 import type { ImageConfig } from './images/image-config.ts'
 import { seccompProfile } from './system-calls.ts'
@@ -18,6 +19,8 @@ export interface ContainerInput {
   readonly files: string
   /** Directory with the files of `networkFiles`. */
   readonly etc: string
+  /** Its volumes. */
+  readonly binds?: readonly BindMount[]
   /** Its control group, as an absolute path in each hierarchy. */
   readonly cgroup: string
   /** Open files that the node allows. */
@@ -51,7 +54,7 @@ export const runtimeConfig = (input: ContainerInput): object => ({
   process: processOf(input),
   root: { path: input.files },
   hostname: hostNameOf(input.vm.name),
-  mounts: mountsOf(input.etc),
+  mounts: [...(input.binds ?? []).map(bindOf), ...mountsOf(input.etc)],
   annotations: { [STOP_SIGNAL]: input.image.stopSignal },
   linux: {
     cgroupsPath: input.cgroup,
@@ -93,6 +96,9 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
   for (const [name, value] of Object.entries(own)) values.set(name, `${name}=${value}`)
   return [...values.values()]
 }
+
+const bindOf = ({ source, path, readOnly }: BindMount): object =>
+  ({ destination: path, type: 'bind', source, options: ['bind', 'rprivate', 'nodev', readOnly ? 'ro' : 'rw'] })
 
 function mountsOf (etc: string): readonly object[] {
   const safe = ['nosuid', 'noexec', 'nodev']

@@ -1,0 +1,102 @@
+/** The file systems that a container has mounted: its volumes, and the one that limits its own changes. */
+import { existsSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { run } from '@hivemind/system'
+import { sizeOf } from '../../shared/volume.ts'
+import { bundleOf, diskOf } from '../drivers/container/paths.ts'
+import { DisksBusyError, type Guest, type GuestPlace, type VolumeFile } from '../drivers/driver.ts'
+import { contentOf } from './driver.ts'
+import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, unmountAt } from './file-system.ts'
+import { seedVolume } from './seed.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+/** A directory of the node at a path of the container. */
+export interface BindMount { readonly source: string, readonly path: string, readonly readOnly: boolean }
+
+/** A volume is made, or arrives, a moment after its container. */
+const WAIT = { limitMs: 3_000, lookMs: 25 } as const
+const FULL_PERCENT = 98
+
+const mountsOf = (place: Place): string => join(bundleOf(place), 'mounts')
+const rootOf = (place: Place): string => join(mountsOf(place), 'root')
+
+/** @param files - of the container, from which empty volumes are filled. @returns outer paths before inner ones */
+export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
+  const binds: BindMount[] = []
+  for (const { name, path, readOnly } of guest.vm.volumes ?? []) {
+    const point = await mountVolume(guest, name, async point => await seedVolume(point, files, path, guest.signal))
+    binds.push({ source: contentOf(point), path, readOnly })
+  }
+  return binds.sort((one, other) => one.path.length - other.path.length)
+}
+
+/** @param prepare - runs while no other container mounts it. @returns where it is mounted */
+export async function mountVolume (
+  guest: Guest, name: string, prepare = async (_point: string): Promise<void> => {}
+): Promise<string> {
+  const point = join(mountsOf(guest), `volume-${name}`)
+  const { file, sizeMiB } = await awaitVolume(guest, name)
+  await inTurn(file, async () => {
+    // It may have begun to move meanwhile.
+    if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
+    await mountFileSystem(file, point, sizeMiB) // The volume reports it if it cannot grow.
+    await prepare(point)
+  })
+  return point
+}
+
+function findVolume ({ volume }: Guest, name: string): VolumeFile {
+  if (volume === undefined) throw new Error('this node has no volumes')
+  return volume(name)
+}
+
+async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
+  const endMs = performance.now() + WAIT.limitMs
+  for (;;) {
+    try { return findVolume(guest, name) } catch (error) {
+      if (!(error instanceof DisksBusyError) || performance.now() > endMs) throw error
+    }
+    await delay(WAIT.lookMs, undefined, { signal: guest.signal })
+  }
+}
+
+/**
+ * The directory with what a container has changed. If its disk has a size, that is a file system of its own, into
+ * which earlier changes are moved.
+ */
+export async function mountChanges (guest: Guest): Promise<string> {
+  const [disk, file, point] = [diskOf(guest), join(guest.disks, 'root.ext4'), rootOf(guest)]
+  const sizeMiB = sizeOf(guest.vm)
+  if (sizeMiB === 0 && !existsSync(file)) return disk
+  const unlimited = readdirSync(disk, { withFileTypes: true })
+    .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
+  if (!existsSync(file)) {
+    await makeFileSystem(file, sizeMiB, point, async () => {
+      await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
+    }).catch((cause: Error) => {
+      throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
+    })
+  }
+  for (const path of unlimited) await rm(path, { recursive: true })
+  const problem = await mountFileSystem(file, point, sizeMiB)
+  if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
+  return point
+}
+
+/** @returns what to add to the status of a container that runs */
+export function fullDisk (place: GuestPlace): { readonly problem?: string } {
+  if (!existsSync(rootOf(place)) || percentUsedAt(rootOf(place)) < FULL_PERCENT) return {}
+  return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
+}
+
+export const hasMounts = (place: Place): boolean =>
+  existsSync(mountsOf(place)) && readdirSync(mountsOf(place)).length > 0
+
+/** After its overlay was unmounted. */
+export async function releaseMounts (place: Place): Promise<void> {
+  if (!hasMounts(place)) return
+  for (const name of readdirSync(mountsOf(place))) await unmountAt(join(mountsOf(place), name))
+}

@@ -1,0 +1,88 @@
+/** The driver of volumes: guests that never run, and whose disk is a file system that containers mount. */
+import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
+import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
+import {
+  deviceOf, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, unmountAt
+} from './file-system.ts'
+
+const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
+const FULL_PERCENT = 95
+const MEASURE_MS = 5_000
+
+export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, 'volume.ext4')
+/** What containers see. It is below the root, which has `lost+found`. */
+export const contentOf = (point: string): string => join(point, 'data')
+const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
+
+interface Measured {
+  readonly found: Pick<Process, 'problem' | 'usedPercent'>
+  readonly atMs: number
+  /** The size that was wanted then. */
+  readonly wantedMiB: number
+}
+
+class VolumeDriver implements Driver {
+  readonly device = 'veth'
+  /** By file. */
+  readonly #measured = new Map<string, Measured>()
+
+  async problem (): Promise<string | null> { return fileSystemProblem() }
+
+  async provision (guest: Guest): Promise<void> {
+    const point = pointOf(guest)
+    await makeFileSystem(volumeFile(guest), sizeOf(guest.vm), point, async () => {
+      mkdirSync(contentOf(point))
+      chmodSync(contentOf(point), 0o755) // Whatever the umask of the agent is.
+    })
+  }
+
+  async deprovision (place: GuestPlace): Promise<void> {
+    const file = volumeFile(place)
+    await unmountAt(pointOf(place))
+    await inTurn(file, async () => {
+      if (deviceOf(file) !== null) throw new Error('a container still uses it')
+      for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
+    })
+    this.#measured.delete(file)
+  }
+
+  async undefine (place: GuestPlace): Promise<void> { await unmountAt(pointOf(place)) }
+
+  async status (place: GuestPlace): Promise<Process> {
+    const { moveTo, move } = place.vm
+    const file = volumeFile(place)
+    if (!existsSync(file)) return NONE
+    // Its file must not be copied before its containers have stopped. No other one mounts it from now on.
+    if (moveTo !== '')
+      return await inTurn(file, async () => deviceOf(file) === null ? NONE : { ...NONE, process: 'sending', move })
+    return { ...NONE, ...(await this.#measure(place)).found }
+  }
+
+  /** A volume is never started, so this is also where it grows. */
+  async #measure ({ vm, disks }: GuestPlace): Promise<Measured> {
+    const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
+    const last = this.#measured.get(file)
+    if (last?.wantedMiB === wantedMiB && performance.now() - last.atMs < MEASURE_MS) return last
+    const next = await inTurn(file, async () => {
+      let problem = await growFileSystem(file, wantedMiB)
+      const usedPercent = await percentUsed(file)
+      if (problem === '' && usedPercent >= FULL_PERCENT)
+        problem = `it is full; enlarge it: hivemind volume define ${volumeNameOf(vm)} --size SIZE`
+      return { atMs: performance.now(), wantedMiB, found: { usedPercent, ...problem && { problem } } }
+    })
+    this.#measured.set(file, next)
+    return next
+  }
+
+  async define (): Promise<void> {}
+  async stop (): Promise<void> {}
+  async shutdown (): Promise<void> {}
+  async resume (): Promise<void> {}
+  async start (): Promise<never> { throw new Error('a volume does not run; a container mounts it') }
+  async console (): Promise<never> { throw new Error('a volume has no console') }
+}
+
+export const volume: Driver = new VolumeDriver()

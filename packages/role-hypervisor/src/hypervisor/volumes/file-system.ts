@@ -1,0 +1,184 @@
+/**
+ * A file system in a file, which limits what a container can write: ext4 on a loop device.
+ *
+ * Each user mounts the file itself. `mount` gives them all the same device, which the kernel releases with the last
+ * mount, so the kernel knows whether a file is in use, also after this process has crashed.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
+import { open, rename, rm, stat, truncate } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
+import { SIZE_MIN_MIB } from '../../shared/volume.ts'
+import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
+
+const MIB = 1_048_576
+const BLOCK_BYTES = 4_096
+/** ext4 leaves out a last group of blocks that is too small. */
+const UNUSED_BYTES_MAX = 8 * MIB
+const CAP_SYS_RESOURCE = 1n << 24n
+/** What stays free on the disk of the node, which may be that of the agent. */
+const SPARE_BYTES = 512 * MIB
+const PACKAGES = { 'mkfs.ext4': 'e2fsprogs', resize2fs: 'e2fsprogs', losetup: 'mount', fallocate: 'util-linux' }
+/** Discarding or zeroing blocks would give the reserved space back to the node. */
+const MKFS = [
+  '-q',
+  '-F',
+  '-T',
+  'default',
+  '-b',
+  `${BLOCK_BYTES}`,
+  '-m',
+  '0',
+  '-E',
+  'nodiscard,lazy_itable_init=1,lazy_journal_init=1'
+]
+const MOUNT = 'loop,nodev,noinit_itable'
+
+/** @returns why this node cannot have such file systems; null if it can */
+export function fileSystemProblem (): string | null {
+  if (process.getuid?.() !== 0) return 'volumes need an agent that runs as root'
+  const missing = Object.entries(PACKAGES).find(([program]) => findProgram(program) === undefined)
+  if (missing !== undefined) return `this node lacks ${missing[0]}: apt-get install ${missing[1]}`
+  return existsSync('/dev/loop-control') ? null : 'this node has no loop devices: modprobe loop'
+}
+
+const turns = new Map<string, Promise<unknown>>()
+
+/** One user of a file at a time: two loop devices for it would destroy its content. */
+export async function inTurn<Result> (file: string, work: () => Promise<Result>): Promise<Result> {
+  const turn = (turns.get(file) ?? Promise.resolve()).then(work, work)
+  turns.set(file, turn)
+  try { return await turn } finally { if (turns.get(file) === turn) turns.delete(file) }
+}
+
+/** The file appears when it is complete. @param fill - writes its first content, while it is mounted at `point` */
+export async function makeFileSystem (
+  file: string, sizeMiB: number, point: string, fill: () => Promise<void>
+): Promise<void> {
+  const begun = `${file}${PARTIAL_SUFFIX}`
+  await unmountAt(point)
+  await rm(begun, { force: true })
+  try {
+    await (await open(begun, 'w', 0o600)).close()
+    await reserve(begun, Math.max(sizeMiB, SIZE_MIN_MIB) * MIB)
+    await run('mkfs.ext4', [...MKFS, begun])
+    await mountAt(begun, point)
+    try {
+      await fill()
+      await run('sync', ['--file-system', point])
+    } finally { await unmountAt(point) }
+  } catch (error) {
+    await rm(begun, { force: true })
+    throw error
+  }
+  await rename(begun, file)
+  syncDirectory(dirname(file))
+}
+
+/** Take the space now, so that filling the file system later cannot fill the disk of the node. */
+async function reserve (file: string, bytes: number): Promise<void> {
+  const { size, blocks } = await stat(file)
+  const lacking = bytes - blocks * 512
+  if (lacking <= 0 && size >= bytes) return
+  const { bavail, bsize } = statfsSync(file)
+  const free = Math.max(0, bavail * bsize - SPARE_BYTES)
+  if (lacking > free)
+    throw new Error(`it needs ${formatSize(lacking)} more in ${dirname(file)}, which has ${formatSize(free)} to spare`)
+  await run('fallocate', ['--length', String(bytes), file]).catch(async (error: Error) => {
+    if (!/not supported/i.test(error.message)) throw error
+    if (size < bytes) await truncate(file, bytes)
+  })
+}
+
+/**
+ * Call it `inTurn`. It may be mounted there already.
+ *
+ * @returns why it does not have that size; empty if it has. Its data must be reachable anyway
+ */
+export async function mountFileSystem (file: string, point: string, sizeMiB: number): Promise<string> {
+  await reserve(file, (await stat(file)).size).catch(() => {}) // A move leaves holes.
+  const problem = canGrowMounted() ? '' : await growFileSystem(file, sizeMiB)
+  if (!isMounted(point)) await mountAt(file, point)
+  return canGrowMounted() ? await growFileSystem(file, sizeMiB) : problem
+}
+
+async function mountAt (file: string, point: string): Promise<void> {
+  mkdirSync(point, { recursive: true, mode: 0o700 })
+  await run('mount', ['-t', 'ext4', '-o', MOUNT, file, point])
+}
+
+/** That is safer, because of the journal. It needs CAP_SYS_RESOURCE, which root lacks in some sandboxes. */
+export function canGrowMounted (): boolean {
+  const [, effective = '0'] = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
+  return (BigInt(`0x${effective}`) & CAP_SYS_RESOURCE) !== 0n
+}
+
+/** Call it `inTurn`. A file system never shrinks. @returns why it cannot grow; empty if it can */
+export async function growFileSystem (file: string, sizeMiB: number): Promise<string> {
+  if ((await readSuperblock(file)).blocks * BLOCK_BYTES + UNUSED_BYTES_MAX >= sizeMiB * MIB) return ''
+  const device = deviceOf(file)
+  try {
+    await reserve(file, sizeMiB * MIB)
+    if (canGrowMounted()) {
+      if (device === null) return '' // It grows when it is mounted.
+      await run('losetup', ['--set-capacity', device])
+    } else {
+      if (device !== null) return 'on this node it only grows while no container uses it'
+      // 1: it has corrected something, such as replaying the journal.
+      await run('e2fsck', ['-f', '-p', file]).catch((error: ProgramError) => { if (error.exitCode !== 1) throw error })
+    }
+    await run('resize2fs', [device ?? file])
+    return ''
+  } catch (error) { return `it cannot grow: ${(error as Error).message}` }
+}
+
+/** Removing the directory also ends the copies of the mount in other mount namespaces. */
+export async function unmountAt (point: string): Promise<void> {
+  if (!existsSync(point)) return
+  while (isMounted(point)) await run('umount', [point])
+  rmdirSync(point)
+}
+
+/** The loop device of a file; null if nobody uses it. */
+export function deviceOf (file: string): string | null {
+  if (!existsSync(file)) return null
+  const real = `${realpathSync(file)}\n`
+  const found = readdirSync('/sys/block').find(name => {
+    try { return readFileSync(join('/sys/block', name, 'loop/backing_file'), 'utf8') === real } catch { return false }
+  })
+  return found === undefined ? null : `/dev/${found}`
+}
+
+/** Devices, and where they are mounted. */
+function mounts (): ReadonlyArray<{ readonly device: string, readonly point: string }> {
+  return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {
+    const [device = '', point = ''] = line.split(' ')
+    return { device, point: point.replace(/\\(\d{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8))) }
+  })
+}
+
+const isMounted = (point: string): boolean =>
+  existsSync(point) && mounts().some(one => one.point === realpathSync(point))
+
+/** How full the file system at a path is, from 0 to 100. */
+export function percentUsedAt (point: string): number {
+  const { bavail, blocks, ffree, files } = statfsSync(point)
+  return Math.round(100 * Math.max(1 - bavail / blocks, 1 - ffree / files))
+}
+
+/** The same for a file, which need not be mounted. */
+export async function percentUsed (file: string): Promise<number> {
+  const device = deviceOf(file)
+  const point = mounts().find(one => one.device === device)?.point
+  if (point !== undefined) return percentUsedAt(point)
+  const { blocks, free } = await readSuperblock(file)
+  return Math.round(100 * (1 - free / Math.max(1, blocks)))
+}
+
+/** See Documentation/filesystems/ext4/super.rst of Linux. It lags behind while the file is mounted. */
+async function readSuperblock (file: string): Promise<{ readonly blocks: number, readonly free: number }> {
+  const opened = await open(file)
+  const { buffer } = await opened.read(Buffer.alloc(1_024), 0, 1_024, 1_024).finally(async () => await opened.close())
+  const read = (low: number, high: number): number => buffer.readUInt32LE(low) + 2 ** 32 * buffer.readUInt32LE(high)
+  return { blocks: read(0x4, 0x150), free: read(0xC, 0x158) }
+}

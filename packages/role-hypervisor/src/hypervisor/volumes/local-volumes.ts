@@ -1,0 +1,29 @@
+/** Finds the volumes that a container of this node may mount. */
+import type { ResourceRow } from '@hivemind/role'
+import { readVm } from '../../shared/vm.ts'
+import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import { DisksBusyError, type VolumeFile } from '../drivers/driver.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { volumeFile } from './driver.ts'
+
+/**
+ * @param rows - all guests in the log
+ * @throws unless it is complete on this node, and stays there
+ */
+export function findVolume (
+  name: string, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null,
+  node: Pick<NodeServices, 'self' | 'isCurrent'>
+): VolumeFile {
+  const row = [...rows].find(one => one.name === resourceNameOf(name))
+  const vm = row === undefined ? 'missing' : readVm(row)
+  if (typeof vm === 'string' || !isVolume(vm))
+    throw new Error(`there is no volume "${name}"; hivemind volume list shows all`)
+  const worker = guests?.get(vm.id)
+  const { state, install, origin } = worker?.fact ?? {}
+  const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
+  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved)
+    return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm) }
+  const failure = worker?.report.failure ?? ''
+  throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
+}

@@ -1,0 +1,57 @@
+/** Gives an empty volume what the container has at its path, with owner and mode, as Docker does. */
+import {
+  chmodSync, chownSync, existsSync, lstatSync, readdirSync, readlinkSync, renameSync, statSync
+} from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { run } from '@hivemind/system'
+import { contentOf } from './driver.ts'
+
+const LINKS_MAX = 40
+
+/**
+ * Another container may use the volume, and could lead a copy out of it with links. So the files are copied beside
+ * what it sees, and then renamed.
+ *
+ * @param point - where the volume is mounted
+ * @param root - the files of a container that does not run
+ */
+export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
+  const [content, seed, begun] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
+  if (!existsSync(seed)) {
+    const source = directoryInside(root, path)
+    if (source === null || readdirSync(content).length > 0) return
+    try {
+      await rm(begun, { recursive: true, force: true })
+      await run('cp', ['--archive', '--', source, begun], { signal })
+      await run('sync', ['--file-system', point])
+      renameSync(begun, seed)
+    } finally { await rm(begun, { recursive: true, force: true }) }
+  }
+  const present = new Set(readdirSync(content))
+  for (const name of readdirSync(seed)) if (!present.has(name)) renameSync(join(seed, name), join(content, name))
+  const { uid, gid, mode } = statSync(seed)
+  chownSync(content, uid, gid)
+  chmodSync(content, mode)
+  await rm(seed, { recursive: true })
+}
+
+/** Follows links as the container would, for which `root` is `/`. @returns null if that is no directory */
+export function directoryInside (root: string, path: string): string | null {
+  const ahead = path.split('/')
+  let passed: string[] = []
+  let links = 0
+  for (let name = ahead.shift(); name !== undefined; name = ahead.shift()) {
+    if (name === '..') passed.pop()
+    if (name === '' || name === '.' || name === '..') continue
+    const found = lstatSync(join(root, ...passed, name), { throwIfNoEntry: false })
+    if (found?.isDirectory() === true) passed.push(name)
+    else if (found?.isSymbolicLink() !== true || ++links > LINKS_MAX) return null
+    else {
+      const target = readlinkSync(join(root, ...passed, name))
+      if (target.startsWith('/')) passed = []
+      ahead.unshift(...target.split('/'))
+    }
+  }
+  return join(root, ...passed)
+}

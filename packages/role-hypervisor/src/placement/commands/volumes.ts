@@ -1,0 +1,149 @@
+/** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
+import { defineAsk, didYouMean, notFound } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
+import * as z from 'zod'
+import { factName } from '../../shared/facts.ts'
+import { newVm, VM_KIND, type Vm, type VmFields } from '../../shared/vm.ts'
+import {
+  isVolume, resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName, volumeNameOf
+} from '../../shared/volume.ts'
+import { resourceProblem } from '../checks/resources.ts'
+import { guestState, stateWithoutHolder } from '../guest-state.ts'
+import { expectVm } from '../lookup.ts'
+import type { PlacementView } from '../view.ts'
+import { containersOf, resourceOf } from '../volumes/checks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
+import { parseMiB } from './definition-options.ts'
+
+const name = volumeName.describe('Name of the volume.')
+const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
+
+const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+const volumesIn = ({ vms }: PlacementView): readonly Vm[] => [...vms.values()].filter(isVolume)
+
+function find (name: string, view: PlacementView): Vm {
+  const found = resourceOf(name, view)
+  if (found !== undefined && isVolume(found)) return found
+  const hint = didYouMean(name, volumesIn(view).map(volumeNameOf)) || '; hivemind volume list shows all'
+  throw notFound(`there is no volume "${name}"${hint}`)
+}
+
+function refuse (problem: string | null): void {
+  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+}
+
+async function create (name: string, sizeMiB: number, storage: string, context: PlacementAskContext): Promise<void> {
+  const definition = volumeDefinition(sizeMiB, storage)
+  refuse(resourceProblem({ ...NEW, name: resourceNameOf(name), definition }, context.view))
+  await context.resources.create(VM_KIND, resourceNameOf(name), { definition })
+}
+
+/** Make the volumes that a container names for the first time. @returns what to tell the user */
+export async function createMissingVolumes (
+  { volumes = [], storage = newVm('').storage }: Partial<VmFields>, context: PlacementAskContext
+): Promise<readonly string[]> {
+  const made: string[] = []
+  for (const name of new Set(volumes.map(one => one.name))) {
+    if (await context.resources.find(VM_KIND, resourceNameOf(name)) !== null) continue
+    await create(name, SIZE_DEFAULT_MIB, storage, context)
+    made.push(`the volume ${name} is new, and has ${sizeText(SIZE_DEFAULT_MIB)}`)
+  }
+  return made
+}
+
+function describe (volume: Vm, { view, isHolder }: PlacementAskContext) {
+  const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
+  const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
+  return {
+    name: volumeNameOf(volume), state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
+    size: sizeText(sizeOf(volume)), used: usedPercent === null ? '' : `${usedPercent} %`,
+    containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
+    id: volume.id, storage: volume.storage, sizeMiB: sizeOf(volume), usedPercent
+  }
+}
+
+export const volumeAsks: Asks = {
+  'volume-define': defineAsk(
+    z.strictObject({
+      name,
+      size: z.string().max(32).optional().describe('Size, such as 20G; 2G for a new volume.'),
+      storage: z.string().min(1).max(63).optional().describe('Storage that it is in; local for a new volume.')
+    }),
+    async ({ name, size, storage }, context) => {
+      await context.refresh()
+      const sizeMiB = size === undefined ? undefined : parseMiB(size)
+      if (resourceOf(name, context.view) === undefined) {
+        await create(name, sizeMiB ?? SIZE_DEFAULT_MIB, storage ?? newVm('').storage, context)
+        return { name, state: 'defined' }
+      }
+      let before = 0
+      const { version } = await context.resources.change({ id: find(name, context.view).id }, now => {
+        before = now.version
+        const present = expectVm(now)
+        const definition = {
+          ...now.definition,
+          ...volumeDefinition(sizeMiB ?? sizeOf(present), storage ?? present.storage)
+        }
+        if (present.installed && (sizeOf(definition) < sizeOf(present) || definition.storage !== present.storage))
+          refuse(
+            `the volume ${name} has ${sizeText(sizeOf(present))} in the storage ${present.storage}, and can only grow`
+          )
+        refuse(resourceProblem({ ...now, definition }, context.view))
+        return { definition }
+      })
+      return { name, state: version === before ? 'unchanged' : 'changed' }
+    },
+    WRITE_ONE
+  ),
+  'volume-list': defineAsk(
+    z.strictObject({}),
+    (_, context) =>
+      volumesIn(context.view)
+        .map(one => describe(one, context))
+        .sort((one, other) => (one.name < other.name ? -1 : 1)),
+    { fromLog: true }
+  ),
+  'volume-show': defineAsk(
+    z.strictObject({ name }),
+    ({ name }, context) => describe(find(name, context.view), context),
+    { fromLog: true }
+  ),
+  'volume-remove': defineAsk(
+    z.strictObject({ name }),
+    async ({ name }, context) => {
+      await context.refresh()
+      const { view } = context
+      const volume = find(name, view)
+      const users = containersOf(volume, view)
+        .map(vm => vm.name)
+        .slice(0, 10)
+      if (users.length > 0) refuse(`the volume ${name} is used by ${users.join(', ')}`)
+      const [row, host] = [view.rows.get(volume.id), view.hosts.get(volume.parent)]
+      if (row !== undefined) await context.resources.remove(row)
+      const days = host?.offer?.keepRemovedDays ?? 0
+      const note = volume.installed && host !== undefined ? `its content is kept on ${host.name} for ${days} days` : ''
+      return { name, state: 'removed', note }
+    },
+    WRITE_ONE
+  )
+}
+
+export const volumeCommands: Commands = {
+  'volume define': {
+    about: 'Define a volume for containers, or let one grow.',
+    details: 'It gets its node and its space when its first container starts. It grows while containers use it.',
+    arguments: ['name'], columns: ['name', 'state'], examples: ['hivemind volume define pgdata --size 20G']
+  },
+  'volume list': {
+    about: 'List volumes: where they are, how full, and which containers have them.',
+    columns: ['name', 'state', 'node', 'size', 'used', 'containers', 'problem'], examples: ['hivemind volume list']
+  },
+  'volume show': { about: 'Show a volume.', arguments: ['name'], examples: ['hivemind volume show pgdata'] },
+  'volume remove': {
+    about: 'Remove a volume that no container has.',
+    details: 'Its content is kept for some days, like the disks of a guest.',
+    arguments: ['name'],
+    columns: ['name', 'state', 'note'],
+    examples: ['hivemind volume remove pgdata']
+  }
+}

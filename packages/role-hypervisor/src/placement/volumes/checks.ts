@@ -1,0 +1,58 @@
+/** Why a guest cannot have its volumes, or a container its disks. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+import type { ResourceRow } from '@hivemind/role'
+import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { isVolume, resourceNameOf, SIZE_MIN_MIB, sizeOf, VOLUME_DRIVER, volumeNameOf } from '../../shared/volume.ts'
+import type { PlacementView } from '../view.ts'
+import { groupOf, isPlaced, leaderOf } from './groups.ts'
+
+/** The resource with the name of a volume, which may be something else. */
+export const resourceOf = (volume: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
+  [...vms.values()].find(({ name }) => name === resourceNameOf(volume))
+
+export const containersOf = (volume: Vm, view: Pick<PlacementView, 'vms'>): readonly Vm[] =>
+  groupOf(volume, view).filter(({ volumes = [] }) => volumes.some(({ name }) => name === volumeNameOf(volume)))
+
+const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
+
+/** @returns null for other resources, and those that can be written */
+export function volumeProblem (row: ResourceRow, view: PlacementView): string | null {
+  const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
+  if (typeof vm === 'string') return null
+  const before = view.vms.get(vm.id)
+  if (CHECKED.every(field => isDeepStrictEqual(before?.[field], vm[field]))) return null
+  if (vm.driver === 'container' || isVolume(vm)) {
+    if (vm.disks.length > 1) return 'a container has one disk; give it volumes instead: --volume NAME:PATH'
+    if (sizeOf(vm) < SIZE_MIN_MIB && (isVolume(vm) || sizeOf(vm) > 0))
+      return `expected a size of at least ${SIZE_MIN_MIB}M`
+  }
+  if (isVolume(vm) && vm.name !== resourceNameOf(volumeNameOf(vm))) return 'make a volume with: hivemind volume define'
+  const { volumes = [] } = vm
+  if (volumes.length === 0) return null
+  if (vm.driver !== 'container') return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
+  const twice = volumes.find(({ path }, at) => volumes.findIndex(one => one.path === path) !== at)
+  if (twice !== undefined) return `two volumes have the path ${twice.path}`
+  return olderNode(view) ?? volumes.map(({ name }) => useProblem(vm, name, view)).find(found => found !== null) ?? null
+}
+
+/** It would start the container without its volumes. */
+function olderNode ({ hosts }: PlacementView): string | null {
+  const older = [...hosts.values()].find(({ offer }) =>
+    offer !== null && !offer.drivers.includes(VOLUME_DRIVER) && offer.problems[VOLUME_DRIVER] === undefined)
+  return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
+}
+
+function useProblem (vm: Vm, name: string, view: PlacementView): string | null {
+  const volume = resourceOf(name, view)
+  if (volume === undefined) return null
+  if (!isVolume(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
+  if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
+    return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`
+  const group = groupOf(volume, view)
+  const leader = leaderOf(group, view)
+  if (leader === undefined || !isPlaced(vm) || leader.parent === vm.parent || group.some(({ id }) => id === vm.id))
+    return null
+  // One of the two would have to stop and move.
+  const node = view.hosts.get(leader.parent)?.name ?? leader.parent
+  return `the volume ${name} is on ${node} with ${leader.name}; first run: hivemind vm migrate ${vm.name} --to ${node}`
+}

@@ -1,0 +1,93 @@
+/**
+ * Keeps containers and their volumes on one node. Pure.
+ *
+ * The leader of a group is revised like any guest, and the others follow it. They move at the same time, and the leader
+ * arrives only when all are copied: until then, a failure leaves the whole group where it was.
+ */
+import { mayRestartElsewhere } from '../../shared/fence.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { isVolume } from '../../shared/volume.ts'
+import { type Revision, reviseVm } from '../revise.ts'
+import type { ClusterCapacity } from '../scoring/rank.ts'
+import type { PlacementView } from '../view.ts'
+import { type Group, groupOf, isFollowing, isLost, isOff, isPlaced, leaderOf } from './groups.ts'
+
+type View = Pick<PlacementView, 'vms' | 'hosts'>
+
+interface Situation {
+  readonly group: Group
+  readonly view: View
+  /** What would happen to a member on its own. */
+  readonly alone: (vm: Vm) => Revision | null
+}
+
+/** `reviseVm` for guests with and without a group. */
+export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity): Revision | null {
+  const alone = (one: Vm): Revision | null => reviseVm(one, view, capacity)
+  const group = groupOf(vm, view)
+  if (group.length === 0 || isLost(vm)) return alone(vm)
+  const leader = leaderOf(group, view)
+  if (leader === undefined) {
+    // Two containers could get different nodes.
+    const first = group.find(one => !isVolume(one) && one.installed)
+    return vm.parent !== '' || vm.id === first?.id ? alone(vm) : null
+  }
+  const situation = { group, view, alone }
+  if (vm.id === leader.id) return lead(vm, situation)
+  if (isPlaced(vm)) return follow(vm, leader, situation)
+  return isVolume(vm) ? install(vm, leader, group) : alone(vm)
+}
+
+const hasArrived = (revision: Revision | null): boolean => revision?.change.moved !== undefined
+const stay = (reason: string): Revision => ({ change: { moveTo: '' }, reason })
+
+function lead (vm: Vm, { group, view, alone }: Situation): Revision | null {
+  if (isFollowing(vm)) return stay('its group stays')
+  const revision = alone(vm)
+  const others = group.filter(one => one.id !== vm.id && isPlaced(one))
+  if (revision?.parent !== undefined && !hasArrived(revision))
+    return others.every(one => canLeaveLostNode(one, view)) ? revision : null
+  if (vm.moveTo === '' || (revision !== null && !hasArrived(revision))) return revision
+  const moves = others.filter(({ parent }) => parent !== vm.moveTo)
+    .map(one => ({ name: one.name, next: one.moveTo === vm.moveTo ? alone(one) : null }))
+  const failed = moves.find(({ next }) => next?.change.moveTo === '' && !hasArrived(next))
+  if (failed === undefined) return moves.every(({ next }) => hasArrived(next)) ? revision : null
+  const reason = `${failed.name}: ${failed.next?.reason}`
+  return { change: { moveTo: '', problem: `it did not move: ${reason}` }, reason }
+}
+
+function follow (vm: Vm, leader: Vm, { view, alone }: Situation): Revision | null {
+  const target = isFollowing(leader) ? leader.parent : leader.moveTo || leader.parent
+  const reason = `it follows ${leader.name}`
+  if (vm.parent !== target && leader.moveTo === '' && isOff(vm.parent, view) && canLeaveLostNode(vm, view))
+    return { change: { moveTo: '', problem: '' }, parent: target, reason }
+  if (vm.moveTo !== '' && (vm.moveTo !== target || vm.parent === target)) return stay(`it stays with ${leader.name}`)
+  if (vm.moveTo !== '') {
+    if (!isFollowing(vm)) return { change: { followed: vm.move }, reason }
+    return leader.parent === target ? alone(vm) : null
+  }
+  if (vm.parent !== target) {
+    const move = vm.move + 1
+    return view.hosts.get(target)?.reachable === true
+      ? { change: { moveTo: target, move, followed: move }, reason }
+      : null
+  }
+  // Only the leader decides that the group leaves its node.
+  const revision = alone(vm)
+  return revision?.change.moveTo === undefined ? revision : null
+}
+
+function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
+  const isShared = hosts.get(vm.parent)?.offer?.storages[vm.storage]?.shared === true
+  return isVolume(vm) || vm.wanted === 'stopped' ? isShared : mayRestartElsewhere(vm, isShared)
+}
+
+/** A volume gets its disk when a container needs it. */
+function install (volume: Vm, leader: Vm, group: Group): Revision | null {
+  if (leader.moveTo !== '' || !group.some(({ wanted }) => wanted === 'running')) return null
+  const number = volume.install + 1
+  return {
+    change: { installed: true, install: number, placed: number, moveTo: '', problem: '' }, parent: leader.parent,
+    reason: `${leader.name} needs it`
+  }
+}

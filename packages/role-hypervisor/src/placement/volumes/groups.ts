@@ -1,0 +1,59 @@
+/** Containers and the volumes that connect them form a group, which is on one node. Pure. */
+import type { Vm } from '../../shared/vm.ts'
+import { isVolume, resourceNameOf } from '../../shared/volume.ts'
+import type { PlacementView } from '../view.ts'
+
+type View = Pick<PlacementView, 'vms' | 'hosts'>
+
+/** Sorted by id. */
+export type Group = readonly Vm[]
+
+const known = new WeakMap<View['vms'], ReadonlyMap<string, Group>>()
+
+/** Empty for a guest that depends on no other one. */
+export function groupOf ({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Group {
+  const groups = known.get(vms) ?? findGroups([...vms.values()])
+  known.set(vms, groups)
+  return groups.get(id) ?? []
+}
+
+function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
+  const volumes = new Map(vms.filter(isVolume).map(vm => [vm.name, vm]))
+  const groups = new Map<string, Vm[]>()
+  for (const vm of vms) {
+    for (const { name } of vm.volumes ?? []) {
+      const volume = volumes.get(resourceNameOf(name))
+      if (volume === undefined) continue
+      const [one, other] = [groups.get(vm.id) ?? [vm], groups.get(volume.id) ?? [volume]]
+      if (one === other) continue
+      const [larger, smaller] = one.length > other.length ? [one, other] : [other, one]
+      larger.push(...smaller)
+      for (const { id } of [vm, volume, ...smaller]) groups.set(id, larger)
+    }
+  }
+  for (const group of new Set(groups.values())) group.sort((one, other) => one.id < other.id ? -1 : 1)
+  return groups
+}
+
+export const isPlaced = ({ parent, installed }: Vm): boolean => parent !== '' && installed
+/** It has disks, and they are on no node of the cluster. */
+export const isLost = ({ parent, installed, placed, install }: Vm): boolean =>
+  parent === '' && installed && placed === install
+/** Whether it moves because another member of its group does. */
+export const isFollowing = ({ moveTo, move, followed }: Vm): boolean => moveTo !== '' && followed === move
+export const isOff = (node: string, { hosts }: Pick<View, 'hosts'>): boolean =>
+  hosts.get(node)?.reachable === false && hosts.get(node)?.fence?.isOff === true
+
+/**
+ * The container to whose node the others go: the one that was ordered to move, or has just arrived, or else one that is
+ * with a volume. Undefined while no container has a node.
+ */
+export function leaderOf (group: Group, view: View): Vm | undefined {
+  const placed = group.filter(vm => !isVolume(vm) && isPlaced(vm))
+  const working = placed.filter(({ parent }) => !isOff(parent, view))
+  const containers = working.length > 0 ? working : placed
+  return containers.find(vm => vm.moveTo !== '' && !isFollowing(vm)) ??
+    containers.find(({ parent }) => group.some(vm => isFollowing(vm) && vm.moveTo === parent)) ??
+    containers.find(({ parent }) => group.some(vm => isVolume(vm) && vm.parent === parent)) ??
+    containers[0]
+}

@@ -1,0 +1,36 @@
+/** Why a node cannot have a guest because of its volumes, and the containers that share them. Pure. */
+import type { Vm } from '../../shared/vm.ts'
+import { isVolume, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
+import { diskMiB, type NodeCapacity, refusalsOf } from '../scoring/scoring.ts'
+import type { PlacementView } from '../view.ts'
+import { groupOf, isLost, isPlaced, leaderOf } from './groups.ts'
+
+export function groupRefusals (
+  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>
+): readonly string[] {
+  const { id: node, offer } = capacity.host
+  const needsFileSystem = vm.driver === 'container' && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
+  if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
+    return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
+  const others = groupOf(vm, view).filter(({ id }) => id !== vm.id)
+  if (vm.parent === '') {
+    const lost = others.find(one => isVolume(one) && isLost(one))
+    if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
+    const anchor = leaderOf(others, view) ?? others.find(isPlaced)
+    const home = anchor?.moveTo || anchor?.parent
+    if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
+  }
+  let left = without(capacity, vm)
+  for (const other of others) {
+    if (other.parent === node || other.moveTo === node || !(isPlaced(other) || isVolume(other))) continue
+    const refusals = refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left)
+    if (refusals.length > 0) return refusals.map(refusal => `for ${other.name}, ${refusal}`)
+    left = without(left, other)
+  }
+  return []
+}
+
+const without = (capacity: NodeCapacity, vm: Vm): NodeCapacity => ({
+  ...capacity, freeMemoryMiB: capacity.freeMemoryMiB - (isVolume(vm) ? 0 : vm.memoryMiB),
+  reservedMiB: new Map(capacity.reservedMiB).set(vm.storage, (capacity.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
+})

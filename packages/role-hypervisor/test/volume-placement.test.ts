@@ -1,0 +1,107 @@
+/** Containers and their volumes get one node, and stay together. */
+import t from 'tap'
+import { factName } from '../src/shared/facts.ts'
+import { formatMount, parseMount } from '../src/shared/volume.ts'
+import { Cluster } from './placement-cluster.ts'
+import { randomFrom } from './random.ts'
+
+const cluster = new Cluster()
+t.teardown(async () => await cluster.role.stop())
+
+const define = async (name: string, ...volume: readonly string[]): Promise<unknown> =>
+  await cluster.run('define', { name, driver: 'container', volume })
+const nodesOf = (names: readonly string[]): string => [...new Set(names.map(name => cluster.vm(name).parent))].join()
+const otherThan = (node: string): string => node === 'a' ? 'b' : 'a'
+
+async function settle (): Promise<void> {
+  for (let round = 0; round < 8; round++) {
+    cluster.update()
+    await cluster.role.settled()
+  }
+}
+
+const GROUP = ['app', 'web', 'volume.files', 'volume.cache']
+
+t.test('a mount is written as for Docker', async t => {
+  t.same(parseMount('pg_data:/var/lib/db/:ro'), { name: 'pg_data', path: '/var/lib/db', readOnly: true })
+  for (const text of ['/etc:/etc', './x:/x']) t.throws(() => parseMount(text), /cannot mount files of a node/)
+  for (const text of ['a', 'a:/x:z', 'a:/x:ro:z']) t.throws(() => parseMount(text), /expected NAME:PATH/)
+  for (const text of ['a:x', 'a:/', 'a:/x/../proc', 'a:/proc/1', 'a:/dev'])
+    t.throws(() => parseMount(text), /absolute path/)
+  const random = randomFrom(1)
+  const parts = ['a', 'a:/', ':', '/', '..', '.', 'ro', 'proc', '\0', '-']
+  for (let round = 0; round < 5_000; round++) {
+    const text = Array.from({ length: 1 + round % 6 }, () => parts[Math.floor(random() * parts.length)]).join('')
+    const mount = await Promise.resolve(text).then(parseMount).catch(() => null)
+    if (mount === null) continue
+    const isSafe = !/^\W|\//.test(mount.name) && !/\/\.\.?(\/|$)|\0|^\/proc(\/|$)/.test(mount.path)
+    if (!isSafe || formatMount(parseMount(formatMount(mount))) !== formatMount(mount)) t.fail(text)
+  }
+})
+
+t.test('containers that share volumes start on one node, and volumes are no guests', async t => {
+  t.match(await define('app', 'files:/srv', 'cache:/cache'), { note: /the volume files is new/ })
+  await define('web', 'files:/srv:ro')
+  await cluster.run('start', { names: ['*'] })
+  await settle()
+  t.match(nodesOf(GROUP), /^[abc]$/)
+  t.same((await cluster.run('list', {}) as Array<{ name: string }>).map(({ name }) => name), ['app', 'web'])
+  t.match(await cluster.role.ask('volume-list', {}), [
+    { name: 'cache', state: 'ready', containers: ['app'] }, { name: 'files', containers: ['app', 'web'] }
+  ])
+})
+
+t.test('the whole group moves with any of its containers, and from a drained node', async t => {
+  for (const name of ['app', 'web']) {
+    const to = otherThan(nodesOf(GROUP))
+    await cluster.run('migrate', { names: [name], to })
+    await settle()
+    t.equal(nodesOf(GROUP), to)
+  }
+  const node = cluster.nodes.find(({ id }) => id === nodesOf(GROUP))!
+  node.isDraining = true
+  await settle()
+  node.isDraining = false
+  await settle()
+  t.match(nodesOf(GROUP), /^[abc]$/)
+  t.not(nodesOf(GROUP), node.id)
+})
+
+t.test('nothing arrives before all volumes are copied, and all stay if one cannot move', async t => {
+  const from = nodesOf(GROUP)
+  const to = otherThan(from)
+  const { id, move } = cluster.vm('volume.cache')
+  cluster.more[to] = { [factName(id)]: { state: 'migrating' } }
+  await cluster.run('migrate', { names: ['web'], to, detach: true })
+  await settle()
+  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, to]))
+  cluster.more[to] = { [factName(id)]: { state: 'migrating', refused: move + 1, problem: 'no space' } }
+  await settle()
+  delete cluster.more[to]
+  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, '']))
+  t.match(cluster.vm('web').problem, /did not move: volume.cache: no space/)
+})
+
+t.test('a volume outlives its containers, and draws the next one to its node', async t => {
+  const node = nodesOf(GROUP)
+  await cluster.run('stop', { names: ['*'] })
+  await t.rejects(cluster.role.ask('volume-remove', { name: 'files' }), /used by .*app/)
+  await cluster.run('undefine', { names: ['*'] })
+  await cluster.run('define', { name: 'next', driver: 'container', volume: ['files:/srv'], hint: otherThan(node) })
+  await cluster.run('start', { names: ['next'] })
+  t.match([cluster.vm('next'), cluster.vm('volume.files')], [{ parent: node }, { parent: node, install: 1 }])
+  t.match(await cluster.role.ask('volume-remove', { name: 'cache' }), { note: /kept on . for 7 days/ })
+})
+
+t.test('what cannot work is refused, and makes no volume', async t => {
+  await cluster.run('define', { name: 'far', driver: 'container', hint: otherThan(cluster.vm('next').parent) })
+  await cluster.run('start', { names: ['far'] })
+  const before = cluster.rows
+  await t.rejects(define('far', 'new:/new', 'files:/srv'), /is on . with next; first run: hivemind vm migrate far/)
+  await t.rejects(define('x', 'new:/srv', 'files:/srv'), /two volumes have the path/)
+  await t.rejects(cluster.run('define', { name: 'x', volume: ['new:/srv'] }), /only containers have volumes/)
+  await t.rejects(cluster.role.ask('volume-define', { name: 'files', size: '1G' }), /can only grow/)
+  await t.rejects(cluster.role.ask('volume-define', { name: 'new', size: '1M' }), /at least 16M/)
+  t.same(cluster.rows, before)
+  t.match(await cluster.role.ask('volume-define', { name: 'files', size: '3G' }), { state: 'changed' })
+})

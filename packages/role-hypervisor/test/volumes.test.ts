@@ -1,0 +1,135 @@
+/** Volumes and limited disks, with real containers and file systems. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as delay } from 'node:timers/promises'
+import t from 'tap'
+import { container } from '../src/hypervisor/drivers/container/driver.ts'
+import type { Guest } from '../src/hypervisor/drivers/driver.ts'
+import { volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
+import { canGrowMounted, deviceOf } from '../src/hypervisor/volumes/file-system.ts'
+import { restoreVm, type Vm } from '../src/shared/vm.ts'
+import { parseMount, sizeOf, volumeDefinition } from '../src/shared/volume.ts'
+import { imageFile, tarArchive } from './tar-archive.ts'
+
+const BUSYBOX = '/bin/busybox'
+const skip = await container.problem() ?? await volume.problem() ??
+  (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const MIB = 1_048_576
+const directory = mkdtempSync(join(tmpdir(), 'hm-volumes-'))
+const containers: Guest[] = []
+const volumes = new Map<string, Guest>()
+t.teardown(async () => {
+  for (const guest of containers) await container.undefine(guest)
+  rmSync(directory, { recursive: true })
+})
+
+const image = imageFile(join(directory, 'system.tar'), tarArchive([
+  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+  { type: 'directory', name: 'var/db', uid: 70, mode: 0o700 }, { type: 'file', name: 'var/db/first', uid: 71 },
+  { type: 'link', name: 'db', text: '/var/db' }, { type: 'link', name: 'node', text: directory }
+]))
+
+function guestOf (id: string, definition: Record<string, unknown>): Guest {
+  const guest: Guest = {
+    vm: restoreVm(id, id, definition), image, links: [], log: () => {}, signal: AbortSignal.timeout(120_000),
+    disks: join(directory, 'disks', id), directory: join(directory, 'guests', id),
+    volume: name => ({ file: volumeFile(volumes.get(name)!), sizeMiB: sizeOf(volumes.get(name)!.vm) })
+  }
+  for (const path of [guest.disks, guest.directory]) mkdirSync(path, { recursive: true })
+  return guest
+}
+
+const changed = (guest: Guest, change: Partial<Vm>): Guest => ({ ...guest, vm: { ...guest.vm, ...change } })
+const sized = (guest: Guest, sizeMiB: number): Guest => changed(guest, { disks: [{ name: 'root', sizeMiB }] })
+
+async function makeVolume (name: string): Promise<Guest> {
+  const made = guestOf(`volume.${name}`, volumeDefinition(16, 'local'))
+  volumes.set(name, made)
+  await volume.provision(made)
+  return made
+}
+
+async function makeContainer (id: string, ...mounts: readonly string[]): Promise<Guest> {
+  const guest = guestOf(id, { driver: 'container', memoryMiB: 64, volumes: mounts.map(parseMount) })
+  containers.push(guest)
+  await container.provision(guest)
+  return guest
+}
+
+let runs = 0
+async function begin (guest: Guest, script: string): Promise<void> {
+  const started = changed(guest, { command: [BUSYBOX, 'sh', '-c', script], run: ++runs })
+  await container.define(started)
+  await container.start(started)
+}
+
+/** @returns what it has printed */
+async function execute (guest: Guest, script: string): Promise<string> {
+  await begin(guest, `echo BEGIN; ${script}; true`)
+  while ((await container.status(guest)).process !== 'none') await delay(10)
+  return (await text(await container.console(guest))).split('BEGIN').at(-1)?.replaceAll('\r', '').trim() ?? ''
+}
+
+t.test('an empty volume gets the files and the owner of the image, and outlives its container', async t => {
+  await makeVolume('db')
+  const first = await makeContainer('first', 'db:/db')
+  t.equal(await execute(first, 'ls -A /db/; stat -c %u:%a /var/db /db/first; rm /db/first; echo row > /db/table'),
+    'first\n70:700\n71:755')
+  await container.deprovision(first)
+  const second = await makeContainer('second', 'db:/var/db:ro')
+  t.match(await execute(second, 'ls -A /db/; cat /db/table; touch /db/more'), /^table\nrow\n.*Read-only file system$/)
+})
+
+t.test('a link in the image brings no files of the node into a volume', async t => {
+  await makeVolume('empty')
+  t.equal(await execute(await makeContainer('linked', 'empty:/node'), 'ls -A /node/'), '')
+})
+
+t.test('two containers share a volume, which is not given away while one of them runs', async t => {
+  const shared = await makeVolume('shared')
+  const [waiter, writer] = [await makeContainer('waiter', 'shared:/in'), await makeContainer('writer', 'shared:/out')]
+  await begin(waiter, 'until test -e /in/done; do sleep 0.02; done')
+  const moving = changed(shared, { moveTo: 'b', move: 1 })
+  await execute(writer, 'true')
+  t.match(await volume.status(moving), { process: 'sending' })
+  await t.rejects(volume.deprovision(shared), /a container still uses it/)
+  await execute(writer, 'touch /out/done')
+  while ((await container.status(waiter)).process !== 'none') await delay(10)
+  while (deviceOf(volumeFile(shared)) !== null) await delay(10)
+  t.match(await volume.status(moving), { process: 'none' })
+})
+
+t.test('a full volume takes no more of the node, is reported, and grows', async t => {
+  const small = await makeVolume('small')
+  const guest = await makeContainer('filler', 'small:/data')
+  t.ok(statSync(volumeFile(small)).blocks * 512 > 15 * MIB, 'its space is reserved')
+  t.match(await execute(guest, 'cat /dev/zero > /data/all; touch /other'), /^[^\n]*No space left on device$/)
+  t.equal(statSync(volumeFile(small)).size, 16 * MIB)
+  await begin(guest, 'sleep 600')
+  t.match(await volume.status(small), { problem: /it is full.* volume define small --size/ })
+  t.match(await volume.status(sized(small, 2 ** 26)), { problem: /it cannot grow: it needs .* more in/ })
+  const larger = sized(small, 64)
+  t.match((await volume.status(larger)).problem ?? 'grown', canGrowMounted() ? 'grown' : 'while no container uses it')
+  await container.stop(guest)
+  volumes.set('small', larger)
+  t.equal(await execute(guest, 'head -c 20000000 /dev/zero > /data/more; ls -1 /data'), 'all\nmore')
+})
+
+t.test('a container keeps its changes when its disk gets a size, and can be stopped when that is full', async t => {
+  const unlimited = await makeContainer('limited')
+  await execute(unlimited, 'echo kept > /note; rm /var/db/first')
+  const guest = sized(unlimited, 16)
+  t.match(await execute(guest, 'cat /note; ls /var/db; cat /dev/zero > /all'), /^kept\n[^\n]*No space left on device$/)
+  await begin(guest, 'cat /dev/zero >> /all; sleep 600')
+  while ((await container.status(guest)).problem === undefined) await delay(10)
+  t.match(await container.status(guest), { process: 'running', problem: /its disk is full/ })
+  await container.stop(guest)
+  t.equal(await execute(sized(guest, 48), 'head -c 20000000 /dev/zero > /more; cat /note'), 'kept')
+})
