@@ -89,8 +89,8 @@ export function catalogueFiles (roles: readonly ShippedRole[]): Map<string, stri
 }
 
 function protectionsFile (roles: readonly ShippedRole[]): string {
-  const lines = (['reserved', 'privileged', 'admin'] as const).map(level =>
-    `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level]).sort())}`)
+  const lines = (['reserved', 'privileged', 'admin', 'data'] as const).map(level =>
+    `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`)
   return `${MADE_BY}import type { Protections } from '../access/protections.ts'\n\n` +
     `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n`
 }

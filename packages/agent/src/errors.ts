@@ -54,6 +54,14 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'no'
   },
+  HIVE_MEMBER_DATA: {
+    about: 'The node to be removed has data that no other node has, such as the disks of guests.',
+    hint: 'Move it first: hivemind node drain NAME. If the node is gone for good, add --force --reason TEXT.',
+    exit: 6,
+    status: 409,
+    changed: 'no',
+    retry: 'no'
+  },
   HIVE_MEMBER_PROCESSES: {
     about: 'The node to be removed still has processes.',
     hint: 'Remove the node with hivemind node remove NAME, which removes them first.',
@@ -88,7 +96,7 @@ export const errors = defineErrors({
   },
   HIVE_AGENT_AMNESIA: {
     about: 'The log or the vote of this member is lost. It must not vote again under this identity.',
-    hint: 'On another node: hivemind cp remove NAME, hivemind node remove NAME. Then join with a new data directory.',
+    hint: 'On another node: hivemind cp remove NAME, hivemind node remove NAME. Then here: hivemind agent reset, and join again.',
     exit: 79,
     status: 500,
     changed: 'no',
@@ -160,7 +168,7 @@ export const errors = defineErrors({
   },
   HIVE_BACKUP_TARGET: {
     about: 'The directory to restore into is not empty, or cannot be used.',
-    hint: 'Choose a new or empty --data-dir. A restore never overwrites files.',
+    hint: 'Choose a new --data-dir, or free that of an old node with hivemind agent reset, which keeps the disks of guests. A restore never overwrites files.',
     exit: 6,
     status: 409,
     changed: 'no',

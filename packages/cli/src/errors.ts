@@ -24,7 +24,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_TAKEN: {
     about: 'The data directory, or the file to write, is already in use.',
-    hint: 'Start the existing agent with: hivemind agent start --data-dir DIR; or choose an empty directory.',
+    hint: 'Start the existing agent with: hivemind agent start --data-dir DIR; or give it up: hivemind agent reset.',
     exit: 6, status: 409, changed: 'no', retry: 'no'
   },
   HIVE_CLI_UNCONFIRMED: {

@@ -89,7 +89,8 @@ export const errors = defineErrors({
   HIVE_SETTING_UNKNOWN: missing('The cluster has no setting of this name.', 'List them: hivemind config get.'),
   HIVE_SETTING_VALUE: invalid('The value of the setting is invalid.', 'Use a value as described in the message.'),
   HIVE_MEMBER_REMOVED: policy(
-    'The node was removed from the cluster, and its identity cannot return.', 'Join with an empty --data-dir.'),
+    'The node was removed from the cluster, and its identity cannot return.',
+    'Run hivemind agent reset, and join again.'),
   HIVE_MEMBER_LIMIT: conflict(
     'The cluster has the maximum number of members.',
     'Remove members that no longer exist: hivemind node remove NAME.'

@@ -36,7 +36,7 @@ export const errors = defineErrors({
   },
   HIVE_JOIN_WRONG_CLUSTER: {
     about: 'The two nodes belong to different clusters.',
-    hint: 'Join through a node of the right cluster, or start again with an empty --data-dir.',
+    hint: 'Join through a node of the right cluster, or start again after hivemind agent reset.',
     exit: 9,
     status: 409,
     changed: 'no',
@@ -44,7 +44,7 @@ export const errors = defineErrors({
   },
   HIVE_JOIN_AMNESIA: {
     about: 'A node wants to join with the identity of a voter, but without that voter\'s log.',
-    hint: 'Remove the old voter (hivemind cp remove NAME, hivemind node remove NAME), then join with an empty --data-dir.',
+    hint: 'Remove the old voter (hivemind cp remove NAME, hivemind node remove NAME), then run hivemind agent reset and join again.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -116,7 +116,7 @@ export const errors = defineErrors({
   },
   HIVE_AGENT_CLONED: {
     about: 'Another agent with the same identity was started later, so this one stops.',
-    hint: 'If the data directory was copied, delete the copy and join that node as a new one. To keep this agent instead, stop the other one, then start this one again.',
+    hint: 'If the data directory was copied, run hivemind agent reset on the copy and join that node as a new one. To keep this agent instead, stop the other one, then start this one again.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -148,7 +148,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_CUT: {
     about: 'The node was removed from the cluster, which now ignores its identity.',
-    hint: 'To return, join again with an empty --data-dir and a new token.',
+    hint: 'To return, run hivemind agent reset, and join with a new token.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -156,7 +156,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_LEFT: {
     about: 'The node has left the cluster.',
-    hint: 'To return, join again with an empty --data-dir.',
+    hint: 'To return, run hivemind agent reset, and join again.',
     exit: 79,
     status: 409,
     changed: 'no',

@@ -45,7 +45,7 @@ const topic = z.string().max(64)
 const member = z.object({
   id, name: id, addresses: z.array(text), reachable: z.boolean(), publishes: z.array(topic),
   isVoter: z.boolean().optional(), joinedIndex: index.optional(), isDraining: z.boolean().optional(),
-  tags: z.record(z.string(), z.string()).optional()
+  hasData: z.boolean().optional(), tags: z.record(z.string(), z.string()).optional()
 })
 export const resource = z.object({
   id, kind: id, name: id, definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string()),
@@ -102,6 +102,7 @@ export const fromAgent = z.discriminatedUnion('type', [
   }),
   z.object({
     type: z.literal('rows'),
+    lineage: z.string().max(64).optional(),
     members: z.object({ put: z.array(member), drop: z.array(id) }),
     resources: z.object({ put: z.array(resource), drop: z.array(id) }),
     feeds: z.object({ put: z.array(feed), drop: z.array(z.object({ topic, origin: id })) })

@@ -1,6 +1,6 @@
 /**
- * The data directory of a restore: a new directory, or an existing empty one, which may be a mount point or a symbolic
- * link.
+ * The data directory of a restore: a new directory, an empty one, or one that `hivemind agent reset` has freed, whose
+ * files stay. It may be a mount point or a symbolic link.
  *
  * The files are built in a temporary directory on the same file system and moved at the end, so a failed restore
  * changes nothing.
@@ -12,6 +12,10 @@ import { errorOf } from '../errors.ts'
 
 /** The root of an ext4 file system has it from the beginning. */
 const IGNORED = 'lost+found'
+/** One of these shows that it was a data directory, so that its other files are those of a node. */
+const KEPT: readonly string[] = ['archive', 'roles']
+/** What a restore writes, and what shows that the directory still belongs to a member. */
+const TAKEN: readonly string[] = ['agent.json', 'identity.key', 'member.json', 'wal', 'db', 'secrets.key', 'role-code']
 /** Moved last: without it an agent does not start by itself. */
 const SETTINGS = 'agent.json'
 
@@ -27,7 +31,7 @@ export interface RestoreTarget {
 /** @throws {HivemindError} HIVE_BACKUP_TARGET: nothing changed */
 export function openRestoreTarget (dataDir: string): RestoreTarget {
   const path = resolve(dataDir)
-  const exists = isEmptyDirectory(path)
+  const exists = isFreeDirectory(path)
   // A mount point cannot be replaced, and a new directory does not have its file system beside it.
   const temporary = exists ? join(path, `.restoring-${process.pid}`) : `${path}.restoring-${process.pid}`
   const discard = (): void => rmSync(temporary, { recursive: true, force: true })
@@ -42,10 +46,12 @@ export function openRestoreTarget (dataDir: string): RestoreTarget {
 }
 
 /** @returns false if there is nothing at the path */
-function isEmptyDirectory (path: string): boolean {
+function isFreeDirectory (path: string): boolean {
   if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return false
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw targetError(`${path} is not a directory`)
-  const [found] = readdirSync(path).filter(name => name !== IGNORED)
+  const names = readdirSync(path)
+  const wasUsed = names.some(name => KEPT.includes(name))
+  const found = names.find(name => wasUsed ? TAKEN.includes(name) : name !== IGNORED)
   if (found !== undefined) throw targetError(`${path} is not empty: it contains ${found}`)
   return true
 }

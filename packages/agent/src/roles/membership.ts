@@ -6,6 +6,7 @@ import type { Answer, Request } from '@hivemind/kernel'
 import { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from '@hivemind/role/protocol'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { newJoinToken } from '../membership/new-join-token.ts'
+import { expectNoData } from '../membership/node-data.ts'
 import { actorFor } from './authors.ts'
 import type { LocalRoleStatus } from './local-status.ts'
 import type { RoleCaller, RoleRequestHandler } from './role-requests.ts'
@@ -65,6 +66,7 @@ async function removeNode (
   const failure = failures.get(member)
   if (failure?.returned !== null)
     throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
+  expectNoData(needs.control(), known)
   const body = { member, failed: failure.index }
   await write(needs, caller, { type: 'member-removed', body, reason, cause }).catch((error: unknown) => {
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_MEMBER_UNKNOWN') throw error

@@ -5,14 +5,16 @@
  * journal of changed resources tells which ones to compare, so a write costs the same with any number of them.
  */
 import {
-  type Control, fenceOf, isUnreachable, type JournalPosition, type Member, type Resource, type Role, resourcesSince
+  type Control, fenceOf, hasData, isUnreachable, type JournalPosition, type Member, type Resource, type Role,
+  resourcesSince
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
 
 export type Rows = FromAgent & { readonly type: 'rows' }
 export type WatchedState = Pick<
-  Control, 'members' | 'failures' | 'resources' | 'changedResources' | 'roles' | 'grants'
+  Control, 'members' | 'failures' | 'resources' | 'changedResources' | 'children' | 'roles' | 'grants' | 'epoch' |
+  'lineage'
 >
 /** Facts on a topic that are known here, by the member that published them. */
 export type Topics = (topic: string) => ReadonlyMap<string, StoredContents>
@@ -28,7 +30,12 @@ type FeedPut = Rows['feeds']['put'][number] & FeedRow
 const isFull = ({ put, drop }: Changes<unknown, unknown>): boolean => put.length >= ROWS_MAX || drop.length >= ROWS_MAX
 const isEmpty = ({ put, drop }: Changes<unknown, unknown>): boolean => put.length === 0 && drop.length === 0
 
-interface SentMember { readonly member: Member, readonly reachable: boolean, readonly publishes: readonly string[] }
+interface SentMember {
+  readonly member: Member
+  readonly reachable: boolean
+  readonly publishes: readonly string[]
+  readonly isOccupied: boolean
+}
 
 /** What one role process was sent, and what it still lacks. */
 export class StateUpdates {
@@ -38,12 +45,18 @@ export class StateUpdates {
   /** Resources before this position were compared, except for those in `#unchecked`. */
   #position: JournalPosition | null = null
   readonly #unchecked = new Set<string>()
+  #lineage = ''
 
   /** The next message with rows that the role lacks, which count as sent; null when it has all. */
   next (control: WatchedState, topics: Topics, watches: Role['watches']): Rows | null {
     const members = watches.members ? this.#memberChanges(control, watches.feeds ?? []) : { put: [], drop: [] }
     const resources = this.#resourceChanges(control, watches.resources)
     const feeds = this.#feedChanges(topics, watches.feeds ?? [])
+    const lineage = watches.resources.length === 0 ? '' : `${control.epoch}.${control.lineage}`
+    if (lineage !== this.#lineage) {
+      this.#lineage = lineage
+      return { type: 'rows', lineage, members, resources, feeds }
+    }
     return [members, resources, feeds].every(isEmpty) ? null : { type: 'rows', members, resources, feeds }
   }
 
@@ -57,13 +70,15 @@ export class StateUpdates {
       const before = sent.get(member.id)
       const publishes = topics.filter((_, at) =>
         publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true)
-      if (before?.member === member && before.reachable === reachable && before.publishes.join() === publishes.join())
-        continue
-      sent.set(member.id, { member, reachable, publishes })
+      const isOccupied = hasData(control, member.id)
+      const isSame = before?.member === member && before.reachable === reachable && before.isOccupied === isOccupied
+      if (isSame && before.publishes.join() === publishes.join()) continue
+      sent.set(member.id, { member, reachable, publishes, isOccupied })
       const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
       changes.put.push({
         id, name, addresses: [...addresses], reachable, publishes, joinedIndex, isVoter: wanted === 'voter',
-        isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } }
+        isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
+        ...isOccupied ? { hasData: true } : {}
       })
     }
     if (sent.size > control.members.size) takeRemoved(sent, control.members, changes.drop)

@@ -56,6 +56,15 @@ t.test('a restore works in a mount point', { skip: mayMount ? false : 'needs to 
   }
 })
 
+t.test('a restore leaves what roles have stored, and never replaces a node', async t => {
+  const roles = () => ({ hypervisor: { disk: 'data' } })
+  const root = t.testdir({ reset: { roles: roles(), 'agent.log': '' }, member: { roles: roles(), 'member.json': '' } })
+  restoreInto(join(root, 'reset'))
+  t.same(readdirSync(join(root, 'reset')).sort(), ['agent.json', 'agent.log', 'roles', 'wal'])
+  t.same(readdirSync(join(root, 'reset/roles/hypervisor')), ['disk'])
+  t.throws(() => openRestoreTarget(join(root, 'member')), { code: 'HIVE_BACKUP_TARGET' })
+})
+
 t.test('other targets are refused before anything is restored', async t => {
   const root = t.testdir({ full: { file: '' }, file: '' })
   symlinkSync('missing', join(root, 'dangling'))

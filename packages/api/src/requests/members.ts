@@ -12,4 +12,7 @@ export const tagBody = z.strictObject({
   reason: reason.optional()
 })
 export const reasonQuery = z.strictObject({ reason: reason.optional() })
+const FORCE = 'Also while the member has data, such as guests.'
+export const removeQuery = reasonQuery.extend({ force: z.enum(['true', 'false']).optional().describe(FORCE) })
+export const leaveBody = reasonBody.extend({ force: z.boolean().optional().describe(FORCE) })
 export const transferBody = z.strictObject({ to: z.string().min(1).max(128).optional() })

@@ -45,7 +45,8 @@ export const memberShown = member.extend({
   facts: hostFacts.nullable().meta({
     description: 'Facts about its host; null if unknown.'
   }),
-  observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' })
+  observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' }),
+  data: z.array(z.string()).optional().meta({ description: 'Resources whose data it has, such as vm/db.' })
 }).meta({ id: 'MemberShown' })
 export type MemberShown = z.output<typeof memberShown>
 

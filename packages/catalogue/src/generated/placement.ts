@@ -23,7 +23,7 @@ export const placement: ShippedRole = {
     {"name":"image","fields":[{"name":"sha256","type":"text","about":"SHA-256 of its file.","required":true},{"name":"bytes","type":"whole number, from 1","about":"Size of its file.","required":true},{"name":"format","type":"\"qcow2\", \"raw\", \"rootfs\", \"kernel\"","about":"`rootfs` is an archive of files for containers.","required":true},{"name":"sizeMiB","type":"whole number, from 0","about":"Size of the disk that it becomes.","required":false},{"name":"parameters","type":"text","about":"Kernel parameters, for the format `kernel`.","required":false}]},
     {"name":"fence","fields":[{"name":"node","type":"text","about":"Id of the node.","required":true},{"name":"isOff","type":"true or false","about":"Whether the node is certainly off.","required":false},{"name":"reason","type":"text","about":"Why it is switched off, or how somebody knows that it is.","required":false}]}
   ],
-  protects: {"reserved":["network","network-address"],"privileged":["vm","fence"],"admin":["vm.command","vm.environment","vm.userData","image.sha256","image.format","image.parameters"]},
+  protects: {"reserved":["network","network-address"],"privileged":["vm","fence"],"admin":["vm.command","vm.environment","vm.userData","image.sha256","image.format","image.parameters"],"data":["vm.installed"]},
   asks: [
     {"name":"vm-define","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a command, an environment or user data"}}},
     {"name":"vm-undefine","reads":false,"permission":{"needs":"operator","ownNode":true}},

@@ -76,7 +76,7 @@ export function assertUnused (dataDir: string): void {
   if (last !== null && GONE.has(last.code)) {
     throw new HivemindError(
       errorOf('HIVE_CLI_TAKEN', `the identity in ${dataDir} cannot be used again: ${last.message}`, {
-        hint: 'Choose an empty --data-dir to join as a new node.'
+        hint: `To make it a new node, which keeps the disks of guests: hivemind agent reset --data-dir ${dataDir}`
       })
     )
   }
@@ -85,7 +85,7 @@ export function assertUnused (dataDir: string): void {
       errorOf(
         'HIVE_CLI_TAKEN',
         `${dataDir} already belongs to an agent: it contains ${wasMember(dataDir) ? 'member.json' : 'agent.json'}`,
-        { hint: `Start that agent with: hivemind agent start --data-dir ${dataDir}; or choose an empty directory.` }
+        { hint: `Start that agent with: hivemind agent start --data-dir ${dataDir}; or give it up: hivemind agent reset` }
       )
     )
   }
@@ -100,7 +100,7 @@ export function assertUnused (dataDir: string): void {
 export function assertNotRemoved (dataDir: string): void {
   const last = lastError(dataDir)
   if (last === null || !FENCED.has(last.code)) return
-  const hint = 'Join as a new node: hivemind join ADDR --token TOKEN with an empty --data-dir.'
+  const hint = 'Join as a new node: hivemind agent reset, then hivemind join ADDR --token TOKEN.'
   throw new HivemindError({ ...last, exit: EXIT.fenced, hint })
 }
 
@@ -160,10 +160,13 @@ export function addPeers (dataDir: string, added: readonly string[]): void {
  */
 export function rejoinIfStale (dataDir: string, peers: readonly string[]): string | null {
   if (lastError(dataDir)?.code !== 'HIVE_EPOCH_STALE' || !wasMember(dataDir)) return null
-  const archive = `archive/${new Date().toISOString().replace(/[^0-9TZ]/g, '')}`
+  const archive = newArchive()
   writePrivately(file(dataDir, 'rejoin.json'), `${JSON.stringify({ peers, archive, moved: false })}\n`)
   return join(dataDir, archive)
 }
+
+/** Where old state goes, relative to the data directory. */
+export const newArchive = (): string => `archive/${new Date().toISOString().replace(/[^0-9TZ]/g, '')}`
 
 /** The error that ended the agent's last run, or null. */
 export function lastError (dataDir: string): ErrorDetails | null {

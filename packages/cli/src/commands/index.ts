@@ -15,6 +15,7 @@ export const commands = {
   'agent run': () => import('./agent/run.ts').then(({ agentRun }) => any(agentRun)),
   'agent start': () => import('./agent/start.ts').then(({ agentStart }) => any(agentStart)),
   'agent stop': () => import('./agent/stop.ts').then(({ agentStop }) => any(agentStop)),
+  'agent reset': () => import('./agent/reset.ts').then(({ agentReset }) => any(agentReset)),
   'agent https': () => import('./agent/https.ts').then(({ agentHttps }) => any(agentHttps)),
   'node list': () => import('./node/list.ts').then(({ nodeList }) => any(nodeList)),
   'node show': () => import('./node/show.ts').then(({ nodeShow }) => any(nodeShow)),

@@ -20,8 +20,8 @@ type Entry = Pick<Draft, 'type' | 'body'>
 const CORE: Protections = { reserved: [], privileged: [], admin: [PERSON_KIND, TOKEN_KIND] }
 
 /** During an update, those of both versions hold. */
-function declared ({ roles }: Roles, level: keyof Protections): readonly string[] {
-  const all = [...CORE[level], ...SHIPPED_PROTECTIONS[level]]
+export function declared ({ roles }: Roles, level: keyof Protections): readonly string[] {
+  const all = [...CORE[level] ?? [], ...SHIPPED_PROTECTIONS[level] ?? []]
   for (const { protects, update } of roles.values())
     all.push(...protects?.[level] ?? [], ...update?.to.protects?.[level] ?? [])
   return all
@@ -39,8 +39,12 @@ export const isProtected = (control: Roles, kind: string): boolean =>
 export function protectionsToLog (protects: Protections | undefined): Protections | undefined {
   if (protects === undefined) return undefined
   const own = (level: keyof Protections): string[] =>
-    protects[level].filter(one => !SHIPPED_PROTECTIONS[level].includes(one))
-  const left = { reserved: own('reserved'), privileged: own('privileged'), admin: own('admin') }
+    protects[level]?.filter(one => SHIPPED_PROTECTIONS[level]?.includes(one) !== true) ?? []
+  const onNodes = own('data')
+  const left = {
+    reserved: own('reserved'), privileged: own('privileged'), admin: own('admin'),
+    ...onNodes.length === 0 ? {} : { data: onNodes }
+  }
   return Object.values(left).some(kinds => kinds.length > 0) ? left : undefined
 }
 

@@ -142,7 +142,10 @@ export const copySpec = (
   ...(processes === undefined ? {} : { processes: processes.map(copyTemplate) }),
   ...(kinds === undefined ? {} : { kinds: kinds.map(({ kind, schema }) => ({ kind, schema })) }),
   ...(protects === undefined ? {} : {
-    protects: { reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin] }
+    protects: {
+      reserved: [...protects.reserved], privileged: [...protects.privileged], admin: [...protects.admin],
+      ...protects.data === undefined ? {} : { data: [...protects.data] }
+    }
   })
 })
 

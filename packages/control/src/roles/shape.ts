@@ -63,9 +63,10 @@ const manifest: Shape = {
   ), LIMITS.roleWordsMax)),
   processes: templates,
   kinds,
-  protects: either(exactly(undefined), shaped(
-    { reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)) }, 'protected kinds'
-  ))
+  protects: either(exactly(undefined), shaped({
+    reserved: items(kind), privileged: items(kind), admin: items(named(NAMES.kindField)),
+    data: either(exactly(undefined), items(named(NAMES.kindField)))
+  }, 'protected kinds'))
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }

@@ -7,7 +7,7 @@
  * Pure. Part of the reconcile loop: a proposal without effect is made again.
  */
 import { ticks } from '@hivemind/base'
-import { type Failure, failedPolicy, settingOf } from '@hivemind/control'
+import { type Failure, failedPolicy, hasData, settingOf } from '@hivemind/control'
 import type { Effects } from '../effect.ts'
 import { removalOf } from '../join/never-ready.ts'
 import { appliedConfiguration, includesNode } from '../replication/applied-configuration.ts'
@@ -43,7 +43,8 @@ export function removeFailedMembers (kernel: Kernel, effects: Effects): void {
   if (kernel.tick - kernel.observing.followedAt < Math.min(OBSERVE_FIRST_TICKS, removeAfterTicks)) return
   for (const failure of kernel.control.failures.values()) {
     if (failure.returned !== null || unreachableTicks(kernel, failure) < removeAfterTicks) continue
-    if (isReturning(kernel, failure) || countsForQuorum(kernel, failure)) continue
+    if (isReturning(kernel, failure) || countsForQuorum(kernel, failure) || hasData(kernel.control, failure.id))
+      continue
     const { proposedAt } = kernel.observing
     if (proposedAt.has(removalKey(failure))) continue
     proposedAt.set(removalKey(failure), ticks(kernel.tick + REPROPOSE_TICKS))

@@ -47,7 +47,7 @@ export const role = defineRole({
   watches: { members: true, resources: KINDS, feeds: [GUESTS, HYPERVISORS] },
   proposes: { resources: KINDS },
   protects: {
-    reserved: ['network', 'network-address'], privileged: ['vm', 'fence'],
+    reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],
     admin: ['vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters']
   },
   kinds: {

@@ -46,7 +46,8 @@ export interface Membership {
    * The role must declare the event `member-removed` in `proposes`, by its name.
    *
    * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_MEMBER_REACHABLE while the node is not unreachable;
-   *   HIVE_MEMBER_IS_VOTER; HIVE_MEMBER_KEPT when the setting `members.failed` forbids it
+   *   HIVE_MEMBER_IS_VOTER; HIVE_MEMBER_KEPT when the setting `members.failed` forbids it; HIVE_MEMBER_DATA while
+   *   it `hasData`
    */
   readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: WriteOptions) => Promise<void>
   /** Ask a node how its roles are: a new one is ready when all of them are. */

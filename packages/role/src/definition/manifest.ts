@@ -53,7 +53,9 @@ export const manifest = z.strictObject({
     /** Reserved, and a role that writes them works only on voters and on nodes that an admin chose for it. */
     privileged: z.array(named(NAMES.word)).max(LIMITS.roleWordsMax).default([]),
     /** Reserved, and only admins write them; with `KIND.FIELD`, only admins set or change that field. */
-    admin: z.array(named(NAMES.kindField)).max(LIMITS.roleWordsMax).default([])
+    admin: z.array(named(NAMES.kindField)).max(LIMITS.roleWordsMax).default([]),
+    /** They are data on their parent node, which is not removed; with `KIND.FIELD`, only while that field is true. */
+    data: z.array(named(NAMES.kindField)).max(LIMITS.roleWordsMax).optional()
   }).optional(),
   /** Secrets that it reads: names, or the beginning of some as `tls.*`. */
   secrets: z

@@ -17,6 +17,8 @@ export interface MemberRow {
   readonly joinedIndex?: number | undefined
   /** Whether `hivemind node drain` has drained it. */
   readonly isDraining?: boolean | undefined
+  /** Whether it is the parent of resources that a role protects as `data`, such as guests. Absent if it is not. */
+  readonly hasData?: boolean | undefined
   readonly tags?: Readonly<Record<string, string>> | undefined
 }
 
@@ -66,6 +68,11 @@ export interface RowChanges<Row, Id = string> { readonly put: readonly Row[], re
 
 /** Changes of the state. At first all rows are new. */
 export interface StateChanges {
+  /**
+   * Names the history of the log that the resources are from; absent if it is the same as before. It changes with each
+   * recovery and restore, after which resources may be older than what the role has done outside.
+   */
+  readonly lineage?: string | undefined
   readonly members: RowChanges<MemberRow>
   readonly resources: RowChanges<ResourceRow>
   readonly feeds: RowChanges<FeedRow, Pick<FeedRow, 'topic' | 'origin'>>

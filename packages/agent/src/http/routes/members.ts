@@ -5,6 +5,7 @@ import { type Accuser, processesOf } from '@hivemind/control'
 import type { AccusationView, MemberView } from '@hivemind/kernel'
 import { errorOf } from '../../errors.ts'
 import { readHostFacts } from '../../facts/host-facts.ts'
+import { dataNames, expectNoData } from '../../membership/node-data.ts'
 import { observationsBy } from '../observations.ts'
 import { type Call, type Handler, list, one, type Service, timeText } from '../service.ts'
 import { draft, findMember, memberNamed, proposeOne, unknownMember } from '../write-commands.ts'
@@ -22,7 +23,7 @@ export const showMember: Handler<'member-show'> = async call => {
   const facts = said === null ? null : readHostFacts(said, Date.now())
   return one(call, 'Member', {
     ...memberOf(call)(found), facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
-    observed: observationsBy(call, said)
+    observed: observationsBy(call, said), data: dataNames(call.node.control(), found.id)
   })
 }
 
@@ -61,6 +62,7 @@ function evidenceOf (
 
 export const removeMember: Handler<'member-remove'> = async call => {
   const member = await memberNamed(call, call.params.name)
+  if (call.query.force !== 'true' && member.raft === 'none') expectNoData(call.node.control(), member)
   const processes = processesOf(call.node.control(), member.id)
   // The log refuses to remove a voter, and gives a better reason than this check.
   if (processes.length > 0 && member.raft === 'none') {
@@ -103,6 +105,7 @@ export const leave: Handler<'leave'> = async call => {
   const { self } = call.node.view()
   const member = findMember(call, self)
   if (member === undefined) throw unknownMember(call, self)
+  if (call.body.force !== true) expectNoData(call.node.control(), member)
   if (member.raft === 'voter') await call.node.handOverSecrets()
   return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, call.body.reason), 'linearizable')
 }

@@ -79,7 +79,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
         ],
         ['epoch', written.epoch],
         ['voter', id],
-        ['excluded', `${lost} old nodes; they can join again with an empty data directory`],
+        ['excluded', `${lost} old nodes; they can join again after hivemind agent reset`],
         ['directory', dataDir],
         ...secretRows(secrets),
         [paused ? 'paused' : 'starts', workText(work)],
@@ -97,7 +97,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
   if (work.roles.length + work.jobs.length === 0) return
   context.progress.hint(paused
     ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
-    : 'These roles and jobs start with the agent. If the old cluster may still run them, delete the directory and ' +
+    : 'These roles and jobs start with the agent. If the old cluster may still run them, run hivemind agent reset and ' +
       'restore with --paused.')
 }
 

@@ -7,9 +7,10 @@ import { restore, restoreOptions, showRestored } from './restore-options.ts'
 export const backupRestore = defineCommand({
   name: 'backup restore',
   about: 'Create a cluster with one node from a backup.',
-  details: 'The new cluster has the complete log and starts a new epoch. The data directory must be new or empty; a ' +
+  details: 'The new cluster has the complete log and starts a new epoch. A backup has no disks of guests. ' +
+    'The data directory must be new, empty, or freed with hivemind agent reset, which keeps them; a ' +
     'damaged backup leaves it unchanged. The old nodes, join tokens, access tokens and login links become invalid: an ' +
-    'old node must join again with an empty data directory, and people need a new link. ' +
+    'old node must join again after hivemind agent reset, and people need a new link. ' +
     'Roles that run on every node and scheduled jobs start with the agent, unless you use ' +
     '--paused.',
   examples: [

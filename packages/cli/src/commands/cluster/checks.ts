@@ -170,7 +170,7 @@ function quorumChecks (status: Status, meta: Meta): Row[] {
       `phase ${status.phase}`,
       isJoining
         ? joinRemedy(status)
-        : 'It was refused or removed, or belongs to an old epoch. Join again with an empty data directory.'
+        : 'It was refused or removed, or belongs to an old epoch. Run hivemind agent reset, and join again.'
     ],
     [
       'leader',

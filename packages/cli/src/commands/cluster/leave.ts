@@ -8,6 +8,7 @@ import { confirm } from '../../framework/confirm.ts'
 import { type Context, pause } from '../../framework/context.ts'
 import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
 import { waitForVoterChange } from '../cp/voter-wait.ts'
+import { checkNoData } from '../node/node-data.ts'
 
 const POLL_MS = 50
 
@@ -20,6 +21,7 @@ export const leave = defineCommand({
   examples: ['hivemind leave --reason "replaced by px-14"', 'hivemind leave --yes'],
   operands: [],
   options: {
+    force: { kind: 'flag', about: 'Leave even if this node has guests. Their disks stay on it.' },
     reason: reasonOption,
     yes: yesOption,
     wait: {
@@ -30,11 +32,14 @@ export const leave = defineCommand({
   async run ({ options }, context) {
     const client = await context.client()
     const self = (await client.call('status')).item
-    const cluster =  self.cluster?.name ?? 'its cluster'
+    const member = self.cluster === null ? null : (await client.call('member-show', { params: { name: self.id } })).item
+    if (member !== null && !options.force) checkNoData(member, 'leave')
+    const force = (member?.data ?? []).length > 0 ? { force: true } : {}
+    const cluster = self.cluster?.name ?? 'its cluster'
     await confirm(context, options.yes, self.name, `permanently remove ${self.name} from ${cluster}`)
     await stopVoting(context, client, self, options.reason, options.wait)
     try {
-      const reply = await client.call('leave', { body: reasonOf(options.reason) })
+      const reply = await client.call('leave', { body: { ...reasonOf(options.reason), ...force } })
       showWritten(context, reply, `${reply.item.member.name} left`)
     } catch (error) {
       if (!(await endedByLeaving(context, error, options.wait))) throw error

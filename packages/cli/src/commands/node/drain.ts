@@ -5,21 +5,26 @@ import { defineCommand } from '../../framework/command.ts'
 import { type Context, pause } from '../../framework/context.ts'
 import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
 import { dryRunOption, processPositionText } from '../process/process-options.ts'
+import { dataMoved } from './node-data.ts'
 
 const POLL_MS = 100
+const WAIT_MS = { roles: 5_000, data: 600_000 } as const
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
-  about: 'Drain a node and move its roles.',
+  about: 'Drain a node and move its roles and guests.',
   details: 'A draining node gets no new work. Roles with a limited number of holders move to other nodes within a ' +
-    'second. Roles that run on every node and processes keep running until you stop them. Virtual machines move ' +
-    'away: hivemind vm list --node NAME shows them. Exit code 10 means that some roles stay because no other node ' +
-    'can hold them.',
+    'second. Roles that run on every node and processes keep running until you stop them. Guests move away, and ' +
+    'the command waits for them. Exit code 10 means that the roles or guests that it names are still there; guests ' +
+    'go on moving if they can.',
   examples: ['hivemind node drain px-09 --reason "new kernel"', 'hivemind node drain px-09 --undo'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
     undo: { kind: 'flag', about: 'Cancel the drain. Roles that have moved do not return.' },
-    wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
+    wait: {
+      kind: 'duration', value: 'TIME', about: 'Maximum time to wait. The default is 5s for roles, and 10m for guests.'
+    },
+    detach: { kind: 'flag', about: 'Do not wait for guests.' },
     'dry-run': dryRunOption,
     reason: reasonOption
   },
@@ -34,10 +39,12 @@ export const nodeDrain = defineCommand({
     const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
     context.output.show(resultOf(reply, style => `${sentence}\n${processPositionText(style, position)}`))
     if (undo || position === null) return EXIT.ok
-    const stay = await handedOver(context, client, member.id, roles, wait)
-    if (stay.length === 0) return EXIT.ok
-    context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
-    return EXIT.partial
+    const stay = await handedOver(context, client, member.id, roles, wait ?? WAIT_MS.roles)
+    if (stay.length > 0)
+      context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
+    const left = options.detach ? [] : await dataMoved(context, client, member.id, wait ?? WAIT_MS.data)
+    for (const one of left) context.progress.failed(one)
+    return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }
 })
 

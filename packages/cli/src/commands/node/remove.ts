@@ -5,14 +5,15 @@ import { confirm } from '../../framework/confirm.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '../../output/reply.ts'
 import { dryRunOption } from '../process/process-options.ts'
+import { checkNoData, listNames } from './node-data.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal-plan.ts'
 
 export const nodeRemove = defineCommand({
   name: 'node remove',
   about: 'Remove a node and its processes from the cluster permanently.',
   details: 'After confirmation, this stops and removes the processes of the node and releases their ports. Then it ' +
-    'removes the node, which is disconnected within a second and can only join again as a new node with an empty ' +
-    'data directory. If the command is interrupted, run it again to continue. Unmanaged processes that may be ' +
+    'removes the node, which is disconnected within a second and can only join again as a new node, after hivemind ' +
+    'agent reset. If the command is interrupted, run it again to continue. Guests and unmanaged processes that may be ' +
     'running prevent removal unless you use --force with --reason. A voter must leave the control plane first: ' +
     'hivemind cp remove.',
   examples: [
@@ -21,7 +22,7 @@ export const nodeRemove = defineCommand({
   ],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
-    force: { kind: 'flag', about: 'Remove it even if unmanaged processes may be running. Requires --reason.' },
+    force: { kind: 'flag', about: 'Remove it even if it has guests, or unmanaged processes may run. Requires --reason.' },
     wait: { kind: 'duration', value: 'TIME', default: '60s', about: 'Maximum time to wait for each process to stop.' },
     'dry-run': dryRunOption, reason: reasonOption, yes: yesOption
   },
@@ -32,6 +33,8 @@ export const nodeRemove = defineCommand({
     const client = await context.client()
     const { item: member, meta } = await client.call('member-show', { params: { name } })
     checkVoter(member)
+    if (!force) checkNoData(member, `node remove ${member.name}`)
+    const { data = [] } = member
     const { items: processes } = await client.call('process-list', { query: { node: member.id } })
     const steps = removalPlan(member, processes)
     const plan = steps.map(({ about }, at) => `${at + 1}. ${about}`).join('\n')
@@ -42,6 +45,7 @@ export const nodeRemove = defineCommand({
       return EXIT.ok
     }
     if (steps.length > 1) context.progress.print(plan)
+    if (data.length > 0) context.progress.hint(`the data of ${listNames(data)} stays on its disks`)
     await confirm(context, yes, member.name, `permanently remove ${member.name} (${member.id})`)
     const more = { force, waitMs: wait, reason: reason ?? `node remove ${member.name}` }
     try {
@@ -52,7 +56,9 @@ export const nodeRemove = defineCommand({
       )
       throw error
     }
-    const reply = await client.call('member-remove', { params: { name: member.id }, query: reasonOf(reason) })
+    // Agents of release 0.1.1 name no data, and refuse the option.
+    const query = { ...reasonOf(reason), ...data.length > 0 ? { force: 'true' as const } : {} }
+    const reply = await client.call('member-remove', { params: { name: member.id }, query })
     showWritten(context, reply, `removed ${reply.item.member.name}`)
     return EXIT.ok
   }

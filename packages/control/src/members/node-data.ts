@@ -1,0 +1,25 @@
+/**
+ * Data on nodes: resources such as guests, whose content only their parent node has. Roles name these kinds in their
+ * manifest. The log itself removes any member, as every release must; those who ask for a removal look here first.
+ *
+ * Pure.
+ */
+import { declared } from '../access/protected-kinds.ts'
+import type { Control, Resource } from '../state.ts'
+
+type Registry = Pick<Control, 'roles' | 'resources' | 'children'>
+
+/** Those of a node, one at a time, since it may have thousands. */
+export function * dataOn (control: Registry, node: string): Generator<Resource, void, void> {
+  const children = control.children.get(node)
+  if (children === undefined) return
+  const kinds = declared(control, 'data').map(one => one.split('.'))
+  for (const id of children) {
+    const resource = control.resources.get(id)
+    const isData = kinds.some(([kind, field]) =>
+      resource !== undefined && kind === resource.kind && (field === undefined || resource.definition[field] === true))
+    if (resource !== undefined && isData) yield resource
+  }
+}
+
+export const hasData = (control: Registry, node: string): boolean => dataOn(control, node).next().done !== true
