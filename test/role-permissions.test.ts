@@ -29,6 +29,8 @@ const STRICTER: Readonly<Record<string, readonly object[]>> = {
   'fleet pool-change': [{ name: 'none', image: 'own' }, { name: 'none', provider: 'local' }],
   'host register': [{ name: 'x', port: 1, check: { type: 'script', argv: ['/bin/true'] } }],
   'hypervisor image-import': [{ name: 'x', file: join(fleet.directory, 'none') }, { name: 'x', initrd: '/dev/null' }],
+  'hypervisor image-upload': [{ name: 'x', content: 'any', tag: 'one' }],
+  'placement image-add': [{ name: 'x', sha256: 'a'.repeat(64), bytes: 1, format: 'raw', layers: [] }],
   'placement vm-define': [{ command: ['id'] }, { environment: ['A=1'] }, { 'user-data': '#!/bin/sh' }]
     .map(fields => ({ name: 'x', image: 'none', ...fields }))
 }

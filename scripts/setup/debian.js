@@ -6,6 +6,7 @@ import { runProgram } from './program.js'
 
 const PACKAGES = `
   ansible-core btrfs-progs busybox-static conmon curl debootstrap dnsmasq-base e2fsprogs faketime fish genisoimage iproute2
+  docker-registry skopeo
   gunicorn haproxy postgresql python3-django
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
   openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
@@ -23,7 +24,7 @@ const UNPACK_KERNEL = `set -euo pipefail
 /** Debian starts these services, on ports that others can reach, when it installs their packages. */
 const SERVICES = new Map([
   ['knot', 'knot'], ['nginx', 'nginx'], ['openssh-server', 'ssh'], ['prometheus', 'prometheus'], ['unbound', 'unbound'],
-  ['haproxy', 'haproxy'], ['postgresql', 'postgresql']
+  ['haproxy', 'haproxy'], ['postgresql', 'postgresql'], ['docker-registry', 'docker-registry']
 ])
 
 const INSTALL = ['apt-get', 'install', '--yes', '--no-install-recommends']

@@ -28,6 +28,7 @@ const SHARED: readonly SharedCode[] = [
       'db/src/crash-on-open.ts',
       'role-fleet/src/local/machine-processes.ts',
       'role-hypervisor/src/hypervisor/drivers/container/console.ts',
+      'role-hypervisor/src/hypervisor/drivers/container/images/extract.ts',
       'role-hypervisor/src/hypervisor/drivers/container/runtime.ts',
       'role-hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
       'role-hypervisor/src/hypervisor/images/source.ts',

@@ -1,13 +1,19 @@
 /** Images for containers: what is in them ends up in one directory, and nothing outside. */
+import { deepStrictEqual } from 'node:assert'
+import { execFileSync } from 'node:child_process'
 import {
   existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
-import { findImage, readImageConfig } from '../src/hypervisor/drivers/container/images/image-config.ts'
+import { readImageConfig } from '../src/hypervisor/drivers/container/images/image-config.ts'
+import { stackLayers } from '../src/hypervisor/drivers/container/images/stack.ts'
 import { UnpackedImages } from '../src/hypervisor/drivers/container/images/unpack.ts'
+import { chainOf } from '../src/hypervisor/images/layers/manifest.ts'
+import { findImage } from '../src/hypervisor/images/layers/oci.ts'
 import { dockerArchive, imageFile, type TarEntry, tarArchive } from './tar-archive.ts'
 
 const isRoot = process.getuid?.() === 0
@@ -17,6 +23,86 @@ const images = new UnpackedImages(join(directory, 'unpacked'))
 const { signal } = new AbortController()
 
 const unpack = async (archive: Buffer) => await images.get(imageFile(join(directory, 'image.tar'), archive), signal)
+
+/** Unpack layers one by one, and read them through an overlay, as containers do. */
+async function withOverlay<Result> (archives: readonly Buffer[], look: (files: string) => Result): Promise<Result> {
+  const [place, files] = [join(directory, 'unpacked'), join(directory, 'unpacked/mounted')]
+  for (const path of [files, join(place, 'empty')]) mkdirSync(path, { recursive: true })
+  const layers = archives.map((archive, at) => ({ ...imageFile(join(place, `${at}.tar`), archive), bytes: 0 }))
+  const chain = chainOf(layers)
+  const stack = await stackLayers(
+    layers.map(({ path }, at) => ({ path, unpacked: join(place, `${chain[at]}`) })),
+    signal
+  )
+  const options = `ro,nodev,lowerdir=${[...stack, join(place, 'empty')].join(':')}`
+  execFileSync('mount', ['-t', 'overlay', '-o', options, 'overlay', files])
+  try { return look(files) } finally { execFileSync('umount', [files]) }
+}
+
+const listing = (files: string): readonly string[] =>
+  execFileSync('find', [files, '-mindepth', '1', '-printf', '/%P %y %m %U\n'], { encoding: 'utf8' })
+    .split('\n').filter(Boolean).sort()
+
+/** The listings of both ways to put layers together. */
+const bothWays = async (archives: readonly Buffer[]): Promise<ReadonlyArray<readonly string[]>> => [
+  await withOverlay(archives, listing), listing((await unpack(dockerArchive({}, archives))).files)
+]
+
+const ROOT = { skip: !isRoot && 'needs root' }
+
+t.test('a layer without its parent directories keeps their modes and owners', ROOT, async t => {
+  const lower = tarArchive([
+    { type: 'directory', name: 'run', mode: 0o1777 }, { type: 'directory', name: 'run/a', mode: 0o700, uid: 7 }
+  ])
+  const upper = tarArchive([{ type: 'file', name: './run/a/b/c' }])
+  for (const found of await bothWays([lower, tarArchive([]), upper]))
+    t.same(found, ['/run d 1777 0', '/run/a d 700 7', '/run/a/b d 755 0', '/run/a/b/c f 755 0'])
+})
+
+t.test('a layer may end with the last byte of its file, as umoci insert writes it', ROOT, async t => {
+  const layer = tarArchive([{ type: 'file', name: 'a', text: 'abc' }]).subarray(0, 515)
+  for (const found of await bothWays([gzipSync(layer)])) t.same(found, ['/a f 755 0'])
+})
+
+t.test('a device of a layer is left out', ROOT, async t => {
+  const layers = [tarArchive([{ type: 'file', name: 'a' }, { type: 'device', name: 'b' }])]
+  t.same(await withOverlay(layers, listing), ['/a f 755 0'])
+})
+
+t.test('a layer cannot set attributes of the overlay', ROOT, async t => {
+  const source = t.testdir({ a: {} })
+  const option = '--pax-option=SCHILY.xattr.trusted.overlay.opaque:=y'
+  const upper = execFileSync('tar', ['--create', '--format=posix', option, `--directory=${source}`, 'a'])
+  t.same(
+    await withOverlay([tarArchive([{ type: 'file', name: 'a/b' }]), upper], files => readdirSync(join(files, 'a'))),
+    ['b']
+  )
+})
+
+t.test('a new version unpacks only its new layer', ROOT, async t => {
+  const [base, ...versions] = ['base', 'v1', 'v2'].map(name => tarArchive([{ type: 'file', name }]))
+  const changedMs: number[] = []
+  for (const version of versions)
+    changedMs.push(await withOverlay([base ?? version, version], files => lstatSync(join(files, 'base')).ctimeMs))
+  t.equal(changedMs[0], changedMs[1])
+})
+
+t.test('an overlay shows the same files as layers that are put into one directory', ROOT, async t => {
+  const name = fc
+    .tuple(fc.constantFrom('', 'a/', 'a/', 'a/b/'), fc.constantFrom('a', 'b', '.wh.a', '.wh.b', '.wh..wh..opq'))
+    .map(parts => parts.join(''))
+  const entry = fc.record({
+    name, type: fc.constantFrom<TarEntry['type']>('file', 'directory'), mode: fc.constantFrom(0o700, 0o1777)
+  }).map(one => one.name.includes('.wh.') ? { ...one, type: 'file' as const } : one)
+  const isPossible = (entries: readonly TarEntry[]): boolean => !entries.some(({ type, name }) =>
+    type === 'file' && entries.some(other => other.name.startsWith(`${name}/`)))
+  const layer = fc.uniqueArray(entry, { selector: one => one.name, minLength: 1, maxLength: 4 }).filter(isPossible)
+  await fc.assert(fc.asyncProperty(fc.array(layer, { minLength: 2, maxLength: 4 }), async layers => {
+    const [stacked, flat] = await bothWays(layers.map(entries => tarArchive(entries)))
+    deepStrictEqual(stacked, flat)
+  }), { seed: 49, numRuns: Number(process.env['HIVEMIND_TEST_ROUNDS'] ?? 15) })
+  t.pass('all rounds')
+})
 
 t.test('layers replace, hide and remove what is below them', { skip: !isRoot && 'needs root' }, async t => {
   const file = (name: string, text = name): TarEntry => ({ type: 'file', name, text })
@@ -63,6 +149,7 @@ t.test('no archive changes or reads a file outside', { skip: !isRoot && 'needs r
   const layers = fc.array(layer, { maxLength: 3 })
   await fc.assert(fc.asyncProperty(layers, fc.boolean(), async (layers, isFlat) => {
     const unpacked = await unpack(isFlat ? tarArchive(layers.flat()) : dockerArchive({}, layers)).catch(() => null)
+    if (!isFlat) await withOverlay(layers.map(entries => tarArchive(entries)), listing).catch(() => null)
     t.same(readdirSync(outside), ['secret'])
     const { nlink, mode } = lstatSync(join(outside, 'secret'))
     t.same([nlink, mode & 0o777], [1, 0o644])
@@ -86,9 +173,9 @@ t.test('images say what runs, in both forms', async t => {
     },
     [blob('c')]: { config: { digest: digest('d') }, layers: [{ digest: digest('e') }] }
   }
-  t.same(findImage(path => files[path] ?? null, 'x64'), { config: blob('d'), layers: [blob('e')] })
-  t.throws(() => findImage(path => files[path] ?? null, 'riscv64'), { message: /0 images for riscv64/ })
-  t.equal(findImage(() => null, 'x64'), null)
+  t.same(await findImage(async path => files[path] ?? null, 'x64'), { config: blob('d'), layers: [blob('e')] })
+  await t.rejects(findImage(async path => files[path] ?? null, 'riscv64'), { message: /0 images for riscv64/ })
+  t.equal(await findImage(async () => null, 'x64'), null)
   t.match(readImageConfig({ config: { Env: null, Entrypoint: ['/e'], StopSignal: 'SIGQUIT' } }), {
     entrypoint: ['/e'], environment: [], stopSignal: 'SIGQUIT'
   })

@@ -110,6 +110,7 @@ t.test('the image says what runs, and a container that fails is started again af
   const again = { ...guest, vm: { ...guest.vm, run: 2 } }
   await begin(again)
   await until(again, 'none')
+  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), 'guests/web\\040shop', 'nothing stays mounted')
 })
 
 t.test('a pipe in the place of a file in its system does not stop the node', async t => {

@@ -7,11 +7,10 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import t from 'tap'
-import { ImageStore } from '../src/hypervisor/images/image-store.ts'
 import { type ImageNode, imagesToFetch, unusedImages } from '../src/hypervisor/images/keep.ts'
-import { PeerTransfer } from '../src/hypervisor/transfer/peer-transfer.ts'
 import type { Image } from '../src/shared/image.ts'
 import { lacksForGuests } from './guest-image.ts'
+import { StoreNode } from './image-node.ts'
 import { randomFrom } from './random.ts'
 
 const HOST = '127.0.0.1'
@@ -24,36 +23,8 @@ const images: Image[] = []
 const archive = Buffer.alloc(3_000_000, 'data')
 archive.write('ustar', 257)
 
-class Node {
-  readonly id: string
-  readonly peers: Node[] = []
-  readonly store: ImageStore
-  readonly transfer: PeerTransfer
-  fetches = 0
-
-  constructor (id: string) {
-    this.id = id
-    const disks = join(directory, id, 'disks')
-    mkdirSync(disks, { recursive: true })
-    this.transfer = new PeerTransfer({
-      self: () => id, secret: async () => Buffer.from('secret'), disksOf: () => null, log: () => {}, changed: () => {},
-      imageFile: sha256 => this.store.fileOf(sha256),
-      imageSources: sha256 => this.peers.filter(({ store }) => store.fileOf(sha256) !== null)
-        .map(({ id, transfer }) => ({ name: id, host: HOST, port: transfer.port }))
-    })
-    this.store = new ImageStore({
-      self: () => id, directory: () => join(directory, id, 'images'), images: () => images, disks: () => [disks],
-      others: () => this.peers.map(({ id, store }) => ({ id, reachable: true, images: store.hashes })),
-      fetch: async request => {
-        this.fetches++
-        await this.transfer.fetchImage(request)
-      },
-      log: () => {}, changed: () => {}
-    })
-  }
-}
-
-const [first, second] = [new Node('A'), new Node('B')]
+const nodeOf = (id: string): StoreNode => new StoreNode(id, directory, images)
+const [first, second] = [nodeOf('A'), nodeOf('B')]
 first.peers.push(second)
 second.peers.push(first)
 t.before(async () => await first.transfer.serve(HOST, 0))
@@ -132,12 +103,12 @@ void t.test('an image that refers to other files is not taken from another node'
   await t.rejects(add('hostile', hostile), { message: /backing file/ })
   // Another hypervisor has it nevertheless, and somebody has named it.
   const sha256 = createHash('sha256').update(hostile).digest('hex')
-  const other = new Node('C')
+  const other = nodeOf('C')
   other.peers.push(first)
   mkdirSync(join(directory, 'A/images'), { recursive: true })
   writeFileSync(join(directory, 'A/images', sha256), hostile)
   images.push({ id: 'h', name: 'hostile', sha256, bytes: 65_536, format: 'qcow2', sizeMiB: 1, parameters: '' })
-  const again = new Node('A')
+  const again = nodeOf('A')
   await again.transfer.serve(HOST, 0)
   t.teardown(() => again.transfer.close())
   other.peers.splice(0, 1, again)

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import type { ImageFile } from '../src/hypervisor/drivers/driver.ts'
 
 const BLOCK = 512
-const TYPES = { file: '0', hardLink: '1', link: '2', directory: '5' } as const
+const TYPES = { file: '0', hardLink: '1', link: '2', device: '3', directory: '5' } as const
 
 export interface TarEntry {
   readonly type: keyof typeof TYPES
@@ -33,12 +33,13 @@ function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0 }: TarEntry): 
 }
 
 /** What `docker save` writes. */
-export function dockerArchive (config: object, layers: ReadonlyArray<readonly TarEntry[]>): Buffer {
+export function dockerArchive (config: object, layers: ReadonlyArray<readonly TarEntry[] | Buffer>): Buffer {
   const names = layers.map((_, at) => `layer-${at}/layer.tar`)
   return tarArchive([
     { type: 'file', name: 'manifest.json', text: JSON.stringify([{ Config: 'config.json', Layers: names }]) },
     { type: 'file', name: 'config.json', text: JSON.stringify({ config }) },
-    ...layers.map((entries, at) => ({ type: 'file' as const, name: names[at] ?? '', text: tarArchive(entries) }))
+    ...layers.map((layer, at) =>
+      ({ type: 'file' as const, name: names[at] ?? '', text: Buffer.isBuffer(layer) ? layer : tarArchive(layer) }))
   ])
 }
 

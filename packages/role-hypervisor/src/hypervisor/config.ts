@@ -1,6 +1,7 @@
 /** Settings of the role `hypervisor`. */
 import { isAbsolute } from 'node:path'
 import * as z from 'zod'
+import { REGISTRY } from './images/registry/reference.ts'
 
 const path = z.string().refine(isAbsolute, 'expected an absolute path')
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case letters, digits and dashes')
@@ -8,6 +9,11 @@ const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case 
 const storage = z.strictObject({
   path: path.describe('Its directory.'),
   shared: z.boolean().default(false).describe('Whether all nodes have the same files there, as with NFS.')
+})
+
+const registry = z.strictObject({
+  caFile: path.optional().describe('File on each hypervisor with the certificate of its private authority.'),
+  plainHttp: z.boolean().optional().describe('Use HTTP: everybody on the way can read its password, and change images.')
 })
 
 export const config = z.strictObject({
@@ -21,6 +27,10 @@ export const config = z.strictObject({
   shutdownSeconds: z.int().min(1).max(3_600).default(60)
     .describe('Time for a guest that restarts or moves to shut down, before it is stopped.'),
   keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long the disks of a removed guest are kept.'),
+  registries: z.record(z.string().regex(REGISTRY, 'expected a host, perhaps with a port'), registry).optional()
+    .describe('Registries without a public certificate, by `HOST` or `HOST:PORT`.'),
+  imageMaxMiB: z.int().min(1).optional()
+    .describe('Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.'),
   reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
   port: z.int().min(0).max(65_535).default(7_456)
     .describe('TCP port at which other hypervisors fetch images and disks; 0 for any free one.')

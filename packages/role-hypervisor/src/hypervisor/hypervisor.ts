@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Context, Metric, Problem } from '@hivemind/role'
 import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblem } from '../shared/facts.ts'
+import { LAYERS_FEATURE } from '../shared/image.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import type { Config } from './config.ts'
 import { Drivers } from './drivers/drivers.ts'
@@ -135,7 +136,7 @@ export class Hypervisor {
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
       storages,
       drivers: [...this.#drivers.working],
-      features: [...this.#drivers.features],
+      features: [LAYERS_FEATURE, ...this.#drivers.features],
       problems: {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))

@@ -8,14 +8,18 @@ import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
 import { consoleAsks } from './commands/console.ts'
-import { imageImportAsk, imageImportCommand } from './commands/image-import.ts'
+import { imageAsks, imageCommands } from './commands/images.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
+import { uploadPartAsk } from './commands/uploads.ts'
 import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
+import { REGISTRY_SECRET } from './images/registry/credentials.ts'
+import { Uploads } from './images/uploads.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { trackView } from './view.ts'
 
 const hypervisor = new Hypervisor()
+const uploads = new Uploads()
 
 export const role = defineRole({
   name: 'hypervisor',
@@ -28,7 +32,7 @@ export const role = defineRole({
   },
   observes: [VM_KIND],
   publishes: { [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 } },
-  secrets: [TRANSFER_SECRET],
+  secrets: [TRANSFER_SECRET, REGISTRY_SECRET],
   config,
   systemPackages: SYSTEM_PACKAGES,
   track: trackView,
@@ -39,9 +43,9 @@ export const role = defineRole({
   asks: {
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
-    'image-import': imageImportAsk(hypervisor.images)
+    ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads)
   },
-  commands: { 'image import': imageImportCommand },
+  commands: imageCommands,
   every: {
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }

@@ -4,12 +4,28 @@ import * as z from 'zod'
 
 export const IMAGE_KIND = 'image'
 
+/** Docker allows about 125. */
+export const LAYERS_MAX = 200
+/** What the log keeps of the volumes that an image names. */
+export const VOLUME = { count: 16, characters: 255 } as const
+
+/** What a hypervisor offers that can use an image with `layers`. */
+export const LAYERS_FEATURE = 'image-layers'
+
+/** Enough of its hash to find the nodes that probably have it. */
+export const layerId = (sha256: string): string => sha256.slice(0, 12)
+
 export const imageFields = {
   sha256: z.string().regex(/^[0-9a-f]{64}$/).describe('SHA-256 of its file.'),
-  bytes: z.int().min(1).describe('Size of its file.'),
+  bytes: z.int().min(1).describe('Size of its file, with its layers.'),
   format: z.enum(['qcow2', 'raw', 'rootfs', 'kernel']).describe('`rootfs` is an archive of files for containers.'),
   sizeMiB: z.int().min(0).default(0).describe('Size of the disk that it becomes.'),
-  parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the format `kernel`.')
+  parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the format `kernel`.'),
+  layers: z.array(z.string().max(64)).max(LAYERS_MAX).optional()
+    .describe('How the SHA-256 of each layer begins, if these are kept apart from its file.'),
+  volumes: z.array(z.string().max(VOLUME.characters)).max(VOLUME.count).optional()
+    .describe('Directories in which its containers keep data, as the image says.'),
+  source: z.string().max(512).optional().describe('From where it was pulled, with the digest.')
 } as const
 const fields = z.object(imageFields)
 
@@ -23,7 +39,10 @@ export const imageSchema = {
   properties: {
     sha256: { type: 'string', minLength: 64, maxLength: 64 }, bytes: { type: 'integer', minimum: 1 },
     format: { type: 'string', enum: ['qcow2', 'raw', 'rootfs', 'kernel'] },
-    sizeMiB: { type: 'integer', minimum: 0 }, parameters: { type: 'string', maxLength: 1_024 }
+    sizeMiB: { type: 'integer', minimum: 0 }, parameters: { type: 'string', maxLength: 1_024 },
+    layers: { type: 'array', maxItems: LAYERS_MAX, items: { type: 'string', maxLength: 64 } },
+    volumes: { type: 'array', maxItems: VOLUME.count, items: { type: 'string', maxLength: VOLUME.characters } },
+    source: { type: 'string', maxLength: 512 }
   }
 }
 

@@ -89,7 +89,9 @@ async function runCommand (
       return answerResult(reply.reply, { ...text, whole: (answer, style) => text.whole(answer, style) + note })
     })
   }
-  const reply = await request()
+  const isImport = role === 'hypervisor' && command.ask === 'image-import'
+  const upload = isImport ? await (await import('./image-upload.ts')).importByUpload(context, input, how) : null
+  const reply = upload ?? await request()
   const code = await showAnswer(context, reply, how, text)
   return reply.type === 'reply' && refusedIn(command, reply.reply.item.answer).length > 0 ? EXIT.partial : code
 }

@@ -5,8 +5,10 @@ import { errorOf } from '../../errors.ts'
 import { errorFromProblem } from '../../output/reply.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 import { usageError } from '../options.ts'
+import type { OfferedFiles } from './uploads.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
+type Sent = Pick<RoleCommand, 'name' | 'ask' | 'reads' | 'next'> & { readonly fields: Readonly<RoleCommand['fields']> }
 
 /** Time for a role to use a whole file. */
 const FILE_MS = 60_000
@@ -20,18 +22,23 @@ export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
   readonly on: string | undefined
   /** Ends a streamed answer; by default Ctrl-C does. */
   readonly signal?: AbortSignal
+  /** What the first role may read of this machine. */
+  readonly files?: OfferedFiles
 }
 
 export async function sendCommand (
-  context: Context, role: string, { name, ask, reads, fields, next }: RoleCommand, input: unknown,
-  { on, signal = context.io.stop, ...terms }: SendOptions
+  context: Context, role: string, { name, ask, reads, fields, next }: Sent, input: unknown,
+  { on, files, signal = context.io.stop, ...terms }: SendOptions
 ): Promise<RoleReply> {
   const client = await context.client()
   const isLong = fields.some(({ kind }) => kind === 'file')
   const options = { ...terms, signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
   if (next !== undefined && on === 'all')
     throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
-  const first = await client.askRole({ role, ask, input, reads, on, ...options })
+  const asked = { role, ask, input, reads, on, ...options }
+  const first = files === undefined
+    ? await client.askRole(asked)
+    : await (await import('./uploads.ts')).askWithFiles(context, asked, files)
   if (next === undefined) return first
   const request = { ...next, ...requestIn(await lastValue(first, role, context)), ...options }
   const endMs = performance.now() + START_MS

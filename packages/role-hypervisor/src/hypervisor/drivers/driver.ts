@@ -31,6 +31,17 @@ export interface ImageFile {
   readonly path: string
   /** Kernel parameters. */
   readonly parameters: string
+  /** Of a `rootfs` that was pulled or uploaded, the lowest one first. `path` is then no archive, but a list of them. */
+  readonly layers?: readonly ImageLayer[]
+  /** With `layers`: the JSON of its OCI configuration. */
+  readonly config?: unknown
+}
+
+export interface ImageLayer {
+  /** A tar archive. */
+  readonly path: string
+  /** Where the driver `container` unpacks it. That is deleted with the last image that has it. */
+  readonly unpacked: string
 }
 
 /** A file of this node with the file system of a volume. */

@@ -1,8 +1,9 @@
 /** Copies the bytes of an image into a file, with their hash. */
 import { createHash } from 'node:crypto'
-import { createReadStream, type ReadStream } from 'node:fs'
-import { open, statfs } from 'node:fs/promises'
+import { createReadStream, existsSync, type ReadStream } from 'node:fs'
+import { chmod, open, rename, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { run } from '@hivemind/system'
 
 const MIB = 1_048_576
 const ZEROS = Buffer.alloc(MIB)
@@ -54,6 +55,31 @@ export async function copyToFile (
 export async function syncFile (path: string): Promise<void> {
   const file = await open(path)
   try { await file.sync() } finally { await file.close() }
+}
+
+/** Under its name, a file counts as complete: all of it must be on the disk before. */
+export async function keepFile (path: string, to: string): Promise<void> {
+  await chmod(path, 0o400)
+  await syncFile(path)
+  await rename(path, to)
+  await syncFile(dirname(to))
+}
+
+/** There may be none. Node cannot remove paths that are as long as an image can make them. */
+export async function removeTree (path: string): Promise<void> {
+  if (existsSync(path)) await run('rm', ['--recursive', '--force', '--one-file-system', '--', path])
+}
+
+/** @param excess - makes the error for more bytes than that */
+export async function * limited (
+  chunks: AsyncIterable<Buffer>, bytesMax: number, excess: () => Error
+): AsyncGenerator<Buffer, void, void> {
+  let bytes = 0
+  for await (const chunk of chunks) {
+    bytes += chunk.length
+    if (bytes > bytesMax) throw excess()
+    yield chunk
+  }
 }
 
 async function writeAll (file: Awaited<ReturnType<typeof open>>, part: Buffer, position: number): Promise<void> {

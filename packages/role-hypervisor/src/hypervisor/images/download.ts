@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import { get as getPlain, type IncomingMessage } from 'node:http'
-import { get as getEncrypted } from 'node:https'
+import { get as getEncrypted, type RequestOptions } from 'node:https'
 import { type Copied, type Count, checkSpace, copyToFile } from './copy-file.ts'
 
 const REDIRECTS_MAX = 10
@@ -56,11 +56,14 @@ async function follow (
   throw new Error(`cannot download ${nameOf(new URL(url))}: it leads through more than ${REDIRECTS_MAX} others`)
 }
 
-async function request (url: URL, signal: AbortSignal): Promise<IncomingMessage> {
+/** One request, without redirects. */
+export async function request (
+  url: URL, signal: AbortSignal, options: Pick<RequestOptions, 'headers' | 'ca'> = {}
+): Promise<IncomingMessage> {
   const get = url.protocol === 'http:' ? getPlain : getEncrypted
   let response: IncomingMessage | null = null
   try {
-    const request = get(url, { signal, agent: false, timeout: IDLE_MS })
+    const request = get(url, { ...options, signal, agent: false, timeout: IDLE_MS })
     request.on('error', () => {}) // After the response has begun, it has the error.
     request.on('timeout', () => {
       (response ?? request).destroy(new Error(`the server has sent nothing for ${IDLE_MS / 1_000} seconds`))

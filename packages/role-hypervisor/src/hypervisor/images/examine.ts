@@ -1,6 +1,6 @@
 /** Finds out what a file on this node is. */
 import { open } from 'node:fs/promises'
-import { type Found, HEAD_BYTES, recognize, TAIL_BYTES } from './recognize.ts'
+import { type Compression, compressionIn, type Found, HEAD_BYTES, recognize, TAIL_BYTES } from './recognize.ts'
 
 /** @throws when it is no image, or refers to other files */
 export async function examine (path: string): Promise<Found> {
@@ -14,4 +14,9 @@ export async function examine (path: string): Promise<Found> {
     }
     return recognize({ head: await read(0, HEAD_BYTES), tail: await read(size - TAIL_BYTES, TAIL_BYTES) })
   } finally { await file.close() }
+}
+
+export async function compressionOf (path: string): Promise<Compression | null> {
+  const file = await open(path)
+  try { return compressionIn((await file.read(Buffer.alloc(8))).buffer) } finally { await file.close() }
 }

@@ -1,20 +1,23 @@
 /**
  * The images on the disk of this node, as files with their SHA-256 as names. Each one is fetched once, however many
- * guests wait for it.
+ * guests wait for it. The file of an image with layers only names them, and counts as complete when they are here.
  */
-import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Image } from '../../shared/image.ts'
+import { type Image, layerId } from '../../shared/image.ts'
 import type { ImageFile } from '../drivers/driver.ts'
 import type { Images } from '../guests/services.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
-import { checkSpace, syncFile } from './copy-file.ts'
+import { checkSpace, keepFile } from './copy-file.ts'
 import { examine } from './examine.ts'
-import { type ImageFacts, type ImportRequest, importImage } from './import-image.ts'
+import { type ImageFacts, type Imported, type ImportRequest, importImage } from './import-image.ts'
 import { type ImageNode, imagesToFetch, unusedImages } from './keep.ts'
 import { unpackKernel } from './kernel-image.ts'
+import type { LayerTools } from './layers/assemble.ts'
+import { LayerStore, manifestIn } from './layers/layer-store.ts'
+import type { Layer, Manifest } from './layers/manifest.ts'
 import { usedImages } from './used-images.ts'
 
 const HASH = /^[0-9a-f]{64}$/
@@ -39,6 +42,7 @@ export interface ImageNeeds {
   readonly changed: () => void
 }
 
+type Progress = NonNullable<ImageRequest['progress']>
 interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
 
 /** Of an image that disks need. Kernels are none. */
@@ -49,13 +53,17 @@ async function formatOf (path: string): Promise<ImageFile['format']> {
 
 export class ImageStore implements Images {
   readonly #node: ImageNeeds
+  readonly #layers: LayerStore
   readonly #fetching = new Map<string, Fetching>()
   readonly #lacking = new Map<string, number>()
   #hashes: readonly string[] | null = null
   /** Why the last copies could not be fetched; empty if they could. */
   #problem = ''
 
-  constructor (node: ImageNeeds) { this.#node = node }
+  constructor (node: ImageNeeds) {
+    this.#node = node
+    this.#layers = new LayerStore(() => join(this.#directory, 'layers'), node.fetch)
+  }
 
   /** SHA-256 of all that are complete. */
   get hashes (): readonly string[] {
@@ -63,9 +71,9 @@ export class ImageStore implements Images {
     return this.#hashes
   }
 
-  /** The file with that hash, for other nodes; null when it is not complete here. */
+  /** The image or layer with that hash, for other nodes; null when it is not complete here. */
   fileOf (sha256: string): string | null {
-    return HASH.test(sha256) && this.hashes.includes(sha256) ? join(this.#directory, sha256) : null
+    return this.hashes.includes(sha256) ? join(this.#directory, sha256) : this.#layers.fileOf(sha256)
   }
 
   /** @param wanted - a name, or a SHA-256, which is longer than names: the log may have no such image any more */
@@ -75,11 +83,16 @@ export class ImageStore implements Images {
     if (image === undefined && !isHash) throw new Error(`there is no image "${wanted}"; hivemind image list shows all`)
     const { sha256, parameters } = image ?? { sha256: wanted, parameters: '' }
     const file = join(this.#directory, sha256)
-    if (this.fileOf(sha256) === null) {
+    if (!this.hashes.includes(sha256)) {
       await this.#fetch(sha256, signal, percent => say(`fetching the image, ${percent} %`))
       say('')
     }
     utimesSync(file, new Date(), new Date())
+    const manifest = await manifestIn(file)
+    if (manifest !== null) {
+      const layers = this.#layers.layersOf(manifest)
+      return { sha256, format: 'rootfs', parameters, path: file, layers, config: manifest.config }
+    }
     const format = image?.format ?? await formatOf(file)
     const path = format === 'kernel' ? `${file}${UNPACKED}` : file
     if (format === 'kernel') await unpackKernel(file, path, signal)
@@ -88,9 +101,19 @@ export class ImageStore implements Images {
 
   /** Add an image from a file or a URL. */
   async import (request: ImportRequest, signal: AbortSignal, say: (progress: string) => void): Promise<ImageFacts> {
+    return await this.make(async tools => await importImage(request, tools), signal, say)
+  }
+
+  /** Add the image that a function makes. */
+  async make (
+    build: (tools: LayerTools) => Promise<Imported>, signal: AbortSignal, say: (progress: string) => void
+  ): Promise<ImageFacts> {
     const work = await mkdtemp(join(this.#directory, WORK))
     try {
-      const { path, facts } = await importImage(request, { work, signal, say })
+      const { path, facts } = await build({
+        work, signal, say, findLayer: async sha256 => await this.#findLayer(sha256, signal),
+        addLayer: async (path, sha256) => await this.#layers.add(path, sha256)
+      })
       await this.#add(path, facts.sha256)
       return facts
     } finally { await rm(work, { recursive: true, force: true }) }
@@ -110,6 +133,7 @@ export class ImageStore implements Images {
       if (used.has(sha256)) utimesSync(join(directory, sha256), new Date(), new Date())
       else this.#remove(sha256)
     }
+    await this.#keepLayers()
     let problem = ''
     for (const sha256 of imagesToFetch(here, this.#lacking))
       await this.#fetch(sha256, signal).catch((error: Error) => { problem = error.message })
@@ -134,6 +158,26 @@ export class ImageStore implements Images {
     return path
   }
 
+  async #keepLayers (): Promise<void> {
+    const { hashes } = this
+    const manifests: Array<Manifest | null> = []
+    for (const sha256 of hashes) manifests.push(await manifestIn(join(this.#directory, sha256)))
+    // An image that has arrived meanwhile may use what the others do not.
+    if (hashes === this.hashes) await this.#layers.keep(manifests.filter(one => one !== null))
+  }
+
+  /** If no other node can send it, it comes from where the image does. */
+  async #findLayer (sha256: string, signal: AbortSignal): Promise<Layer | null> {
+    const partOf = this.#imagesWith(sha256)
+    if (partOf.length > 0) await this.#layers.fetch({ sha256, bytes: 0 }, { partOf, signal }).catch(() => {})
+    signal.throwIfAborted()
+    return this.#layers.claim(sha256)
+  }
+
+  #imagesWith (layer: string): readonly string[] {
+    return this.#node.images().filter(({ layers }) => layers?.includes(layerId(layer))).map(({ sha256 }) => sha256)
+  }
+
   async #fetch (sha256: string, signal: AbortSignal, listener: (percent: number) => void = () => {}): Promise<void> {
     const fetching = this.#fetching.get(sha256) ?? this.#begin(sha256, signal)
     fetching.listeners.add(listener)
@@ -155,26 +199,37 @@ export class ImageStore implements Images {
     return fetching
   }
 
-  async #receive (sha256: string, signal: AbortSignal, progress: ImageRequest['progress']): Promise<void> {
+  async #receive (sha256: string, signal: AbortSignal, progress: Progress): Promise<void> {
     // Not under its name before it was examined.
     const path = join(this.#directory, `${sha256}.new`)
-    const { bytes = 0 } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
+    const { bytes = 0, layers } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
     const begun = statSync(`${path}${PARTIAL_SUFFIX}`, { throwIfNoEntry: false })?.size ?? 0
-    await checkSpace(path, Math.max(0, bytes - begun))
-    await this.#node.fetch({ sha256, path, signal, ...progress === undefined ? {} : { progress } })
-    try { await examine(path) } catch (error) {
+    if (layers === undefined) await checkSpace(path, Math.max(0, bytes - begun))
+    await this.#node.fetch({ sha256, path, signal, ...layers === undefined && { progress } })
+    let manifest: Manifest | null
+    try {
+      manifest = await manifestIn(path)
+      if (manifest === null) await examine(path)
+    } catch (error) {
       rmSync(path, { force: true })
       throw new Error(`image ${sha256} is not usable: ${(error as Error).message}`)
     }
+    if (manifest !== null) await this.#receiveLayers(sha256, manifest, signal, progress)
     await this.#add(path, sha256)
   }
 
-  /** Under its name, a file counts as complete: all of it must be on the disk before. */
+  async #receiveLayers (image: string, { layers }: Manifest, signal: AbortSignal, progress: Progress): Promise<void> {
+    const total = layers.reduce((sum, { bytes }) => sum + bytes, 0)
+    let done = 0
+    for (const layer of layers) {
+      const partOf = [image, ...this.#imagesWith(layer.sha256)]
+      await this.#layers.fetch(layer, { partOf, signal, progress: bytes => progress(done + bytes, total) })
+      done += layer.bytes
+    }
+  }
+
   async #add (path: string, sha256: string): Promise<void> {
-    chmodSync(path, 0o400)
-    await syncFile(path)
-    renameSync(path, join(this.#directory, sha256))
-    await syncFile(this.#directory)
+    await keepFile(path, join(this.#directory, sha256))
     this.#hashes = null
     this.#node.changed()
   }

@@ -10,7 +10,10 @@ import type { Found } from './recognize.ts'
 import { copySource, counter, decompress, isFile } from './source.ts'
 import { runTool } from './tools.ts'
 
-export type ImageFacts = Pick<Image, 'sha256' | 'bytes' | 'format' | 'sizeMiB' | 'parameters'>
+export type ImageFacts = Omit<Image, 'id' | 'name'>
+
+/** The file with an image, in the work directory, and what is in it. */
+export interface Imported { readonly path: string, readonly facts: ImageFacts }
 
 export interface ImportRequest {
   /** Path or URL; empty for the demo guest. */
@@ -33,10 +36,7 @@ export interface ImportTools {
 /** In which systems count the space of a file, whatever its disk uses. */
 const BLOCK_BYTES = 512
 
-/** @returns the file with the image, in the work directory, and what is in it */
-export async function importImage (
-  request: ImportRequest, tools: ImportTools
-): Promise<{ readonly path: string, readonly facts: ImageFacts }> {
+export async function importImage (request: ImportRequest, tools: ImportTools): Promise<Imported> {
   const { work, signal, say } = tools
   if (request.source === '') return await importDemo(tools)
   const isPlain = `${request.sha256}${request.initrd}${request.parameters}` === ''
@@ -60,7 +60,7 @@ export async function importImage (
 
 async function finish (
   path: string, found: Found, copied: Copied, { initrd, parameters }: ImportRequest, tools: ImportTools
-): Promise<{ readonly path: string, readonly facts: ImageFacts }> {
+): Promise<Imported> {
   const { work, signal, say } = tools
   if (found.type === 'compressed') throw new Error('it is compressed twice; decompress it first')
   if (found.type === 'rootfs') return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
@@ -88,7 +88,7 @@ async function isRawDisk (path: string): Promise<boolean> {
 
 async function convert (
   path: string, format: string, { work, signal, say }: ImportTools
-): ReturnType<typeof importImage> {
+): Promise<Imported> {
   const converted = join(work, 'converted')
   await checkSpace(converted, BLOCK_BYTES * (await stat(path)).blocks)
   const full = new AbortController()
@@ -112,7 +112,7 @@ async function convert (
   }
 }
 
-async function importDemo (tools: ImportTools): ReturnType<typeof importImage> {
+async function importDemo (tools: ImportTools): Promise<Imported> {
   const files = join(tools.work, 'files')
   const { parameters } = await makeDemoGuest(files)
   return await packed(files, parameters, tools)
@@ -120,7 +120,7 @@ async function importDemo (tools: ImportTools): ReturnType<typeof importImage> {
 
 async function packed (
   files: string, parameters: string, { work, signal }: ImportTools
-): ReturnType<typeof importImage> {
+): Promise<Imported> {
   const path = join(work, 'kernel.tar')
   await packKernel(files, path, signal)
   return { path, facts: { ...await hashFile(path, signal), format: 'kernel', sizeMiB: 0, parameters } }

@@ -4,6 +4,8 @@
  *
  * Pure. Formats: qemu/docs/interop/qcow2.rst, VMware Virtual Disk Format 5.0, Microsoft's VHD and VHDX specifications.
  */
+import { MANIFEST_HEAD } from './layers/manifest.ts'
+
 const KIB = 1_024
 const MIB = 1_048_576
 
@@ -16,8 +18,14 @@ export interface Ends {
 export const HEAD_BYTES = 64 * KIB
 export const TAIL_BYTES = 512
 
+const MAGIC = { gzip: '\x1f\x8b', xz: '\xfd7zXZ\0', zstd: '\x28\xb5\x2f\xfd' } as const
+export type Compression = keyof typeof MAGIC
+
+export const compressionIn = (head: Buffer): Compression | null =>
+  (['gzip', 'xz', 'zstd'] as const).find(by => head.toString('latin1', 0, 8).startsWith(MAGIC[by])) ?? null
+
 export type Found =
-  | { readonly type: 'compressed', readonly by: 'gzip' | 'xz' | 'zstd' }
+  | { readonly type: 'compressed', readonly by: Compression }
   /** Used as it is. */
   | { readonly type: 'qcow2', readonly sizeMiB: number }
   | { readonly type: 'rootfs' }
@@ -31,9 +39,9 @@ const SUPPORTED = 'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of file
 /** @throws when it is unknown, or cannot be used on its own */
 export function recognize ({ head, tail }: Ends): Found {
   const at = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
-  if (at(0, '\x1f\x8b')) return { type: 'compressed', by: 'gzip' }
-  if (at(0, '\xfd7zXZ\0')) return { type: 'compressed', by: 'xz' }
-  if (at(0, '\x28\xb5\x2f\xfd')) return { type: 'compressed', by: 'zstd' }
+  const by = compressionIn(head)
+  if (by !== null) return { type: 'compressed', by }
+  if (at(0, MANIFEST_HEAD)) throw new Error('this file only names the layers of an image, and does not contain them')
   if (at(0, 'QFI\xfb')) return { type: 'qcow2', sizeMiB: checkQcow2(head) }
   if (at(0, 'KDMV') || at(0, 'COWD') || at(0, '# Disk DescriptorFile')) return checkVmdk(head)
   if (at(0, 'vhdxfile')) return { type: 'disk', format: 'vhdx' }

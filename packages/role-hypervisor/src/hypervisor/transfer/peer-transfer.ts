@@ -17,6 +17,8 @@ export interface Source { readonly name: string, readonly host: string, readonly
 
 export interface ImageRequest {
   readonly sha256: string
+  /** For a layer: SHA-256 of images that have it. Nodes only say which images they have. */
+  readonly partOf?: readonly string[]
   /** Where it is written. What an interrupted fetch has left in `PATH.part` is used. */
   readonly path: string
   readonly signal: AbortSignal
@@ -109,10 +111,11 @@ export class PeerTransfer implements Transfer {
    *
    * @throws when no other node has it, or all of them fail
    */
-  async fetchImage ({ sha256, path, signal, progress }: ImageRequest): Promise<void> {
+  async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
     const problems: string[] = []
+    const sources = new Map(partOf.flatMap(image => this.#needs.imageSources(image)).map(one => [one.name, one]))
     // In any order, so that not all nodes ask the same one.
-    for (const source of this.#needs.imageSources(sha256).toSorted(() => Math.random() - 0.5)) {
+    for (const source of [...sources.values()].sort(() => Math.random() - 0.5)) {
       try {
         return await this.#fetch(source, signal, async client =>
           await fetchFile(client, imagePath(sha256), { path, sha256, progress }))

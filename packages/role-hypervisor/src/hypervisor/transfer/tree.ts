@@ -24,7 +24,9 @@ export async function * packTree (directory: string, signal: AbortSignal): Async
 }
 
 export async function unpackTree (archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
-  const tar = spawn('tar', ['--extract', '--preserve-permissions', ...ATTRIBUTES, `--directory=${directory}`], {
+  // With --ignore-zeros it reads to the end of the stream, and does not close it while we still write.
+  const options = ['--extract', '--ignore-zeros', '--preserve-permissions', ...ATTRIBUTES]
+  const tar = spawn('tar', [...options, `--directory=${directory}`], {
     stdio: ['pipe', 'ignore', 'pipe'], signal
   })
   await Promise.all([endOf(tar), pipeline(archive, tar.stdin)])

@@ -1,10 +1,10 @@
 /** Why an image cannot be changed, or a guest cannot have it. Pure. */
 import type { ResourceRow } from '@hivemind/role'
-import { IMAGE_KIND, readImage } from '../../shared/image.ts'
+import { IMAGE_KIND, type Image, LAYERS_FEATURE, readImage } from '../../shared/image.ts'
 import { readVm, VM_KIND } from '../../shared/vm.ts'
-import type { PlacementView } from '../view.ts'
+import type { Host, PlacementView } from '../view.ts'
 
-type ImageView = Pick<PlacementView, 'vms' | 'images'>
+type ImageView = Pick<PlacementView, 'vms' | 'images' | 'hosts'>
 type Checked = Pick<ResourceRow, 'id' | 'name' | 'definition'>
 
 /** Names of the guests with an image. */
@@ -34,8 +34,12 @@ export function replacementProblem (row: Checked, view: ImageView): string | nul
   return problem === null ? null : `${problem}, whose disks need it: give the new one another name`
 }
 
+/** A hypervisor of release 0.1.1 knows no layers. Nothing is known of one that has not reported. */
+export const canUse = (image: Image | undefined, { offer }: Host): boolean =>
+  image?.layers === undefined || offer === null || offer.features?.includes(LAYERS_FEATURE) === true
+
 /** A guest can keep the image that it has. */
-function guestProblem (row: ResourceRow, { vms, images }: ImageView): string | null {
+function guestProblem (row: ResourceRow, { vms, images, hosts }: ImageView): string | null {
   const vm = readVm(row)
   if (typeof vm === 'string') return vm
   const { image: name, driver } = vm
@@ -43,6 +47,9 @@ function guestProblem (row: ResourceRow, { vms, images }: ImageView): string | n
   if (name === '' || (before?.image === name && before.driver === driver)) return null
   const image = images.find(one => one.name === name)
   if (image === undefined) return `there is no image "${name}"; hivemind image list shows all`
+  const host = hosts.get(vm.parent)
+  if (host !== undefined && !canUse(image, host))
+    return `the image ${name} has layers, which the release on ${host.name} cannot use; upgrade that node first`
   const isArchive = image.format === 'rootfs'
   if (driver === 'container' && !isArchive)
     return `the image ${name} is a ${image.format === 'kernel' ? 'kernel' : 'disk'}; a container needs an archive of files`

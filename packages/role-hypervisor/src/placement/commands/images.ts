@@ -26,12 +26,13 @@ const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] 
   [...hosts.values()].filter(({ offer }) => offer?.images.includes(sha256) === true).map(({ name }) => name).sort()
 
 function describe (
-  { name, format, bytes, sizeMiB, sha256, parameters }: Image,
+  { name, format, bytes, sizeMiB, sha256, parameters, source = '', layers = [], volumes = [] }: Image,
   { view, isHolder }: PlacementAskContext
 ) {
   return {
     name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
-    nodes: isHolder ? nodesWith(sha256, view) : null, guests: guestsOf(name, view), sha256, bytes, parameters
+    nodes: isHolder ? nodesWith(sha256, view) : null, guests: guestsOf(name, view), sha256, bytes, parameters,
+    source, layers, volumes
   }
 }
 
@@ -50,6 +51,7 @@ async function awaitCopy (sha256: string, context: PlacementAskContext): Promise
 
 export const imageAsks: Asks = {
   'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, context) => {
+    if (definition.layers !== undefined && definition.format !== 'rootfs') refuse('only a rootfs has layers')
     await context.refresh()
     await awaitCopy(definition.sha256, context)
     const { view: { images, rows }, resources } = context
@@ -64,7 +66,10 @@ export const imageAsks: Asks = {
       if (row !== undefined) await resources.change(row, { definition })
     }
     return describe(find(name, context.view), context)
-  }, { needs: 'admin', ownNode: true, audit: ({ name }) => name }),
+  }, {
+    needs: 'operator', ownNode: true, audit: ({ name }) => name,
+    stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ format }) => format !== 'rootfs' }
+  }),
   'image-list': defineAsk(z.strictObject({}), (_, context) =>
     context.view.images.map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
   { fromLog: true }),

@@ -1,6 +1,8 @@
 /** On which node a guest fits best, and why. Pure. */
 import { factName } from '../../shared/facts.ts'
+import type { Image } from '../../shared/image.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { canUse } from '../checks/images.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { groupRefusals } from '../volumes/refusals.ts'
 import { diskMiB, type NodeCapacity, refusalsOf, type Scorer, scoreNode } from './scoring.ts'
@@ -31,7 +33,7 @@ export class ClusterCapacity {
   readonly #used = new Map<string, Used>()
   /** Guests with each tag, on all nodes. */
   readonly #tags = new Map<string, number>()
-  readonly #images: ReadonlyMap<string, string>
+  readonly #images: ReadonlyMap<string, Image>
   readonly #hosts: PlacementView['hosts']
   readonly #vms: PlacementView['vms']
   readonly #score: Scorer
@@ -40,7 +42,7 @@ export class ClusterCapacity {
     this.#hosts = hosts
     this.#vms = vms
     this.#score = score
-    this.#images = new Map(images.map(({ name, sha256 }) => [name, sha256]))
+    this.#images = new Map(images.map(image => [image.name, image]))
     for (const vm of vms.values()) {
       this.add(vm.parent, vm)
       if (vm.moveTo === '') continue
@@ -108,7 +110,7 @@ export class ClusterCapacity {
     return {
       host, guests, related, reservedMiB,
       freeMemoryMiB: (offer?.memoryMiB ?? 0) - memoryMiB, cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
-      hasImage: offer?.images.includes(this.#images.get(vm.image) ?? '') === true
+      hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
     }
   }
 
@@ -124,6 +126,8 @@ export class ClusterCapacity {
     const own = refusalsOf(vm, capacity)
     const refusals = own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts })
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
+    if (!canUse(this.#images.get(vm.image), host))
+      return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
     const { score, reasons } = this.#score(vm, capacity)
     const isHinted = vm.hint === id || vm.hint === name
     return {

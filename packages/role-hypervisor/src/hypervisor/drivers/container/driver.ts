@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
-import { fullDisk, hasMounts } from '../../volumes/container-mounts.ts'
+import { fullDisk } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { cgroupOf, readBundle, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
-import { createDisk, originOf, unmount, usedImages } from './files.ts'
+import { createDisk, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { attachLinks } from './links.ts'
 import { findProblem } from './node-check.ts'
@@ -87,7 +87,7 @@ async function shutdown (place: GuestPlace): Promise<void> {
 /** One that does not run has nothing mounted, so that its files and volumes can be copied. */
 async function status (place: GuestPlace): Promise<Process> {
   const found = await findProcess(place)
-  if (found.process === 'none' && hasMounts(place)) await unmount(place)
+  if (found.process === 'none' && mayBeMounted(place)) await unmount(place)
   return found.process === 'running' ? { ...found, ...fullDisk(place) } : found
 }
 

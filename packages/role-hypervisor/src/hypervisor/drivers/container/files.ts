@@ -6,13 +6,15 @@
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 } from 'node:fs'
+import { rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { run } from '@hivemind/system'
 import * as z from 'zod'
-import { mountChanges, releaseMounts } from '../../volumes/container-mounts.ts'
-import type { Guest, GuestPlace } from '../driver.ts'
-import type { ImageConfig } from './images/image-config.ts'
-import { type UnpackedImage, UnpackedImages } from './images/unpack.ts'
+import { hasMounts, mountChanges, releaseMounts } from '../../volumes/container-mounts.ts'
+import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
+import { type ImageConfig, readImageConfig } from './images/image-config.ts'
+import { NoWhiteoutsError, stackLayers } from './images/stack.ts'
+import { UnpackedImages } from './images/unpack.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 
 const ORIGIN = 'image.json'
@@ -27,38 +29,49 @@ export async function createDisk (guest: Guest): Promise<void> {
     const found = image === null ? 'it has none' : `${guest.vm.image} is of format ${image.format}`
     throw new Error(`a container needs an image of format rootfs; ${found}`)
   }
-  const unpacked = await new UnpackedImages(unpackedOf(guest)).get(image, signal)
+  const lower = await lowerOf(guest, image)
   const disk = diskOf(guest)
   for (const name of ['upper', 'work']) mkdirSync(join(disk, name), { recursive: true })
   chmodSync(join(disk, 'upper'), 0o755) // The mode of the root directory, whatever the umask of the agent is.
   writeFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256 }))
   try {
-    await mountOverlay(guest, unpacked, disk)
+    await mountOverlay(guest, lower, disk)
     await unmount(guest)
   } catch (error) {
     guest.log('info', `${guest.vm.name}: it gets a copy of its image, because ${(error as Error).message}`)
     for (const name of ['upper', 'work']) rmSync(join(disk, name), { recursive: true })
-    await run('cp', ['--archive', '--reflink=auto', '--', unpacked.files, join(disk, COPY)], { signal })
+    const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, signal)
+    await run('cp', ['--archive', '--reflink=auto', '--', files, join(disk, COPY)], { signal })
   }
 }
 
 export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
-  const unpacked = await findOrigin(guest)
+  const image = findOrigin(guest)
+  const config = image.layers === undefined
+    ? (await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).config
+    : readImageConfig(image.config)
   await unmount(guest)
   const changes = await mountChanges(guest)
   const copy = join(changes, COPY)
-  if (existsSync(copy)) return { path: copy, config: unpacked.config }
-  return { path: await mountOverlay(guest, unpacked, changes), config: unpacked.config }
+  return { path: existsSync(copy) ? copy : await mountOverlay(guest, await lowerOf(guest, image), changes), config }
+}
+
+/** The directories with the files of an image, the highest one first. */
+async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly string[]> {
+  try {
+    if (image.layers !== undefined) return await stackLayers(image.layers, guest.signal)
+  } catch (error) { if (!(error instanceof NoWhiteoutsError)) throw error }
+  return [(await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).files]
 }
 
 /** @throws when its changes belong to another image, with which they would make no sense */
-async function findOrigin (guest: Guest): Promise<UnpackedImage> {
-  const { image, vm: { name }, signal } = guest
+function findOrigin (guest: Guest): ImageFile {
+  const { image, vm: { name } } = guest
   const sha256 = originOf(diskOf(guest))
   if (image === null || image.sha256 !== sha256)
     throw new Error(`its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
       `install it afresh: hivemind vm provision ${name}`)
-  return await new UnpackedImages(unpackedOf(guest)).get(image, signal)
+  return image
 }
 
 /** SHA-256 of the image that its files were made from; null if it has none. */
@@ -77,16 +90,18 @@ export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): Reado
 }
 
 /** Short names in the current directory: options of a mount end at a comma, and at 4,096 bytes. */
-async function mountOverlay (guest: Guest, { files }: UnpackedImage, changes: string): Promise<string> {
+async function mountOverlay (guest: Guest, lower: readonly string[], changes: string): Promise<string> {
   const bundle = bundleOf(guest)
   const path = join(bundle, 'files')
   mkdirSync(path, { recursive: true })
-  for (const [name, target] of Object.entries({ image: files, disk: diskOf(guest), changes })) {
+  const layers = Object.fromEntries(lower.map((target, at) => [`layer${at}`, target]))
+  for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes })) {
     rmSync(join(bundle, name), { force: true })
     symlinkSync(target, join(bundle, name))
   }
   // Without redirects and indexes the changes can be copied to another disk.
-  const options = 'lowerdir=image,upperdir=changes/upper,workdir=changes/work,redirect_dir=off,index=off,metacopy=off'
+  const options = `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
+    'redirect_dir=off,index=off,metacopy=off'
   await run('mount', ['-t', 'overlay', '-o', `nodev,${options}`, 'overlay', path], { cwd: bundle })
   return path
 }
@@ -96,8 +111,13 @@ export async function unmount (place: Pick<GuestPlace, 'directory'>): Promise<vo
   const path = join(bundleOf(place), 'files')
   const isMounted = (): boolean => readFileSync('/proc/self/mountinfo', 'utf8').includes(` ${escapeMount(path)} `)
   while (isMounted()) await run('umount', [path])
+  await rmdir(path).catch(() => {})
   await releaseMounts(place)
 }
+
+/** Costs little: a mount point is removed with its mount. */
+export const mayBeMounted = (place: Pick<GuestPlace, 'directory'>): boolean =>
+  existsSync(join(bundleOf(place), 'files')) || hasMounts(place)
 
 /** As the kernel writes paths in its tables. */
 const escapeMount = (path: string): string =>

@@ -1,14 +1,18 @@
-/**
- * What an image says about itself: the archives of `docker save` and `skopeo`, and the configuration of the container.
- * Pure. See https://github.com/opencontainers/image-spec
- */
+/** What an image says about its containers. Pure. See https://github.com/opencontainers/image-spec, config.md */
 import * as z from 'zod'
 
 const list = z.array(z.string()).nullish().transform(value => value ?? [])
 const text = z.string().nullish().transform(value => value ?? '')
 
+const keys = z.record(z.string(), z.unknown()).nullish().transform(value => Object.keys(value ?? {}))
+const number = z.number().min(0).nullish().transform(value => value ?? 0)
+
 const settings = z.object({
-  User: text, Env: list, Entrypoint: list, Cmd: list, WorkingDir: text, StopSignal: text
+  User: text, Env: list, Entrypoint: list, Cmd: list, WorkingDir: text, StopSignal: text,
+  Volumes: keys.catch([]), ExposedPorts: keys.catch([]),
+  // Docker's addition, with times in nanoseconds.
+  Healthcheck: z.object({ Test: list, Interval: number, Timeout: number, StartPeriod: number, Retries: number })
+    .nullish().catch(null)
 })
 const configFile = z.object({ config: settings.nullish() })
 
@@ -23,65 +27,50 @@ export interface ImageConfig {
   readonly user: string
   /** Empty for SIGTERM. */
   readonly stopSignal: string
+  /** Directories in which it keeps data. Like all here, they are the words of a stranger. */
+  readonly volumes: readonly string[]
+  /** `80/tcp` */
+  readonly ports: readonly string[]
+  readonly healthCheck: HealthCheck | null
+}
+
+/** A command that exits with 0 while the container works. */
+export interface HealthCheck {
+  readonly command: readonly string[]
+  readonly intervalMs: number
+  readonly timeoutMs: number
+  /** Failures in this time after the start do not count. */
+  readonly startMs: number
+  readonly retries: number
 }
 
 /** Of an archive of files that says nothing. */
 export const NO_CONFIG: ImageConfig = {
-  entrypoint: [], command: [], environment: [], directory: '', user: '', stopSignal: ''
+  entrypoint: [], command: [], environment: [], directory: '', user: '', stopSignal: '', volumes: [], ports: [],
+  healthCheck: null
 }
 
+/** @throws when no container could start with it */
 export function readImageConfig (json: unknown): ImageConfig {
-  const { config } = configFile.parse(json)
+  const { data, error } = configFile.safeParse(json)
+  if (data === undefined)
+    throw new Error(`the configuration of the image is not valid: ${z.prettifyError(error).slice(0, 200)}`)
+  const { config } = data
   if (config === undefined || config === null) return NO_CONFIG
-  const { Entrypoint, Cmd, Env, WorkingDir, User, StopSignal } = config
+  const { Entrypoint, Cmd, Env, WorkingDir, User, StopSignal, Volumes, ExposedPorts, Healthcheck } = config
   return {
-    entrypoint: Entrypoint, command: Cmd, environment: Env, directory: WorkingDir, user: User, stopSignal: StopSignal
+    entrypoint: Entrypoint, command: Cmd, environment: Env, directory: WorkingDir, user: User, stopSignal: StopSignal,
+    volumes: Volumes, ports: ExposedPorts, healthCheck: readHealthCheck(Healthcheck)
   }
 }
 
-/** Names of files in the archive. */
-export interface ImageFiles { readonly config: string, readonly layers: readonly string[] }
-
-const dockerManifest = z.array(z.object({ Config: z.string(), Layers: z.array(z.string()).max(1_000) }))
-const descriptor = z.object({
-  digest: z.string().regex(/^sha(256|512):[0-9a-f]+$/), mediaType: text,
-  platform: z.object({ os: text, architecture: text }).nullish()
-})
-const ociIndex = z.object({ manifests: z.array(descriptor) })
-const ociManifest = z.object({ config: descriptor, layers: z.array(descriptor).max(1_000) })
-
-/** In the words of Go, which images use. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' }
-
-/**
- * @param read - JSON of a file of the archive; null if there is none
- * @param architecture - of this node, as in `process.arch`
- * @returns null for an archive that is no image, but has the files of a system
- */
-export function findImage (read: (name: string) => unknown, architecture: string): ImageFiles | null {
-  const docker = dockerManifest.safeParse(read('manifest.json')).data
-  if (docker !== undefined) {
-    const { Config, Layers } = onlyOne(docker, 'images')
-    return { config: Config, layers: Layers }
+/** With the defaults of Docker. */
+function readHealthCheck (check: z.output<typeof settings>['Healthcheck']): HealthCheck | null {
+  if (check === undefined || check === null) return null
+  const { Test: [form, ...words], Interval, Timeout, StartPeriod, Retries } = check
+  if ((form !== 'CMD' && form !== 'CMD-SHELL') || words.length === 0) return null
+  return {
+    command: form === 'CMD' ? words : ['/bin/sh', '-c', words.join(' ')], intervalMs: Interval / 1e6 || 30_000,
+    timeoutMs: Timeout / 1e6 || 30_000, startMs: StartPeriod / 1e6, retries: Retries || 3
   }
-  if (read('oci-layout') === null) return null
-  const wanted = ARCHITECTURES[architecture] ?? architecture
-  let index = ociIndex.parse(read('index.json'))
-  for (let depth = 0; depth < 3; depth++) {
-    const fitting = index.manifests.filter(({ platform }) => (platform?.architecture || wanted) === wanted)
-    const name = blobOf(onlyOne(fitting, `images for ${wanted}`))
-    const manifest = ociManifest.safeParse(read(name)).data
-    if (manifest !== undefined) return { config: blobOf(manifest.config), layers: manifest.layers.map(blobOf) }
-    index = ociIndex.parse(read(name))
-  }
-  throw new Error('the index of the image has too many levels')
-}
-
-const blobOf = ({ digest }: z.output<typeof descriptor>): string => `blobs/${digest.replace(':', '/')}`
-
-function onlyOne<Item> (items: readonly Item[], what: string): Item {
-  const [item] = items
-  if (item === undefined || items.length > 1)
-    throw new Error(`the archive has ${items.length} ${what}, expected one; save one image for each archive`)
-  return item
 }

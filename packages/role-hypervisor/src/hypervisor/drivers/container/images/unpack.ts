@@ -1,24 +1,21 @@
 /**
- * Unpacks images for containers: archives of files, and those of `docker save` and `skopeo`. GNU tar does it, because
- * libraries for Node lose owners, links and special files that a system needs. It strips absolute names, refuses `..`,
- * and makes links that lead outside only after all files.
+ * Unpacks a whole image into one directory: an archive of files or of `docker save`, or layers that no overlay takes.
  */
 
 import { randomUUID } from 'node:crypto'
-import {
-  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statfsSync, writeFileSync
-} from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { run } from '@hivemind/system'
+import { replaceFileSync, run } from '@hivemind/system'
+import { removeTree } from '../../../images/copy-file.ts'
+import { findImage } from '../../../images/layers/oci.ts'
 import type { ImageFile } from '../../driver.ts'
 import { findInside, readInside } from '../paths.ts'
-import { findImage, type ImageConfig, NO_CONFIG, readImageConfig } from './image-config.ts'
-import { addLayer, remove } from './layers.ts'
+import { extractArchive, extractLayer } from './extract.ts'
+import { type ImageConfig, NO_CONFIG, readImageConfig } from './image-config.ts'
+import { addLayer } from './layers.ts'
 
 const FILES = 'files'
 const CONFIG = 'config.json'
-/** An archive can contain far more than its own size. */
-const FREE_MIN_BYTES = 512 * 1_048_576
 
 /** An image whose files are on this node. They must not be changed. */
 export interface UnpackedImage { readonly files: string, readonly config: ImageConfig }
@@ -33,7 +30,9 @@ export class UnpackedImages {
   find (sha256: string): UnpackedImage | null {
     const path = join(this.#directory, sha256)
     if (!existsSync(path)) return null
-    return { files: join(path, FILES), config: JSON.parse(readFileSync(join(path, CONFIG), 'utf8')) as ImageConfig }
+    // Release 0.1.1 wrote fewer fields.
+    const config = JSON.parse(readFileSync(join(path, CONFIG), 'utf8')) as Partial<ImageConfig>
+    return { files: join(path, FILES), config: { ...NO_CONFIG, ...config } }
   }
 
   /** Guests that begin at the same time wait for each other. */
@@ -41,7 +40,7 @@ export class UnpackedImages {
     const path = join(this.#directory, image.sha256)
     const pending = UnpackedImages.#pending
     while (this.find(image.sha256) === null) {
-      if (!pending.has(path)) pending.set(path, unpack(image.path, path, signal).finally(() => pending.delete(path)))
+      if (!pending.has(path)) pending.set(path, unpack(image, path, signal).finally(() => pending.delete(path)))
       await pending.get(path)
     }
     return this.find(image.sha256) ?? { files: join(path, FILES), config: NO_CONFIG }
@@ -58,64 +57,54 @@ export class UnpackedImages {
       renameSync(path, to)
       return to
     })
-    for (const path of renamed) await remove(path)
+    for (const path of renamed) await removeTree(path)
   }
 }
 
 /** The directory appears when it is complete, and on the disk. */
-async function unpack (archive: string, to: string, signal: AbortSignal): Promise<void> {
+async function unpack (image: ImageFile, to: string, signal: AbortSignal): Promise<void> {
   const begun = `${to}.new`
-  await remove(begun)
+  await removeTree(begun)
   try {
-    await unpackInto(archive, begun, signal)
+    mkdirSync(begun, { recursive: true, mode: 0o700 })
+    if (image.layers !== undefined) await flatten(image.layers.map(({ path }) => path), begun, signal)
+    const json = image.layers === undefined ? await unpackArchive(image.path, begun, signal) : image.config
+    replaceFileSync(join(begun, CONFIG), JSON.stringify(readImageConfig(json)))
+    await run('sync', ['--file-system', begun])
     renameSync(begun, to)
   } catch (error) {
-    await remove(begun) // It may have filled the disk.
+    await removeTree(begun) // It may have filled the disk.
     throw error
   }
 }
 
-async function unpackInto (archive: string, begun: string, signal: AbortSignal): Promise<void> {
-  const [content, files] = [join(begun, 'archive'), join(begun, FILES)]
-  mkdirSync(begun, { recursive: true, mode: 0o700 })
-  await extract(archive, content, signal)
-  const read = (name: string): unknown => readJson(content, name)
-  const image = findImage(read, process.arch)
-  if (image === null) renameSync(content, files)
-  else {
-    mkdirSync(files)
-    for (const name of image.layers) {
-      const [path, layer] = [findInside(content, name), join(begun, 'layer')]
-      if (path === null) throw new Error(`the image has no layer "${name}"`)
-      await extract(path, layer, signal)
-      await addLayer(layer, files)
-      await remove(layer)
-    }
+/** @returns the JSON of its configuration */
+async function unpackArchive (archive: string, begun: string, signal: AbortSignal): Promise<unknown> {
+  const content = join(begun, 'archive')
+  await extractArchive(archive, content, signal)
+  const image = await findImage(async name => readJson(content, name), process.arch)
+  if (image === null) {
+    renameSync(content, join(begun, FILES))
+    return {}
   }
-  const config = image === null ? NO_CONFIG : readImageConfig(read(image.config))
-  writeFileSync(join(begun, CONFIG), JSON.stringify(config))
-  await remove(content)
-  await run('sync', ['--file-system', begun])
+  await flatten(image.layers.map(name => {
+    const path = findInside(content, name)
+    if (path === null || !statSync(path).isFile()) throw new Error(`the image has no layer "${name}"`)
+    return path
+  }), begun, signal)
+  const config = readJson(content, image.config)
+  await removeTree(content)
+  return config
 }
 
-/** @throws when it would fill the disk */
-async function extract (archive: string, to: string, signal: AbortSignal): Promise<void> {
-  mkdirSync(to)
-  chmodSync(to, 0o755) // Whatever the umask of the agent is: it can become the root directory of a container.
-  const full = new AbortController()
-  const watch = setInterval(() => {
-    const { bavail, bsize } = statfsSync(to)
-    if (bavail * bsize < FREE_MIN_BYTES) full.abort()
-  }, 200)
-  try {
-    await run('tar', [
-      '--extract', `--file=${archive}`, '--force-local', `--directory=${to}`, '--numeric-owner', '--same-owner',
-      '--preserve-permissions', '--xattrs', '--xattrs-include=*', '--delay-directory-restore'
-    ], { signal: AbortSignal.any([signal, full.signal]) })
-  } catch (error) {
-    if (full.signal.aborted) throw new Error(`the files of the image do not fit on the disk of ${to}`)
-    throw error
-  } finally { clearInterval(watch) }
+async function flatten (layers: readonly string[], begun: string, signal: AbortSignal): Promise<void> {
+  const [files, layer] = [join(begun, FILES), join(begun, 'layer')]
+  mkdirSync(files)
+  chmodSync(files, 0o755)
+  for (const path of layers) {
+    await addLayer(layer, files, await extractLayer(path, layer, signal))
+    await removeTree(layer)
+  }
 }
 
 function readJson (directory: string, name: string): unknown {

@@ -1,0 +1,142 @@
+/**
+ * `hivemind image import` and `image pull`: the part that brings an image to one hypervisor. `placement` then writes
+ * the resource.
+ */
+import { readFile } from 'node:fs/promises'
+import { getCACertificates } from 'node:tls'
+import { type Ask, type AskContext, type CommandInput, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import type { Config } from '../config.ts'
+import type { ImageStore } from '../images/image-store.ts'
+import { uploadImage } from '../images/layers/upload.ts'
+import { withProgress } from '../images/progress.ts'
+import type { RegistryAccess } from '../images/registry/client.ts'
+import { credentialsFor, REGISTRY_SECRET } from '../images/registry/credentials.ts'
+import { pullImage } from '../images/registry/pull.ts'
+import { defaultName, parseReference, registryName } from '../images/registry/reference.ts'
+import { isFile } from '../images/source.ts'
+import type { Uploads } from '../images/uploads.ts'
+import type { View } from '../view.ts'
+
+type Store = Pick<ImageStore, 'import' | 'make'>
+type ImageAsk = Ask<Config, View>
+type ImageContext = AskContext<Config, View>
+
+const IMAGE_MAX_MIB = 32_768
+
+const name = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,62}$/, 'expected letters, digits, dots and dashes')
+  .describe('Name of the image.')
+const parameters = z.string().max(1_024).regex(/^[\x20-\x7e]*$/, 'expected one line of ASCII').optional()
+  .describe('For a kernel: its parameters.')
+const tag = z.string().max(512).optional().describe('Which image, if an archive or a layout has several.')
+
+const importInput = z.strictObject({
+  name,
+  file: z.string().max(4_096).optional().describe('File, directory with an OCI layout, or URL.'),
+  initrd: z.string().max(4_096).optional().describe('For a kernel: file with its initial RAM disk.'),
+  parameters, tag,
+  sha256: z.string().regex(/^[0-9a-fA-F]{64}$/, 'expected 64 hexadecimal digits').optional()
+    .describe('SHA-256 that the file must have.'),
+  demo: z.boolean().default(false).describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
+})
+const uploadInput = z.strictObject({
+  name, parameters, tag, content: z.enum(['archive', 'layout', 'any']), hasInitrd: z.boolean().default(false)
+})
+const pullInput = z.strictObject({
+  reference: z.string().max(512).describe('As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.'),
+  name: name.optional().describe('Name of the image; by default the last word and the tag, such as `nginx-1.27`.')
+})
+
+const readsFile = ({ file = '', initrd = '' }: z.output<typeof importInput>): boolean =>
+  initrd !== '' || (file !== '' && isFile(file))
+
+const bytesMaxOf = ({ imageMaxMiB = IMAGE_MAX_MIB }: Config): number => imageMaxMiB * 1_048_576
+
+const importAsk = (store: Store): ImageAsk =>
+  defineAsk(
+    importInput,
+    ({ name, file = '', demo, initrd = '', parameters = '', sha256 = '', tag = '' }, { signal }) => {
+      if (demo === (file !== '')) throw new Error('expected either a file or URL, or --demo')
+      if (tag !== '') throw new Error('--tag is for a tar archive or an OCI layout on the machine where you type it')
+      const request = { source: file, initrd, parameters, sha256 }
+      return withProgress(async say => ({
+        name,
+        ...(await store.import(request, signal, text => say(`${name}: ${text}`)))
+      }))
+    },
+    {
+      // The node reads a file or a URL as root, and parses a disk with qemu-img.
+      local: true,
+      needs: 'admin',
+      ownNode: true,
+      stricter: { needs: 'root', about: 'with a file', when: readsFile },
+      audit: ({ name }) => name
+    }
+  )
+
+/** What `image import` sends for a file of the client. */
+const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(uploadInput,
+  ({ name, parameters = '', tag = '', ...rest }, { signal, config }: ImageContext) => {
+    const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
+    return uploads.during(signal, async (read, say) => ({
+      name, ...await store.make(async tools => await uploadImage(request, read, tools), signal, say)
+    }))
+  }, {
+    needs: 'operator', ownNode: true, audit: ({ name }) => name,
+    stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
+  })
+
+const pullAsk = (store: Store): ImageAsk => defineAsk(pullInput, (input, context: ImageContext) => {
+  const reference = parseReference(input.reference)
+  const chosen = name.safeParse(input.name ?? defaultName(reference)).data
+  if (chosen === undefined) throw new Error('its name is too long for an image; choose one with --name')
+  return withProgress(async say => {
+    const access = await accessTo(reference.registry, context)
+    const request = { reference, access, bytesMax: bytesMaxOf(context.config) }
+    return { name: chosen, ...await store.make(async tools => await pullImage(request, tools), context.signal, say) }
+  })
+}, { needs: 'operator', ownNode: true, audit: ({ reference }) => reference })
+
+async function accessTo (registry: string, { config, secret }: ImageContext): Promise<RegistryAccess> {
+  const { plainHttp = false, caFile } =
+    Object.entries(config.registries ?? {}).find(([host]) => registryName(host) === registry)?.[1] ?? {}
+  const credentials = async (): Promise<string | null> => {
+    try { return credentialsFor(registry, await secret(REGISTRY_SECRET)) } catch (error) {
+      if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
+      throw error
+    }
+  }
+  if (caFile === undefined) return { plainHttp, credentials }
+  return { plainHttp, credentials, ca: [...getCACertificates(), await readFile(caFile, 'utf8')] }
+}
+
+export const imageAsks = (store: Store, uploads: Uploads): Readonly<Record<string, ImageAsk>> =>
+  ({ 'image-import': importAsk(store), 'image-upload': uploadAsk(store, uploads), 'image-pull': pullAsk(store) })
+
+const ADD = { columns: ['name', 'format', 'size', 'sha256'], next: { role: 'placement', ask: 'image-add' } }
+
+export const imageCommands: Readonly<Record<string, CommandInput>> = {
+  'image import': {
+    ...ADD,
+    about: 'Import an image for guests from a file, an OCI layout or a URL.',
+    details: 'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
+      'OCI), or a Linux kernel, also compressed with gzip, xz or zstd. A file on your machine is uploaded, without ' +
+      'the layers that the cluster has: an operator may upload images for containers, and an admin all others.',
+    arguments: ['name', 'file'], paths: ['file', 'initrd'],
+    examples: [
+      'hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2',
+      'hivemind image import tools tools.tar.gz',
+      'hivemind image import app ./layout --tag v2',
+      'hivemind image import rescue vmlinuz --initrd initrd.img --parameters "console=ttyS0"',
+      'hivemind image import tiny --demo'
+    ]
+  },
+  'image pull': {
+    ...ADD,
+    about: 'Pull an image for containers from a registry.',
+    details: 'One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays ' +
+      `as it is when the tag moves. Passwords come from the secret ${REGISTRY_SECRET}.`,
+    arguments: ['reference'],
+    examples: ['hivemind image pull nginx:1.27', 'hivemind image pull example.org:5000/team/app:v2 --name app-2']
+  }
+}

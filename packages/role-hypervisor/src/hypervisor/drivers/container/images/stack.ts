@@ -1,0 +1,108 @@
+/**
+ * Unpacks each layer once, as a lower directory of an overlay, so that a new version of an image only needs its new
+ * layers. See "whiteouts" in https://docs.kernel.org/filesystems/overlayfs.html
+ */
+import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
+import { join } from 'node:path'
+import { setImmediate as pause } from 'node:timers/promises'
+import { run, runSync } from '@hivemind/system'
+import { removeTree } from '../../../images/copy-file.ts'
+import type { ImageLayer } from '../../driver.ts'
+import { extractLayer, type Listed } from './extract.ts'
+import { copyAttributes, OPAQUE, remove, WHITEOUT } from './layers.ts'
+
+const FILES = 'files'
+const LINKS_MAX = 30_000
+
+/** This disk cannot have the lower directories of an overlay. */
+export class NoWhiteoutsError extends Error {}
+
+/** Layers that are unpacked now, by directory. Drivers are plain objects, and all guests of a node share these. */
+const pending = new Map<string, Promise<void>>()
+
+/** Guests that begin at the same time wait for each other. @returns the directories, the highest one first */
+export async function stackLayers (layers: readonly ImageLayer[], signal: AbortSignal): Promise<readonly string[]> {
+  const stack: string[] = []
+  for (const layer of layers) {
+    const { unpacked } = layer
+    while (pending.has(unpacked)) await pending.get(unpacked)?.catch(() => {})
+    if (!existsSync(unpacked)) {
+      pending.set(unpacked, unpackLayer(layer, stack, signal).finally(() => pending.delete(unpacked)))
+      await pending.get(unpacked)
+    }
+    stack.unshift(join(unpacked, FILES))
+  }
+  return stack
+}
+
+/** The directory appears when it is complete, and on the disk. */
+async function unpackLayer (
+  { path, unpacked }: ImageLayer, below: readonly string[], signal: AbortSignal
+): Promise<void> {
+  const begun = `${unpacked}.new`
+  await removeTree(begun)
+  try {
+    mkdirSync(begun, { mode: 0o700 })
+    const root = join(begun, FILES)
+    const listed = await extractLayer(path, root, signal)
+    await adapt({ root, listed, whiteout: join(begun, 'whiteout') }, '/', below, false)
+    await run('sync', ['--file-system', begun])
+    renameSync(begun, unpacked)
+  } catch (error) {
+    await removeTree(begun) // It may have filled the disk.
+    throw error
+  }
+}
+
+interface Extracted { readonly root: string, readonly listed: Listed, readonly whiteout: string }
+
+/**
+ * Turn the whiteouts of OCI in a directory into those of an overlay. Only names that were read from the disk are
+ * followed, and no links.
+ *
+ * @param below - the same directory in the lower layers that show through, the highest one first
+ * @param isHiding - whether a directory above hides all that lower layers have
+ */
+async function adapt (layer: Extracted, path: string, below: readonly string[], isHiding: boolean): Promise<void> {
+  await pause() // A layer can have 100,000 directories, and the agent ends a role that is silent for long.
+  const directory = join(layer.root, path)
+  const isListed = layer.listed.has(path)
+  if (!isListed) chmodSync(directory, 0o755)
+  const attributes = lstatSync(isListed || isHiding ? directory : below[0] ?? directory)
+  const entries = readdirSync(directory, { withFileTypes: true })
+  const names = new Set(entries.map(({ name }) => name))
+  const isHidden = (name: string): boolean => isHiding || names.has(OPAQUE) || names.has(WHITEOUT + name)
+  for (const entry of entries) {
+    const { name } = entry
+    // A container may open no devices of its image, and an overlay takes one of them for a whiteout.
+    if (name.startsWith(WHITEOUT) || entry.isBlockDevice() || entry.isCharacterDevice())
+      await remove(join(directory, name))
+    else if (entry.isDirectory()) await adapt(layer, join(path, name), directoriesIn(below, name), isHidden(name))
+  }
+  if (isHiding || entries.some(({ name }) => name.startsWith(WHITEOUT))) {
+    const lower = new Set(below.flatMap(one => readdirSync(one)))
+    for (const name of lower) if (isHidden(name)) hide(join(directory, name), layer.whiteout)
+  }
+  copyAttributes(attributes, directory)
+}
+
+/** An overlay merges directories of one name down to the first thing that is none. */
+function directoriesIn (layers: readonly string[], name: string): readonly string[] {
+  const found: string[] = []
+  for (const path of layers.map(layer => join(layer, name))) {
+    const isDirectory = lstatSync(path, { throwIfNoEntry: false })?.isDirectory()
+    if (isDirectory === false) break
+    if (isDirectory === true) found.push(path)
+  }
+  return found
+}
+
+/** Node makes no devices, so whiteouts are links to one. A file can only have so many. */
+function hide (path: string, whiteout: string): void {
+  if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return
+  try {
+    if (!existsSync(whiteout)) runSync('mknod', [whiteout, 'c', '0', '0'])
+    if (lstatSync(whiteout).nlink < LINKS_MAX) linkSync(whiteout, path)
+    else renameSync(whiteout, path)
+  } catch (error) { throw new NoWhiteoutsError((error as Error).message) }
+}

@@ -1,0 +1,143 @@
+/**
+ * Reads from a registry. Not with skopeo, which cannot leave out the layers that a node has in another compression, or
+ * from an upload. See https://github.com/opencontainers/distribution-spec, and for tokens
+ * https://distribution.github.io/distribution/spec/auth/token/
+ */
+import type { IncomingMessage } from 'node:http'
+import { buffer } from 'node:stream/consumers'
+import * as z from 'zod'
+import { limited } from '../copy-file.ts'
+import { request } from '../download.ts'
+import { JSON_BYTES_MAX } from '../layers/oci.ts'
+import { REGISTRY_SECRET } from './credentials.ts'
+import { DOCKER_HUB, formatReference, type Reference } from './reference.ts'
+
+const REDIRECTS_MAX = 10
+const MANIFEST_TYPES = [
+  'oci.image.index.v1', 'oci.image.manifest.v1', 'docker.distribution.manifest.list.v2',
+  'docker.distribution.manifest.v2'
+].map(type => `application/vnd.${type}+json`).join(', ')
+
+const tokenAnswer = z.object({ token: z.string().optional(), access_token: z.string().optional() })
+const errorAnswer = z.object({ errors: z.array(z.object({ message: z.string() })) })
+
+export interface RegistryAccess {
+  readonly plainHttp: boolean
+  /** All authorities that are trusted; by default those of Node. */
+  readonly ca?: string[]
+  /** `USER:PASSWORD` in base64, or null. Called when the registry asks for them. */
+  readonly credentials: () => Promise<string | null>
+}
+
+interface Answer { readonly from: URL, readonly response: IncomingMessage }
+
+export class RegistryClient {
+  readonly #reference: Reference
+  readonly #access: RegistryAccess
+  readonly #signal: AbortSignal
+  readonly #base: URL
+  #authorization: string | null = null
+  #hasCredentials = false
+
+  constructor (reference: Reference, access: RegistryAccess, signal: AbortSignal) {
+    const host = reference.registry === DOCKER_HUB ? 'registry-1.docker.io' : reference.registry
+    this.#reference = reference
+    this.#access = access
+    this.#signal = signal
+    this.#base = new URL(`${access.plainHttp ? 'http' : 'https'}://${host}/v2/${reference.repository}/`)
+  }
+
+  /** A manifest or a configuration. @param path - below the repository: `manifests/TAG`, `blobs/DIGEST` */
+  async read (path: string): Promise<Buffer> { return await readSmall(this.stream(path)) }
+
+  async * stream (path: string): AsyncGenerator<Buffer, void, void> {
+    const response = await this.#open(new URL(`./${path}`, this.#base))
+    try { yield * response } catch (error) {
+      this.#signal.throwIfAborted()
+      throw new Error(`the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
+        'pull it again, which keeps the layers that are complete')
+    } finally { response.destroy() }
+  }
+
+  async #open (url: URL): Promise<IncomingMessage> {
+    let { from, response } = await this.#follow(url, this.#authorization)
+    // Also when a token has expired. A server to which the registry has sent us must not ask for its password.
+    if (response.statusCode === 401 && from.origin === url.origin) {
+      response.destroy()
+      this.#authorization = await this.#signIn(response.headers['www-authenticate'] ?? '')
+      response = (await this.#follow(url, this.#authorization)).response
+    }
+    if (response.statusCode === 200) return response
+    throw await this.#refusal(response)
+  }
+
+  async #signIn (challenge: string): Promise<string | null> {
+    const credentials = await this.#access.credentials()
+    this.#hasCredentials = credentials !== null
+    const basic = credentials === null ? null : `Basic ${credentials}`
+    if (!/^bearer /i.test(challenge)) return basic
+    const parameter = (name: string): string =>
+      new RegExp(`[ ,]${name}=(?:"([^"]*)"|([^ ,]*))`, 'i').exec(challenge)?.slice(1).join('') ?? ''
+    const url = URL.parse(parameter('realm'))
+    if (url === null) throw new Error(`${this.#reference.registry} wants a token, and does not say from where`)
+    if (parameter('service') !== '') url.searchParams.set('service', parameter('service'))
+    url.searchParams.set('scope', `repository:${this.#reference.repository}:pull`)
+    const { response } = await this.#follow(url, basic)
+    if (response.statusCode !== 200) throw await this.#refusal(response)
+    const { token, access_token: other } = tokenAnswer.safeParse(await jsonIn(response)).data ?? {}
+    if (!/^[!-~]+$/.test(token || other || '')) throw new Error(`${url.host} has answered without a token`)
+    return `Bearer ${token || other}`
+  }
+
+  /** Only the first server gets `authorization`: layers often come from the storage of another company. */
+  async #follow (url: URL, authorization: string | null): Promise<Answer> {
+    const { plainHttp, ca } = this.#access
+    for (let [from, left] = [url, REDIRECTS_MAX]; left >= 0; left--) {
+      if (from.protocol !== 'https:' && !(plainHttp && from.protocol === 'http:'))
+        throw new Error(`${this.#reference.registry} leads to ${from.protocol}//${from.host}, which is not HTTPS`)
+      const headers = {
+        accept: url.pathname.includes('/manifests/') ? MANIFEST_TYPES : '*/*', 'user-agent': 'hivemind',
+        ...authorization !== null && from.origin === url.origin && { authorization }
+      }
+      const response = await request(from, this.#signal, { headers, ca }).catch(explainTls)
+      const { statusCode = 0, headers: { location } } = response
+      if (statusCode < 300 || statusCode > 399 || location === undefined) return { from, response }
+      response.destroy()
+      const next = URL.parse(location, from.href)
+      if (next === null) break
+      from = next
+    }
+    throw new Error(`${this.#reference.registry} redirects more than ${REDIRECTS_MAX} times, or to no URL`)
+  }
+
+  async #refusal (response: IncomingMessage): Promise<Error> {
+    const { statusCode = 0, headers: { 'retry-after': wait = '' } } = response
+    const said = errorAnswer.safeParse(await jsonIn(response)).data?.errors[0]?.message.slice(0, 200)
+    const answer = `${this.#reference.registry} answers ${statusCode}${said === undefined ? '' : ` (${said})`}`
+    const [image, secret] = [formatReference(this.#reference), `the secret ${REGISTRY_SECRET}`]
+    if (statusCode === 404) return new Error(`there is no image ${image}: ${answer}; check its name and its tag`)
+    if (statusCode === 429) {
+      return new Error(`${answer}: too many requests; try again ${/^\d+$/.test(wait) ? `in ${wait} s` : 'later'}` +
+        (this.#hasCredentials ? '' : `, or put an account with a higher limit into ${secret}`))
+    }
+    if (statusCode !== 401 && statusCode !== 403) return new Error(`cannot pull ${image}: ${answer}`)
+    return new Error(`${answer}: ${image} does not exist, or ` +
+      (this.#hasCredentials ? `the account in ${secret} is wrong or may not read it` : `needs an account in ${secret}`))
+  }
+}
+
+const readSmall = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> =>
+  await buffer(limited(chunks, JSON_BYTES_MAX, () => new Error('a manifest or a configuration has more than 4 MiB')))
+
+async function jsonIn (response: IncomingMessage): Promise<unknown> {
+  try { return JSON.parse((await readSmall(response)).toString()) } catch { return null }
+}
+
+function explainTls (error: Error): never {
+  const setting = 'in the setting "registries" of the role hypervisor'
+  if (/wrong version number|packet length too long/.test(error.message))
+    throw new Error(`the registry does not speak HTTPS; to use it without, give it "plainHttp" ${setting}`)
+  if (/self.signed|unable to (verify|get)/.test(error.message))
+    throw new Error(`${error.message}; for a private authority, give the registry a "caFile" ${setting}`)
+  throw error
+}
