@@ -16,8 +16,12 @@ export class CloudWorld implements AsyncDisposable {
   readonly cluster: ReturnType<typeof harness>
   /** Whether the nodes of machines join. */
   boots = true
-  /** What each machine reports. */
-  load: Row = { active: 0, capacity: 10 }
+  /** Machines whose nodes run all the same, whose nodes do not, and whose nodes have guests, by name. */
+  readonly booted = new Set<string>()
+  readonly dead = new Set<string>()
+  readonly withData = new Set<string>()
+  /** What each machine reports; null for nothing. */
+  load: Row | null = { active: 0, capacity: 10 }
   /** What nodes that are no machines report, by name. */
   readonly voters = new Map<string, Row>()
 
@@ -50,17 +54,24 @@ export class CloudWorld implements AsyncDisposable {
   async pass (seconds: number, stepSeconds = 5): Promise<void> {
     for (let passed = 0; passed < seconds; passed += stepSeconds) {
       this.#now += stepSeconds * 1_000
-      const booted = this.boots ? [...this.fake.machines.values()] : []
-      const names = [...this.voters.keys(), ...booted.map(({ body }) => String(body['name'] ?? body['label']))]
+      const booted = [...this.fake.machines.values()].map(({ body }) => String(body['name'] ?? body['label']))
+        .filter(name => (this.boots || this.booted.has(name)) && !this.dead.has(name))
+      const names = [...this.voters.keys(), ...booted]
       const gone = this.cluster.members.filter(({ name }) => !names.includes(name))
       this.cluster.apply({
         members: [
           ...gone.map(member => ({ ...member, reachable: false })),
-          ...names.map(name => ({ id: `M-${name}`, name, addresses: [], reachable: true }))
+          ...names.map(name => ({
+            id: `M-${name}`,
+            name,
+            addresses: [],
+            reachable: true,
+            hasData: this.withData.has(name)
+          }))
         ],
-        feeds: names.map(name => ({
+        feeds: (this.load === null ? [] : names).map(name => ({
           topic: CONNECTIONS.name, origin: `M-${name}`, boot: 1, seq: this.#now, at: 0,
-          facts: this.voters.get(name) ?? this.load
+          facts: this.voters.get(name) ?? this.load ?? {}
         }))
       })
       this.cluster.setSecret('fleet-user-data', '{{token}}') // Reconciles again, as its timer does in production.

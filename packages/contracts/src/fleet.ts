@@ -144,3 +144,8 @@ export const CONNECTIONS = defineTopic('connections', z.object({
   /** False if it takes no new clients although it is below its capacity, such as for lack of bandwidth. */
   accepting: z.boolean().optional()
 }))
+
+/** What the fleet reads of the facts of hypervisors: how many disks that no resource describes a node keeps. */
+export const KEPT_DISKS = defineTopic('hypervisors', z.object({
+  node: z.object({ keptDisks: z.int().min(0).default(0) })
+}))

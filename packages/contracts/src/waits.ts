@@ -1,6 +1,7 @@
 /**
  * Response times and open requests of the services of pools: the role `nginx` publishes them, and `fleet` scales by
- * them. The facts are `at`, `service/NAME` for each service, and `open/NAME/N` with open requests by node. Pure.
+ * them. The facts are `at`, `service/NAME` for each service, `open/NAME/N` with open requests by node, and
+ * `cpuPercent`. Pure.
  */
 import * as z from 'zod'
 import type { Topic } from './topic.ts'
@@ -26,7 +27,12 @@ export interface ServiceReport extends z.output<typeof serviceFact> {
   readonly open: Readonly<Record<string, number>>
 }
 /** What one balancer reports. */
-export interface WaitReport { readonly at: number, readonly services: Readonly<Record<string, ServiceReport>> }
+export interface WaitReport {
+  readonly at: number
+  readonly services: Readonly<Record<string, ServiceReport>>
+  /** Load of all processors of its machine, if the pool of that scales by it. */
+  readonly cpuPercent?: number
+}
 
 /** How many baselines the median is; a route without a baseline comes last. */
 export const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
@@ -34,8 +40,10 @@ export const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
 
 export const WAITS: Topic<WaitReport, WaitReport> = {
   name: 'waits',
-  schema: z.looseObject({ at: z.number() }).transform(facts => ({ at: facts.at, services: servicesIn(facts) })),
-  encode: ({ at, services }) => ({ at, ...Object.fromEntries(Object.entries(services).flatMap(factsOf)) })
+  schema: z.looseObject({ at: z.number(), cpuPercent: z.int().min(0).max(100).optional() })
+    .transform(({ at, cpuPercent, ...facts }) =>
+      ({ at, services: servicesIn(facts), ...cpuPercent === undefined ? {} : { cpuPercent } })),
+  encode: ({ services, ...own }) => ({ ...own, ...Object.fromEntries(Object.entries(services).flatMap(factsOf)) })
 }
 
 function factsOf ([name, { open, ...service }]: readonly [string, ServiceReport]): Array<readonly [string, unknown]> {

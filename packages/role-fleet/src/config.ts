@@ -12,7 +12,9 @@ const localProvider = z.strictObject({
   command: z.array(z.string().max(1_024)).min(1).max(16).default(['hivemind'])
     .describe('Program of the machines with its first arguments. If hivemind is not on the PATH, it is this installation.'),
   isolation: isolationSetting
-    .describe('Whether each machine has a network, an /etc and a host name of its own; auto for where that works.')
+    .describe('Whether each machine has a network, an /etc and a host name of its own; auto for where that works.'),
+  soldOut: z.array(z.string().max(64)).max(16).optional().describe('Sizes that it refuses, to try fallbacks.'),
+  failEvery: z.int().min(2).max(1_000).optional().describe('Of so many calls, one is answered with 429 or 500.')
 })
 
 export const config = z.strictObject({

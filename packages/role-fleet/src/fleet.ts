@@ -1,7 +1,8 @@
 /** The fleet: provisions machines at all providers, and has the pools grow and shrink. */
 
 import { type Provider, ProviderError } from '@hivemind/clouds'
-import type { MachineState } from '@hivemind/contracts'
+import { isLeaving, type MachineState } from '@hivemind/contracts'
+import type { Problem } from '@hivemind/role'
 import { BudgetWatch, usesOf } from './budgets/budget-watch.ts'
 import type { Notifier } from './budgets/notifier.ts'
 import { type Config, hasProvider } from './config.ts'
@@ -10,7 +11,9 @@ import { type FleetContext, Provisioner } from './machines/provisioner.ts'
 import type { MachineRow, PoolRow, ProviderName } from './pool.ts'
 import { type Failure, type PoolSituation, poolProblems, type Situation } from './problems.ts'
 import { DECISION_EVENT, readDecision } from './scaling/decision-log.ts'
+import { dataProblems, obstacleProblems } from './scaling/obstacles.ts'
 import { isLost, type Statistic } from './scaling/policy.ts'
+import { Presence } from './scaling/presence.ts'
 import { ReportLog } from './scaling/report-log.ts'
 import { Scaler, scaledMachine } from './scaling/scaler.ts'
 import type { FleetView } from './view.ts'
@@ -24,7 +27,9 @@ export interface FleetNeeds {
 }
 
 /** State of a machine, since when, and why. */
-export interface Condition extends Pick<MachineRow, 'since' | 'reason'> { readonly state: MachineState | 'unreachable' }
+export interface Condition extends Pick<MachineRow, 'since' | 'reason'> {
+  readonly state: MachineState | 'spare' | 'unreachable'
+}
 
 /** Decisions that a new holder learns from. */
 const HISTORY_MAX = 1_000
@@ -36,6 +41,7 @@ export class Fleet {
   readonly scaler: Scaler
   readonly #reports: ReportLog
   readonly #waits: WaitLog
+  readonly #presence = new Presence()
   readonly #supplies: ReadonlyMap<ProviderName, Supply>
   readonly #budgetWatch: BudgetWatch
   /** Why the last turn at a provider has failed. */
@@ -72,7 +78,8 @@ export class Fleet {
     context.again(this.#needs.now() + reportSeconds * 1_000)
     const now = this.#needs.now()
     this.#waits.update(view, now)
-    this.#reports.update({ ...view, reports: this.#waits.addRequests(view, now) }, now)
+    const reports = this.#presence.addTo({ ...view, reports: this.#waits.addRequests(view, now) }, now)
+    this.#reports.update({ ...view, reports }, now)
     const results = await Promise.allSettled(
       [...this.#supplies].map(async ([name, supply]) => await this.#supply(name, supply, context))
     )
@@ -116,9 +123,24 @@ export class Fleet {
     }
   }
 
+  /** What keeps pools from their spares and refreshes, and machines from being deleted. */
+  obstacles (view: FleetView): readonly Problem[] {
+    const leaving = view.machines.filter(isLeaving).map(({ name, reason: why }) => ({ name, why }))
+    return [...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)), ...dataProblems(leaving, view)]
+  }
+
+  #obstaclesOf (pool: PoolRow, view: FleetView): readonly Problem[] {
+    const { obstacles = {} } = this.scaler.decide(pool, view).decision
+    const { surplus = [], outdated = [] } = obstacles
+    const wanted = [...new Set([...surplus, ...outdated])]
+      .map(name => ({ name, why: surplus.includes(name) ? 'its pool does not need it' : 'a refresh is to replace it' }))
+    return [...obstacleProblems(pool, obstacles), ...dataProblems(wanted, view)]
+  }
+
   /** The first problem of a pool, for lists; empty for none. */
   problemOf (pool: PoolRow, view: FleetView): string {
-    return poolProblems(this.#situationOf(pool, view), this.#needs.now())[0]?.cause ?? ''
+    const problems = poolProblems(this.#situationOf(pool, view), this.#needs.now())
+    return (problems[0] ?? this.#obstaclesOf(pool, view)[0])?.cause ?? ''
   }
 
   #situationOf (pool: PoolRow, view: FleetView): PoolSituation {
@@ -136,7 +158,8 @@ export class Fleet {
   conditionOf (machine: MachineRow, view: FleetView): Condition {
     const { name, state, since, reason } = machine
     const now = this.#needs.now()
-    if (!isLost(scaledMachine(machine, view), this.statistic(name), now)) return { state, since, reason }
+    if (!isLost(scaledMachine(machine, view), this.statistic(name), now))
+      return { state: state === 'ready' && machine.spare ? 'spare' : state, since, reason }
     return {
       state: 'unreachable', since: Math.max(since, now - this.#reports.silentMs(name, now)),
       reason: state === 'draining' ? `${reason}; its node does not answer`

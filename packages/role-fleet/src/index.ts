@@ -2,11 +2,12 @@
  * The role `fleet`: provisioning and scaling. It creates machines at a provider when free connections run low, and
  * deletes them when nobody needs them. See docs/fleet.md.
  */
-import { CONNECTIONS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
+import { CONNECTIONS, KEPT_DISKS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
 import { poolAsks, poolCommands } from './commands/pool.ts'
+import { refreshAsks, refreshCommands } from './commands/refresh.ts'
 import { scaleAsks, scaleCommands } from './commands/scale.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
@@ -25,7 +26,7 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   degraded: 'stop', // No machine may be created that the log does not contain.
   watches: {
     members: true, resources: [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name],
-    feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name]
+    feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name, KEPT_DISKS.name]
   },
   proposes: {
     resources: [MACHINES.name, POOLS.name, SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']
@@ -43,14 +44,14 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems (context) {
     const situation = holder.situation(context)
-    return situation === null ? [] : fleetProblems(situation)
+    return situation === null ? [] : [...fleetProblems(situation), ...holder.require().obstacles(context.view)]
   },
   metrics (context) {
     const situation = holder.situation(context)
     return situation === null ? [] : fleetMetrics(situation, context.view)
   },
-  asks: { ...fleetAsks(holder), ...poolAsks(holder), ...scaleAsks(holder), ...announceAsks(holder) },
-  commands: { ...fleetCommands, ...poolCommands, ...scaleCommands, ...announceCommands },
+  asks: { ...fleetAsks(holder), ...poolAsks(holder), ...scaleAsks(holder), ...announceAsks(holder), ...refreshAsks },
+  commands: { ...fleetCommands, ...poolCommands, ...scaleCommands, ...announceCommands, ...refreshCommands },
   samples: [{ state: {} }]
 })
 

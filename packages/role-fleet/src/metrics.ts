@@ -5,7 +5,7 @@ import { spendingOf } from './budgets/spending.ts'
 import type { Situation } from './problems.ts'
 import type { FleetView } from './view.ts'
 
-const STATES = [...MACHINE_STATES, 'unreachable']
+const STATES = [...MACHINE_STATES, 'spare', 'unreachable']
 /** The label of all pools together. */
 const ALL = '*'
 

@@ -53,10 +53,17 @@ export const offersOf = ({ size, region, fallbackSizes = [], fallbackRegions = [
 export const billedOf = (machines: readonly MachineRow[]): readonly MachineRow[] =>
   machines.filter(({ state, instance }) => state !== 'failed' || instance !== '')
 
+export const followsConnections = ({ service, scaleBy = 'connections' }: Pool): boolean =>
+  service === '' && scaleBy === 'connections'
+
 /** Why a pool makes no sense, or null. */
 export function poolProblem (pool: Pool): string | null {
   const { minimum, maximum, freeLow, freeHigh, service, announcements, ports = [] } = pool
   if (minimum > maximum) return `minimum is ${minimum}, above the maximum of ${maximum}`
+  const { spares = 0, scaleBy = 'connections' } = pool
+  if (minimum + spares > maximum) return `minimum and spares are ${minimum + spares}, above the maximum of ${maximum}`
+  if (service !== '' && scaleBy !== 'connections') return `scaleBy is ${scaleBy}, but the pool follows its service`
+  if (scaleBy === 'cpu' && minimum === 0) return 'minimum is 0, and no machine would report its CPU load'
   if (freeLow > freeHigh) return `freeLow is ${freeLow}, above freeHigh of ${freeHigh}`
   if (service !== '' && minimum === 0) return 'minimum is 0, and nothing would answer requests to its service'
   const port = ports.find(port => !isPortRange(port))

@@ -1,6 +1,7 @@
 /** What the fleet sees of the cluster: pools, machines, nodes, and the connections that the nodes report. */
 import {
   CONNECTIONS,
+  KEPT_DISKS,
   PACKAGE,
   PACKAGE_NAME,
   packageUrls,
@@ -24,6 +25,7 @@ export interface Balancer {
   /** Changes with each report; null before the first. */
   readonly version: string | null
   readonly services: WaitReport['services']
+  readonly cpuPercent?: number
 }
 
 export interface Report {
@@ -35,10 +37,16 @@ export interface Report {
   readonly capacity: number
   /** Whether it takes new clients; absent if its role does not say. */
   readonly accepting?: boolean
+  readonly cpuPercent?: number
 }
 
 /** A node of the cluster. That of a machine has its name. */
-export type NodeRow = Pick<MemberRow, 'id' | 'name' | 'reachable'>
+export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable'> {
+  /** Whether one of its roles reports connections. */
+  readonly hasConnections: boolean
+  /** The data of users that it holds, in words; empty for none. */
+  readonly contents: string
+}
 
 export interface InvalidPool { readonly name: string, readonly problem: string }
 
@@ -77,7 +85,7 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
     pools: pools.flatMap(read => 'problem' in read ? [] : [read]),
     invalid: pools.filter(read => 'problem' in read),
     machines: readRows(MACHINES, resources).map(({ row, definition }) => ({ ...definition, name: row.name, row })),
-    nodes: members.map(({ id, name, reachable }) => ({ id, name, reachable })),
+    nodes: nodesIn({ members, feeds }),
     balancers: balancersIn({ members, feeds }),
     packages: members.filter(({ reachable }) => reachable).flatMap(member => {
       const facts = served.get(member.id)?.facts
@@ -95,6 +103,22 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
   }
 }
 
+function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly NodeRow[] {
+  const disks = readFacts(KEPT_DISKS, feeds)
+  return members.map(member => {
+    const { id, name, reachable, publishes = [] } = member
+    const contents = dataOn(member, disks.get(id)?.facts.node.keptDisks)
+    return { id, name, reachable, hasConnections: publishes.includes(CONNECTIONS.name), contents }
+  })
+}
+
+function dataOn ({ hasData, publishes = [] }: MemberRow, keptDisks: number | undefined): string {
+  if (hasData === true) return 'guests, or other data of users'
+  if (keptDisks === undefined)
+    return publishes.includes(KEPT_DISKS.name) ? 'a hypervisor whose disks are not known' : ''
+  return keptDisks > 0 ? 'disks of former guests' : ''
+}
+
 const versionOf = ({ boot, seq }: FeedRow): string => `${boot}.${seq}`
 
 function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): readonly Balancer[] {
@@ -102,7 +126,8 @@ function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>):
   return publishersOf(WAITS, members).map(({ id, name: node, reachable }) => {
     const report = reports.get(id)
     const version = report === undefined ? null : versionOf(report.row)
-    return { node, reachable, version, services: report?.facts.services ?? {} }
+    const { services = {}, cpuPercent } = report?.facts ?? {}
+    return { node, reachable, version, services, ...cpuPercent === undefined ? {} : { cpuPercent } }
   })
 }
 

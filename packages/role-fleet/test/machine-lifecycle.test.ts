@@ -52,3 +52,9 @@ t.test('a machine has 15 seconds to appear after an error, however long its orde
   t.same(nextStep(requested, seen, 34_999), { type: 'wait' })
   t.match(nextStep(requested, seen, 35_000), { state: 'failed', reason: /504/ })
 })
+
+t.test('a machine that has failed, or is being deleted by force, stays while it holds data', async t => {
+  const seen = { instance: '7', node: 'unreachable', report: null, drainMs: 0, holdsData: true } as const
+  for (const state of ['failed', 'deleting'] as const)
+    t.same(nextStep({ state, since: 0, instance: '7', forced: true }, seen, 86_400_000), { type: 'wait' })
+})

@@ -4,7 +4,8 @@
  */
 import type { MachineState } from '@hivemind/contracts'
 import t from 'tap'
-import { type Change, decide, type Policy, type ScaledMachine, type Statistic } from '../src/scaling/policy.ts'
+import type { Change } from '../src/scaling/decision.ts'
+import { decide, type Policy, type ScaledMachine, type Statistic } from '../src/scaling/policy.ts'
 import type { Growth, Waits } from '../src/waits/wait-policy.ts'
 import { simulateService } from '../src/waits/wait-simulation.ts'
 

@@ -5,7 +5,8 @@
 import type { MachineState } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import { type Change, decide, limitOf, type Policy, type ScaledMachine, type Statistic } from '../src/scaling/policy.ts'
+import type { Change } from '../src/scaling/decision.ts'
+import { decide, limitOf, type Policy, type ScaledMachine, type Statistic } from '../src/scaling/policy.ts'
 
 const POLICY: Policy = {
   minimum: 1, maximum: 5, connections: 10, freeLow: 5, freeHigh: 8, idleSeconds: 60, price: 0, budget: 0,

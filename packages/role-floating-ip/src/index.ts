@@ -4,7 +4,7 @@
  */
 
 import { TOKEN_SECRETS } from '@hivemind/clouds'
-import { logSchemas } from '@hivemind/contracts'
+import { logSchemas, MACHINE } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
@@ -26,7 +26,7 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // The leases of the addresses end by themselves, and a short loss of the quorum ends none.
   nice: 0,
-  watches: { members: true, resources: [ADDRESSES.name], feeds: [READINESS] },
+  watches: { members: true, resources: [ADDRESSES.name, MACHINE.name], feeds: [READINESS] },
   protects: { reserved: ['address'] },
   publishes: [READINESS],
   proposes: { resources: [ADDRESSES.name] },

@@ -1,12 +1,14 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
 
 import { hash } from 'node:crypto'
-import { ANYBODY } from '@hivemind/contracts'
+import { ANYBODY, isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import { ADDRESSES, type Address, readAddress } from './address.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
+
+const MACHINE_STATE = pickFields(MACHINE, 'state', 'spare')
 
 export interface Readiness {
   readonly ready: boolean
@@ -35,7 +37,14 @@ export interface View {
 }
 
 export function selectView ({ self, members, resources, feeds }: RoleState): View {
-  const running = members.filter(({ reachable, publishes }) => reachable && publishes?.includes(READINESS) === true)
+  const machines = new Map(readRows(MACHINE_STATE, resources).map(({ row, definition }) => [row.name, definition]))
+  const isSpare = ({ name }: MemberRow): number => Number(machines.get(name)?.spare ?? false)
+  // A machine that the role `fleet` is about to delete gives its addresses away, like a drained node.
+  const running = members
+    .filter(({ reachable, publishes }) => reachable && publishes?.includes(READINESS) === true)
+    .map(member =>
+      isLeaving(machines.get(member.name) ?? { state: 'ready' }) ? { ...member, isDraining: true } : member
+    )
   const facts = new Map(feeds.filter(({ topic }) => topic === READINESS).map(({ origin, facts }) => [origin, facts]))
   const read = resources.filter(({ kind }) => kind === ADDRESSES.name)
     .sort((one, other) => one.name < other.name ? -1 : 1)
@@ -44,6 +53,7 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Vie
     addresses: read.flatMap(({ row, address }) => {
       if (typeof address === 'string') return []
       const allowed = running.filter(member => mayHave(member, address)).sort(byPreference(address))
+        .sort((one, other) => isSpare(one) - isSpare(other))
       return [{
         address, row,
         candidates: allowed.map(member => candidateOf(member, facts.get(member.id)?.[address.ip])),

@@ -1,10 +1,9 @@
 /** Selects routes and the instances that they send requests to from the state of the cluster. Pure. */
-import {
-  ADDRESS, isLeaving, MACHINE, POOL, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows
-} from '@hivemind/contracts'
+import { ADDRESS, pickFields, publishersOf, ROUTE, ROUTES, readFacts, readRows } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import type { Config } from './config.ts'
+import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './instances/machines.ts'
 import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
 import { closedRoute } from './routes/closed-route.ts'
 import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
@@ -13,8 +12,6 @@ import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
 import { type Certificates, selectCertificates } from './tls/certificates.ts'
 
-const MACHINE_STATE = pickFields(MACHINE, 'state')
-const POOL_SERVICE = pickFields(POOL, 'service')
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
 
 /** An instance as the balancer uses it. */
@@ -63,7 +60,7 @@ export interface View extends Certificates {
   readonly closed: readonly Route[]
   /** Instances of services, and unix sockets. */
   readonly services: Pools
-  /** Instances on machines that are being drained: they only finish their requests. */
+  /** Instances on machines that are being drained, or are spares: they only finish their requests. */
   readonly draining: Pools
   /** By the pool of a service. */
   readonly reports: Readonly<Record<string, ServiceReport>>
@@ -75,6 +72,8 @@ export interface View extends Certificates {
   readonly floating: readonly string[]
   /** Services that the role `fleet` scales. */
   readonly scaled: readonly string[]
+  /** Whether this node is a machine of a pool that scales by CPU load. */
+  readonly isCpuWatched: boolean
   /** Servers outside the cluster, by the name of their pool. */
   readonly servers: Readonly<Record<string, readonly Server[]>>
   /** Reachable nodes whose services are not known yet, such as after a restart. */
@@ -95,7 +94,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer): Vi
   const agents = selectAgents(state)
   return {
     routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state),
-    ...selectCertificates(state.resources),
+    ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
     unknownNodes: missing(state, SERVICES)
@@ -109,7 +108,7 @@ function selectPools (
   state: RoleState, routes: readonly Route[], offers: readonly Offer[]
 ): Pick<View, 'services' | 'draining' | 'reports' | 'servers'> {
   const byService = Map.groupBy(offers, ({ service }) => service)
-  const leaving = leavingNodes(state)
+  const [leaving, spares] = [leavingNodes(state), spareNodes(state)]
   const services: Record<string, readonly Instance[]> = {}
   const draining: Record<string, readonly Instance[]> = {}
   const reports: Record<string, ServiceReport> = {}
@@ -122,10 +121,14 @@ function selectPools (
       const all = byService.get(first.service) ?? []
       const having = (wanted: Offer['state']): readonly Instance[] =>
         all.filter(({ state }) => state === wanted).map(instanceOf)
-      const isStandby = having('active').length === 0
-      const instances = having(isStandby ? 'standby' : 'active')
-      services[pool] = instances.filter(({ node }) => !leaving.has(node))
-      draining[pool] = instances.filter(({ node }) => leaving.has(node))
+      const hasActive = having('active').length > 0
+      const instances = having(hasActive ? 'active' : 'standby')
+      const staying = instances.filter(({ node }) => !leaving.has(node))
+      const working = staying.filter(({ node }) => !spares.has(node))
+      const used = new Set(working.length > 0 ? working : staying)
+      services[pool] = [...used]
+      draining[pool] = instances.filter(instance => !used.has(instance))
+      const isStandby = !hasActive || used.size > working.length
       const unconfirmed = having('unconfirmed').map(({ id }) => id)
       reports[pool] = { nodes: all.map(({ node }) => node), unconfirmed, isStandby }
     } else if (first?.type === 'socket') services[pool] = [socketAt(first.path, state.self.name)]
@@ -145,15 +148,6 @@ function selectAgents (state: RoleState): View['agents'] {
     return isGone ? [] : [[name, { isReachable, boot: boots.get(id) ?? 0, addresses: addressesOf({ addresses }) }]]
   }))
 }
-
-/** Nodes that get no new requests, because their machines are being drained or deleted. */
-const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> => new Set(
-  readRows(MACHINE_STATE, resources).filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name)
-)
-
-const scaledServices = ({ resources }: RoleState): readonly string[] =>
-  [...new Set(readRows(POOL_SERVICE, resources).map(({ definition }) => definition.service))]
-    .filter(service => service !== '').sort()
 
 /** The instances that a route sends requests to. */
 export function instancesOf ({ targets }: Pick<Route, 'targets'>, pools: Pools): readonly Instance[] {

@@ -43,6 +43,18 @@ t.test('a machine that is being drained gets no new requests', async t => {
   t.same(scaled, ['api'])
 })
 
+t.test('a spare gets requests only while no other machine can', async t => {
+  const nodesWith = (state: string): readonly unknown[] => {
+    const machine = (name: string, definition: object): ResourceRow => ({ ...route(name, definition), kind: 'machine' })
+    const { services, draining } = selectView(stateWith([
+      route('r', { host: 'x.test', to: ['service:api'] }), machine('a', { state }),
+      machine('b', { state: 'ready', spare: true })
+    ]), settings)
+    return [services, draining].map(pools => pools['service:api']?.map(({ node }) => node).join())
+  }
+  t.same([nodesWith('ready'), nodesWith('draining')], [['a', 'b'], ['b', 'a']])
+})
+
 t.test('of two routes for the same requests, the one with the unique key is used', async t => {
   const definition = { host: 'x.test', to: ['service:api'] }
   const state = stateWith([route('a', definition), route('b', definition, ['route-x.test/'])])

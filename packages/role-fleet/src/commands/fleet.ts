@@ -6,11 +6,12 @@ import type { Fleet } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
 import { deletionStateOf, enterState } from '../machines/machine-records.ts'
 import { orphansOf } from '../machines/provisioner.ts'
-import { changeText } from '../scaling/decision-log.ts'
-import { isLost, limitOf, roomOf } from '../scaling/policy.ts'
+import { changeText } from '../scaling/decision.ts'
+import { roomOf } from '../scaling/growth.ts'
+import { isLost, limitOf } from '../scaling/policy.ts'
 import { simulate } from '../scaling/simulation.ts'
 import type { FleetView } from '../view.ts'
-import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
 
 const listInput = z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') })
 const deleteInput = z.strictObject({
@@ -31,7 +32,7 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
   }),
   simulate: defineAsk(
     simulateInput,
-    ({ pool, connections }, { view }) => simulate(findPool(view, pool), connections.map(Number)),
+    ({ pool, connections }, { view }) => simulate(simulatedPool(view, pool), connections.map(Number)),
     { fromLog: true }
   ),
   create: defineAsk(
@@ -57,7 +58,8 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   },
   delete: {
     about: 'Drain a machine, and delete it when nobody is connected.',
-    details: 'If its pool needs it, another one is created. --force also ends a drain that has begun.',
+    details: 'If its pool needs it, another one is created. --force also ends a drain that has begun. ' +
+      'A machine with disks or volumes of guests is never deleted.',
     examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason'],
     confirm: 'drain and delete the machine'
   },
@@ -95,7 +97,7 @@ export function listMachines (holder: FleetHolder, context: CommandContext, pool
     return {
       name, pool: machine.pool, provider, instance, state, connections: active,
       capacity: capacity === 0 ? null : capacity, since: new Date(since).toISOString(), reason,
-      problem: state === 'ready' ? '' : problems.get(machine.pool) ?? ''
+      problem: state === 'ready' || state === 'spare' ? '' : problems.get(machine.pool) ?? ''
     }
   })
 }
@@ -144,11 +146,15 @@ async function retireMachine (
 ): Promise<object> {
   const machine = context.view.machines.find(machine => machine.name === name)
   if (machine === undefined) throw notFound(`there is no machine "${name}"; list them: hivemind fleet list`)
+  const contents = context.view.nodes.find(node => node.name === name)?.contents ?? ''
+  // This order names a machine. Only one that names the data may delete that.
+  if (force && contents !== '')
+    throw new Error(`machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`)
   if (force ? machine.forced === true : machine.retired) return { name, state: machine.state, reason: machine.reason }
   const state = deletionStateOf(machine)
   const change = force
     ? { state: state === 'draining' ? 'deleting' : state, reason: 'an operator deletes it now', forced: true } as const
-    : { state, reason: 'an operator deletes it' }
+    : { state, reason: `an operator deletes it${contents === '' ? '' : ' when it holds no data'}` }
   await enterState(machine, { ...change, retired: true }, now, writerOf(context))
   return { name, ...change, retired: true }
 }

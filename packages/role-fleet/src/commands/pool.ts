@@ -22,6 +22,7 @@ import {
 import { limitOf } from '../scaling/policy.ts'
 import { listMachines } from './fleet.ts'
 import { checkOrder } from './order-check.ts'
+import { refreshText } from './refresh.ts'
 import { type CommandContext, type FleetAsks, poolName, unknownPool } from './shared.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
@@ -118,6 +119,7 @@ function describe (pool: Pool & Pick<PoolRow, 'name'>, context: CommandContext) 
   const { paused: _paused, ...settings } = POOLS.schema.parse(pool)
   return {
     name, state: stateOf(pool, context), ...settings, machines: machinesOf(name, context).length,
+    refresh: refreshText(pool, machinesOf(name, context)),
     price: pool.price === 0 ? null : amountText(pool.price), budget: pool.budget === 0 ? null : amountText(pool.budget)
   }
 }
@@ -140,7 +142,7 @@ function checkPool (name: string, definition: ResourceRow['definition'], { view 
   const pool = readDefinition(POOLS, definition)
   const problem = typeof pool === 'string' ? pool : poolRowProblem({ name, definition }, view.pools)
   if (problem === null) return pool as Pool
-  throw new Error(problem.replace(/\b(minimum|maximum|freeLow|freeHigh)\b/g, optionOf))
+  throw new Error(problem.replace(/\b(minimum|maximum|freeLow|freeHigh|spares|scaleBy)\b/g, optionOf))
 }
 
 /** What to order at a provider, where the options do not say. @throws when the role or the options lack something */
@@ -224,7 +226,7 @@ function effectsOf (pool: Pool, changed: readonly Field[], all: readonly Machine
   const isOtherOrder = machines.length > 0 && ORDERED.some(field => changed.includes(field))
   return [
     ...machines.length > limit ? [`machines to drain and delete: ${machines.length - limit} of ${machines.length}`] : [],
-    ...isOtherOrder ? ['existing machines stay as they are; replace one with hivemind fleet delete NAME'] : [],
+    ...isOtherOrder ? ['existing machines stay as they are; replace them with hivemind pool refresh NAME'] : [],
     ...pool.announcements.filter(({ machines }) => machines > pool.maximum).map(({ name, machines }) =>
       `the announcement "${name}" gets only ${pool.maximum} of its ${machines} machines`)
   ]
@@ -234,8 +236,9 @@ async function removePool ({ name }: z.output<typeof nameInput>, context: Comman
   const row = await findRow(name, context)
   const machines = machinesOf(name, context)
   await context.resources.remove(row)
-  const groups = Map.groupBy(machines, ({ provider, state }) =>
+  const groups = Map.groupBy(machines, ({ name, provider, state }) =>
     context.config.providers[provider] === undefined ? `are left alone, as the settings have no provider ${provider}`
+      : context.view.nodes.some(node => node.name === name && node.contents !== '') ? 'are kept while they hold data'
       : state === 'wanted' ? 'are not created' : 'are drained, and deleted when nobody is connected')
   const notes = [...groups].map(([fate, some]) => `these machines ${fate}: ${some.map(({ name }) => name).join(', ')}`)
   return { name, machines: machines.length, state: 'removed', notes }

@@ -1,18 +1,19 @@
 /** `hivemind scale`: commands about the decisions and budgets of pools. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { type CommandInput, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { usesOf } from '../budgets/budget-watch.ts'
 import { amountText, spendingOf } from '../budgets/spending.ts'
 import type { FleetHolder } from '../holder.ts'
 import { type PoolRow, poolProblem } from '../pool.ts'
+import { changeText, type Decision } from '../scaling/decision.ts'
 import {
-  changeText, DECISION_EVENT, decideOn, growthIn, type Inputs, type RecordedDecision, readDecision
+  DECISION_EVENT, decideOn, growthIn, type Inputs, type RecordedDecision, readDecision
 } from '../scaling/decision-log.ts'
-import type { Decision } from '../scaling/policy.ts'
 import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
 import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
-import { type CommandContext, type FleetAsks, findPool, poolName } from './shared.ts'
+import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
 
 const HISTORY_MAX = 1_000
 const limit = z.int().min(0).max(1_000_000)
@@ -102,7 +103,7 @@ async function readHistory ({ history }: CommandContext, pool?: string): Promise
 /** Decide again on what is recorded. */
 function replay ({ index, at, pool, policy, machines, waits, change, reasons }: HistoryRow): object {
   const again = decideOn({ policy, machines, at, waits })
-  const isSame = JSON.stringify(again.change) === JSON.stringify(change)
+  const isSame = isDeepStrictEqual(again.change, change)
   return {
     index, at: new Date(at).toISOString(), pool, ...numbersOf({ machines }), ...textOf({ change, reasons }),
     replay: isSame ? 'same' : textOf(again).change, inputs: { policy, machines, waits }
@@ -112,7 +113,7 @@ function replay ({ index, at, pool, policy, machines, waits, change, reasons }: 
 async function simulateChanged (
   { pool: name, connections, capacity, ...changes }: z.output<typeof simulationInput>, context: CommandContext
 ): Promise<readonly SimulatedStep[]> {
-  const pool = findPool(context.view, name)
+  const pool = simulatedPool(context.view, name)
   const history = await readHistory(context, name)
   const given = connections?.map(Number) ?? history.map(record =>
     typeof record.waits === 'object' ? record.waits.perSecond : usedIn(record))
@@ -157,7 +158,7 @@ const usedIn = ({ machines }: Pick<Inputs, 'machines'>): number =>
   machines.reduce((sum, { statistic }) => typeof statistic === 'string' ? sum : sum + statistic.active, 0)
 
 function numbersOf ({ machines }: Pick<Inputs, 'machines'>): object {
-  const ready = machines.filter(({ state }) => state === 'ready')
+  const ready = machines.filter(({ state, spare }) => state === 'ready' && spare !== true)
   const missing = ready.filter(({ statistic }) => typeof statistic === 'string').map(({ name }) => name)
   return {
     machines: machines.length, connections: usedIn({ machines }),

@@ -7,13 +7,14 @@
  */
 import { randomInt } from 'node:crypto'
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
+import { type Faults, withFaults } from './faults.ts'
 import { chooseIsolation, type IsolationSetting } from './isolation.ts'
 import { joinIn } from './join-command.ts'
 import { MachineDirectory, type MachineRecord } from './machine-directory.ts'
 import { killProcesses, startMachine } from './machine-processes.ts'
 import { type Bridge, loopbackAddresses, makeBridge, networkOf, planBridge, removeBridge } from './network.ts'
 
-export interface LocalOptions {
+export interface LocalOptions extends Faults {
   /** Where the machines are. All nodes that may hold the role are on this computer, and use the same. */
   readonly directory: string
   /** The program `hivemind`, and arguments before those of the command. */
@@ -26,7 +27,9 @@ const MACHINES_MAX = 50
 const refuse = (message: string): ProviderError => new ProviderError(`local: ${message}`, { refused: true })
 const instanceOf = ({ machine }: MachineRecord): Instance => ({ id: machine, machine })
 
-export function local ({ directory, command, isolation: setting = 'auto' }: LocalOptions): Provider {
+export const local = (options: LocalOptions): Provider => withFaults(machinesIn(options), options.directory, options)
+
+function machinesIn ({ directory, command, isolation: setting = 'auto' }: LocalOptions): Provider {
   const machines = new MachineDirectory(directory)
   /** Nothing else runs in between, so no bridge is removed while another machine begins to use it. */
   const forget = ({ machine, bridge }: MachineRecord): void => {

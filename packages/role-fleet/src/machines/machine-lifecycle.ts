@@ -30,6 +30,8 @@ export interface Observation {
   readonly isRetired?: boolean
   /** For how long its node has been unreachable, or has had no report at all. */
   readonly silentMs?: number
+  /** Its node has data of users, such as disks of guests. Then nothing deletes it. */
+  readonly holdsData?: boolean
 }
 
 export type Step =
@@ -87,6 +89,7 @@ export function nextStep (machine: Machine, seen: Observation, now: number): Ste
       return vanished ? enter('failed', 'it does not exist at the provider any more') : { type: 'wait' }
     case 'draining':
       if (vanished) return enter('deleting', 'it does not exist at the provider any more')
+      if (seen.holdsData) return { type: 'wait' }
       if (report?.active === 0 && report.at >= since + drainMs) return enter('deleting', 'nobody is connected')
       if (drainLimitMs > 0 && now >= since + Math.max(drainMs, drainLimitMs))
         return { type: 'enter', state: 'deleting', reason: 'its drain has reached the limit', forced: true }
@@ -113,7 +116,7 @@ function deletionStep (machine: Machine, seen: Observation, now: number): Step {
   if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
   // Only a machine whose instance is in the log counts for the budgets.
   if (typeof instance === 'string' && known === '') return enter(state, 'the provider has created it late', instance)
-  if (typeof instance === 'string') return { type: 'delete', instance }
+  if (typeof instance === 'string') return seen.holdsData ? { type: 'wait' } : { type: 'delete', instance }
   if (instance === undefined || (known === '' && now < since + FORGET_MS)) return { type: 'wait' }
   // Until the cluster notices that the node is gone, it may be another one with that name.
   if (joined) return { type: 'wait' }

@@ -7,9 +7,9 @@ import { SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 import type { FleetContext } from './provisioner.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &
-  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'price'>>
+  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'spare' | 'price'>>
 
-type Cause = NonNullable<Parameters<FleetContext['resources']['change']>[2]>['cause']
+export type Cause = NonNullable<Parameters<FleetContext['resources']['change']>[2]>['cause']
 
 /** Write the new state of a machine. The cause is its last change, unless another one is given. */
 export async function enterState (
@@ -36,8 +36,8 @@ export async function unreadyRoles ({ name }: MachineRow, { view, membership }: 
   return unready.length === 0 ? null : unready.join('; ').slice(0, 400)
 }
 
-/** Errors with which a dead node stays in the cluster, because an operator wants that. */
-const KEPT = ['HIVE_MEMBER_KEPT', 'HIVE_MEMBER_IS_VOTER']
+/** Errors with which a dead node stays in the cluster, because an operator wants that, or must decide. */
+const KEPT = ['HIVE_MEMBER_KEPT', 'HIVE_MEMBER_IS_VOTER', 'HIVE_MEMBER_DATA']
 
 export async function removeNode (machine: MachineRow, now: number, context: FleetContext): Promise<void> {
   const { name, row } = machine

@@ -106,6 +106,7 @@ export class Provisioner {
       drainLimitMs: 1_000 * (settings?.drainLimitSeconds ?? 0),
       bootMs: bootMsOf(settings),
       orderError: this.#orderErrors.get(name),
+      holdsData: node !== undefined && node.contents !== '',
       isRetired: retired || !view.poolNames.includes(pool),
       silentMs: this.#reports.silentMs(name, this.#now())
     }

@@ -3,17 +3,20 @@
  *
  * Pure. Each change of a pool is recorded, and a decision to change nothing when its reason is another one than before.
  */
-import { MACHINE_STATES } from '@hivemind/contracts'
+import { MACHINE, MACHINE_STATES, POOL } from '@hivemind/contracts'
 import * as z from 'zod'
 import type { Growth, Waits } from '../waits/wait-policy.ts'
-import { type Decision, decide, type Policy, type ScaledMachine, type Statistic } from './policy.ts'
+import { type Decision, isChange } from './decision.ts'
+import type { Policy, ScaledMachine, Statistic } from './policy.ts'
+import { decidePool } from './pool-policy.ts'
 
 /** The event that contains a decision. */
 export const DECISION_EVENT = 'fleet-scaled'
 
 const count = z.int().min(0)
 const statistic = z.union([
-  z.object({ active: count, capacity: count, accepting: z.boolean().optional() }), z.literal(['unknown', 'silent'])
+  z.object({ active: count, capacity: count, accepting: z.boolean().optional(), cpuPercent: count.optional() }),
+  z.literal(['unknown', 'silent'])
 ])
 const amount = z.number().min(0)
 const waits = z.object({
@@ -21,6 +24,7 @@ const waits = z.object({
   slowSince: z.int().nullable(),
   growth: z.object({ machines: count, perSecond: amount, medianMs: amount }).nullable()
 })
+const names = z.array(z.string())
 const decision = z.object({
   pool: z.string(),
   /** Milliseconds since 1970. */
@@ -29,16 +33,22 @@ const decision = z.object({
     minimum: count, maximum: count, connections: count, freeLow: count, freeHigh: count, idleSeconds: count,
     price: count, budget: count, affordable: count.optional(), paused: z.string().optional(),
     waitMultiplier: amount.default(2), slowSeconds: count.default(30), outside: count.nullish(),
-    announced: z.object({ machines: count, name: z.string() }).optional()
+    announced: z.object({ machines: count, name: z.string() }).optional(),
+    ...POOL.schema.pick({ spares: true, scaleBy: true, cpuPercent: true, refresh: true }).shape
   }),
   machines: z.array(z.object({
     name: z.string(), state: z.enum(MACHINE_STATES), since: z.int(), retired: z.boolean().optional(),
     bootSeconds: count.optional(), refused: z.boolean().optional(), price: count.optional(),
+    ...MACHINE.schema.pick({ spare: true, generation: true, replaces: true }).shape, holdsData: z.boolean().optional(),
     reachable: z.boolean().optional(), statistic, /** Age of the report in milliseconds. */ ageMs: count.nullable()
   })),
   /** For a pool with a service; why they were not known, as text. */
   waits: z.union([z.string(), waits]).optional(),
-  change: z.object({ create: count, drain: z.array(z.string()), keep: z.array(z.string()) }),
+  change: z.object({
+    create: count, drain: names, keep: names, promote: names.optional(), demote: names.optional(),
+    spare: z.literal(true).optional(), replaces: z.string().optional(), retire: z.literal(true).optional(),
+    failure: z.string().optional()
+  }),
   reasons: z.array(z.string())
 })
 export type RecordedDecision = z.output<typeof decision>
@@ -55,8 +65,10 @@ export interface Inputs {
   readonly waits?: Waits | string | undefined
 }
 
-export const decideOn = ({ policy, machines, at, waits }: Omit<Inputs, 'pool'>): Decision =>
-  decide(policy, new Map(machines.map(({ name, statistic }) => [name, statistic])), machines, at, waits)
+export function decideOn ({ policy, machines, at, waits }: Omit<Inputs, 'pool'>): Decision {
+  const statistics = new Map(machines.map(({ name, statistic }) => [name, statistic]))
+  return decidePool({ policy, statistics, machines, now: at, waits })
+}
 
 /** The record of a decision: only the fields of its schema. */
 export function recordOf (
@@ -68,15 +80,14 @@ export function recordOf (
 
 /** The load with which a pool has grown because of response times; null when it has not. */
 export function growthIn (
-  { waits, machines, change: { create, keep } }: Pick<RecordedDecision, 'waits' | 'machines' | 'change'>
+  { waits, machines, change }: Pick<RecordedDecision, 'waits' | 'machines' | 'change'>
 ): Growth | null {
-  const ready = machines.filter(({ state }) => state === 'ready').length
-  if (typeof waits !== 'object' || waits.slowSince === null || create + keep.length === 0 || ready === 0) return null
+  const { create, keep, promote = [], demote, spare, replaces } = change
+  const isGrowth = create + keep.length + promote.length > 0 && (demote ?? spare ?? replaces) === undefined
+  const ready = machines.filter(({ state, spare }) => state === 'ready' && spare !== true).length
+  if (typeof waits !== 'object' || waits.slowSince === null || !isGrowth || ready === 0) return null
   return waits.medianMs === null ? null : { machines: ready, perSecond: waits.perSecond, medianMs: waits.medianMs }
 }
-
-export const isChange = ({ create, drain, keep }: Decision['change']): boolean =>
-  create + drain.length + keep.length > 0
 
 /** Between two records that change nothing, since a late report may come and go each second. */
 const QUIET_MS = 60_000
@@ -92,9 +103,4 @@ export class DecisionFilter {
     this.#last.set(pool, { kind, at })
     return true
   }
-}
-
-export function changeText ({ create, drain, keep }: Decision['change']): string {
-  const verbs = [[create, 'create'], [drain.length, 'drain'], [keep.length, 'keep']] as const
-  return verbs.flatMap(([times, verb]) => times > 0 ? [`${verb} ${times}`] : []).join(', ')
 }

@@ -1,4 +1,5 @@
 /** Free connections on nodes that are no machines, such as voters. Clients get there when the machines are full. */
+import { followsConnections } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import { freeOf, type Statistic } from './policy.ts'
 
@@ -10,7 +11,7 @@ import { freeOf, type Statistic } from './policy.ts'
 export function outsideRoom (
   { pools, machines, nodes, reports }: FleetView, statisticOf: (node: string) => Statistic
 ): number | null {
-  if (pools.filter(({ service }) => service === '').length !== 1) return 0
+  if (pools.filter(followsConnections).length !== 1) return 0
   const outside = new Set(nodes.filter(({ reachable }) => reachable).map(({ name }) => name))
   for (const { name } of machines) outside.delete(name)
   const statistics = reports.filter(({ node, accepting }) => accepting === true && outside.has(node))

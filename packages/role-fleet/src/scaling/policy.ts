@@ -1,17 +1,20 @@
 /**
- * Autoscaling: how many machines a pool should have, by free connections, or by response times of its service.
+ * Autoscaling: how many machines a pool should have, by free connections, response times of its service, or CPU load.
  *
  * Pure. Unknown is not zero: nothing is decided while a report is missing.
  */
 import type { MachineState } from '@hivemind/contracts'
 import { bootMsOf } from '../machines/machine-lifecycle.ts'
-import type { Pool } from '../pool.ts'
-import { proposeByWaits, type WaitPolicy, type Waits } from '../waits/wait-policy.ts'
+import type { MachineDefinition, Pool } from '../pool.ts'
+import { type Proposal, proposeByWaits, type WaitPolicy, type Waits } from '../waits/wait-policy.ts'
 import type { Announced } from './announcements.ts'
+import { proposeByCpu } from './cpu-policy.ts'
+import { type Decision, NO_CHANGE } from './decision.ts'
+import { growBy, growOrKeep, type Present } from './growth.ts'
 
 export type Policy = Pick<
   Pool, 'minimum' | 'maximum' | 'connections' | 'freeLow' | 'freeHigh' | 'idleSeconds' | 'price' | 'budget'
-> & WaitPolicy & {
+> & Pick<Pool, 'spares' | 'scaleBy' | 'cpuPercent' | 'refresh'> & WaitPolicy & {
   /** Machines that are needed at a known time, which has come or comes soon. */
   readonly announced?: Announced | undefined
   /** How many more machines all budgets allow; absent for any number. */
@@ -22,12 +25,17 @@ export type Policy = Pick<
   readonly paused?: string | undefined
 }
 
-interface Usage { readonly active: number, readonly capacity: number, readonly accepting?: boolean | undefined }
+interface Usage {
+  readonly active: number
+  readonly capacity: number
+  readonly accepting?: boolean | undefined
+  readonly cpuPercent?: number | undefined
+}
 
 /** What a machine reported last. `unknown`: the report is late; `silent`: it has missed three reports. */
 export type Statistic = Usage | 'unknown' | 'silent'
 
-export interface ScaledMachine {
+export interface ScaledMachine extends Pick<MachineDefinition, 'spare' | 'generation' | 'replaces'> {
   readonly name: string
   readonly state: MachineState
   readonly since: number
@@ -41,24 +49,27 @@ export interface ScaledMachine {
   readonly bootSeconds?: number | undefined
   /** What it costs a month; absent or 0 for the price of a new one. */
   readonly price?: number | undefined
+  /** Whether its node has data of users, so that it is not drained. */
+  readonly holdsData?: boolean | undefined
 }
 
-/** What to do: create so many machines, drain some, and keep some that are being drained. */
-export interface Change {
-  readonly create: number
-  readonly drain: readonly string[]
-  readonly keep: readonly string[]
-}
-export interface Decision {
-  readonly change: Change
-  readonly reasons: readonly string[]
-  /** A machine is needed, and a budget forbids it. */
-  readonly isOverBudget?: true
+/** A pool, and all that is known about it. */
+export interface PoolState {
+  readonly policy: Policy
+  readonly statistics: ReadonlyMap<string, Statistic>
+  readonly machines: readonly ScaledMachine[]
+  readonly now: number
+  readonly waits?: Waits | string | undefined
 }
 
-const NO_CHANGE: Change = { create: 0, drain: [], keep: [] }
 const ARRIVING: ReadonlySet<MachineState> = new Set(['wanted', 'requested', 'booting', 'joined'])
 const WITH_NODE: ReadonlySet<MachineState> = new Set(['ready', 'draining'])
+
+export const isArriving = ({ state }: ScaledMachine): boolean => ARRIVING.has(state)
+export const isStaying = (machine: ScaledMachine): boolean => machine.state === 'ready' || isArriving(machine)
+export const livingIn = ({ machines, statistics, now }: Omit<PoolState, 'policy'>): readonly ScaledMachine[] =>
+  machines.filter(machine => !isLost(machine, statistics.get(machine.name), now))
+export const presentIn = (pool: PoolState): Present => ({ all: pool.machines.length, living: livingIn(pool).length })
 
 interface Load extends Usage { readonly machine: ScaledMachine }
 export const freeOf = ({ active, capacity, accepting = true }: Usage): number =>
@@ -74,7 +85,7 @@ export function limitOf (
 ): number {
   if (budget === 0 || price === 0) return maximum
   const pricesOf = (some: readonly ScaledMachine[]): number[] => some.map(one => one.price || price)
-  const staying = pricesOf(living.filter(({ state }) => state === 'ready' || ARRIVING.has(state))).sort((a, b) => a - b)
+  const staying = pricesOf(living.filter(isStaying)).sort((a, b) => a - b)
   // Any of these may be kept, so the most expensive one must fit first.
   const draining = pricesOf(living.filter(canBeKept)).sort((a, b) => b - a)
   let left = budget
@@ -100,11 +111,11 @@ export function decide (
   waits?: Waits | string
 ): Decision {
   if (policy.paused !== undefined && policy.paused !== '') return nothing(`paused: ${policy.paused}`)
-  const living = machines.filter(machine => !isLost(machine, statistics.get(machine.name), now))
+  const living = livingIn({ machines, statistics, now })
   const limit = limitOf(policy, living)
   const present = { all: machines.length, living: living.length }
   const draining = living.filter(canBeKept)
-  const arriving = living.filter(({ state }) => ARRIVING.has(state))
+  const arriving = living.filter(isArriving)
   const ready = living.filter(({ state }) => state === 'ready')
   const staying = arriving.length + ready.length
   const loadsOf = (some: readonly ScaledMachine[]): readonly Load[] => some.flatMap(machine => {
@@ -124,8 +135,8 @@ export function decide (
     refused: arriving.filter(({ refused }) => refused === true).length,
     expected: arriving.filter(machine => !isOverdue(machine, now)).length, isIdle: isIdle(policy, machines, now)
   }
-  return typeof waits === 'object'
-    ? followWaits(policy, waits, situation) : followConnections(policy, situation)
+  const proposal = proposalOf(policy, waits, situation)
+  return proposal === null ? followConnections(policy, situation) : follow(policy, proposal, situation)
 }
 
 /** A pool within its limits, all of whose machines have reported. */
@@ -168,11 +179,18 @@ function followConnections (
   return drain(spared, `${ready} free connections, and ${policy.freeHigh} are enough`)
 }
 
-function followWaits (
-  policy: Policy, waits: Waits, { present, least, loads, draining, expected, room, isIdle, now }: Situation
-): Decision {
+/** @returns null for a pool that follows connections */
+function proposalOf (policy: Policy, waits: PoolState['waits'], { loads, expected, now }: Situation): Proposal | null {
   const changedAt = Math.max(0, ...loads.map(({ machine }) => machine.since))
-  const { more, why } = proposeByWaits(policy, waits, loads.length, expected, changedAt, now)
+  if (typeof waits === 'object') return proposeByWaits(policy, waits, loads.length, expected, changedAt, now)
+  if (policy.scaleBy === 'none') return { more: -loads.length, why: 'it keeps its minimum' }
+  const percents = loads.map(({ machine: { name }, cpuPercent: percent }) => ({ name, percent }))
+  return policy.scaleBy === 'cpu' ? proposeByCpu(percents, expected, now - changedAt, policy.cpuPercent) : null
+}
+
+function follow (
+  policy: Policy, { more, why }: Proposal, { present, least, loads, draining, room, isIdle }: Situation
+): Decision {
   if (more > 0) return growOrKeep(policy, present, more, namesOf(draining).slice(0, room), why)
   const spared = isIdle ? byUse(loads).slice(0, Math.max(0, Math.min(-more, loads.length - least))) : []
   return spared.length === 0 ? nothing(why) : drain(spared, why)
@@ -197,7 +215,7 @@ function leastOf ({ minimum, announced }: Policy, staying: number): { readonly l
 }
 
 /** One that was created, and is not ready after so long, may never be. */
-const isOverdue = (machine: ScaledMachine, now: number): boolean =>
+export const isOverdue = (machine: ScaledMachine, now: number): boolean =>
   machine.state !== 'wanted' && now - machine.since >= bootMsOf(machine)
 
 /** Whether nothing has changed for a while. Machines that may never arrive do not keep a pool from shrinking. */
@@ -234,35 +252,10 @@ function surplusOf (loads: readonly Load[], spare: number): readonly Load[] {
   return surplus
 }
 
-/** How many machines a pool has, with those that are lost, and without them. */
-interface Present { readonly all: number, readonly living: number }
-
-/** How many more machines the maximum allows. The place of a lost machine is given away once. */
-export const roomOf = (maximum: number, { all, living }: Present): number =>
-  Math.max(0, Math.min(maximum - living, 2 * maximum - all))
-
-/** Machines that are being drained are kept before new ones are bought. */
-function growOrKeep (
-  policy: Policy, present: Present, wanted: number, draining: readonly string[], why: string
-): Decision {
-  const keep = draining.slice(0, wanted)
-  return growBy(policy, present, wanted - keep.length, keep, why)
-}
-
-function growBy (policy: Policy, present: Present, wanted: number, keep: readonly string[], why: string): Decision {
-  const { affordable = Infinity, maximum, price, budget } = policy
-  const room = budget > 0 && price > 0 ? Math.floor(budget / price) - present.all : Infinity
-  const possible = Math.min(wanted, roomOf(maximum, present))
-  const create = Math.max(0, Math.min(possible, affordable, room))
-  const change = { create, drain: [], keep }
-  if (create < possible)
-    return { change, reasons: [why, `the budget allows ${create} more machines`], isOverBudget: true }
-  return { change, reasons: create < wanted ? [why, `the maximum is ${maximum} machines`] : [why] }
-}
-
 const nothing = (why: string): Decision => ({ change: NO_CHANGE, reasons: [why] })
-const byUse = (loads: readonly Load[]): readonly Load[] =>
-  [...loads].sort((a, b) => a.active - b.active || b.machine.since - a.machine.since)
+/** The machines that may be drained, the least used one first. */
+const byUse = (loads: readonly Load[]): readonly Load[] => loads.filter(({ machine }) => !machine.holdsData)
+  .sort((a, b) => a.active - b.active || b.machine.since - a.machine.since)
 const namesOf = (loads: readonly Load[]): readonly string[] => loads.map(({ machine }) => machine.name)
 const drain = (loads: readonly Load[], why: string): Decision =>
   ({ change: { ...NO_CHANGE, drain: namesOf(loads) }, reasons: [why] })

@@ -4,7 +4,9 @@ import type { FleetView, Report } from '../view.ts'
 import type { Statistic } from './policy.ts'
 
 /** Connections of a node, and when the report arrived. */
-interface CurrentReport extends Pick<Report, 'active' | 'capacity' | 'accepting'> { readonly at: number }
+interface CurrentReport extends Pick<Report, 'active' | 'capacity' | 'accepting' | 'cpuPercent'> {
+  readonly at: number
+}
 interface Arrival { readonly report: Report, readonly at: number, readonly isFirst: boolean }
 
 /** Missed reports after which a node counts as silent. */

@@ -1,17 +1,19 @@
 /** Has the pools grow and shrink: collects the inputs of the policy, records its decisions, and writes machines. */
 
 import { randomBytes } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
 import { affordable, budgetsOf } from '../budgets/spending.ts'
-import { deletionStateOf, enterState } from '../machines/machine-records.ts'
+import { type Cause, deletionStateOf, enterState } from '../machines/machine-records.ts'
 import { type FleetContext, REFUSED } from '../machines/provisioner.ts'
 import { billedOf, MACHINES, type MachineRow, type PoolRow } from '../pool.ts'
 import type { FleetView } from '../view.ts'
 import type { WaitLog } from '../waits/wait-log.ts'
 import { announcedAt, startMsOf } from './announcements.ts'
-import { DECISION_EVENT, DecisionFilter, decideOn, type Inputs, isChange, recordOf } from './decision-log.ts'
+import { type Change, type Decision, isChange } from './decision.ts'
+import { DECISION_EVENT, DecisionFilter, decideOn, type Inputs, recordOf } from './decision-log.ts'
 import { outsideRoom } from './outside-room.ts'
-import type { Decision, ScaledMachine } from './policy.ts'
+import type { ScaledMachine } from './policy.ts'
 import type { ReportLog } from './report-log.ts'
 
 export interface ScalerNeeds {
@@ -109,12 +111,29 @@ export class Scaler {
     this.#needs.waits.learn(payload)
     if (!isChange(change)) return
     const reason = reasons.join('; ').slice(0, 512)
-    const since = this.#needs.now()
-    for (const [state, names] of [['ready', change.keep], ['draining', change.drain]] as const) {
-      for (const machine of context.view.machines.filter(({ name }) => names.includes(name)))
-        await enterState(machine, { state, reason }, since, context, recorded)
+    if (change.failure !== undefined) await stopRefresh(pool, change.failure, context, recorded)
+    await this.#changeMachines(change, reason, context, recorded)
+    const { spare, replaces } = change
+    const purpose = { ...spare && { spare }, ...replaces === undefined ? {} : { replaces } }
+    for (let created = 0; created < change.create; created++)
+      await this.createMachine(pool, reason, context, recorded, purpose)
+  }
+
+  /** Machines get traffic before others lose it, so a crash in between leaves too much room. */
+  async #changeMachines (change: Change, reason: string, context: FleetContext, cause: Cause): Promise<void> {
+    const { keep, drain, promote = [], demote = [], retire } = change
+    const now = this.#needs.now()
+    const named = (names: readonly string[]): readonly MachineRow[] =>
+      context.view.machines.filter(({ name }) => names.includes(name))
+    for (const machine of named([...keep, ...promote]))
+      await enterState(machine, { state: 'ready', reason, ...machine.spare && { spare: false } }, now, context, cause)
+    for (const machine of named(demote)) {
+      const { state, since } = machine
+      const why = state === 'ready' ? 'a spare has taken its place' : machine.reason
+      await enterState(machine, { state, reason: why, spare: true }, since, context, cause)
     }
-    for (let created = 0; created < change.create; created++) await this.createMachine(pool, reason, context, recorded)
+    for (const machine of named(drain))
+      await enterState(machine, { state: 'draining', reason, ...retire && { retired: true } }, now, context, cause)
   }
 
   /** Check limits and create machines, one after the other, so that each check sees the machines before. */
@@ -127,12 +146,12 @@ export class Scaler {
   /** Write that a machine is wanted. @returns its name */
   async createMachine (
     pool: PoolRow, reason: string, { resources, log }: Pick<FleetContext, 'resources' | 'log'>,
-    cause: Parameters<typeof enterState>[4]
+    cause: Cause, purpose: Pick<MachineRow, 'spare' | 'replaces'> = {}
   ): Promise<string> {
     const name = `${pool.name}-${randomBytes(4).toString('hex')}`
     const definition = {
       pool: pool.name, provider: pool.provider, state: 'wanted', since: this.#needs.now(), reason, instance: '',
-      price: this.priceOf(pool) ?? 0
+      price: this.priceOf(pool) ?? 0, ...purpose, ...pool.refresh && { generation: pool.refresh.generation }
     }
     await resources.create(MACHINES.name, name, { definition }, { cause })
     log('info', `machine ${name} is wanted: ${reason}`)
@@ -140,10 +159,25 @@ export class Scaler {
   }
 }
 
+async function stopRefresh (
+  { id, refresh }: PoolRow, failure: string, { resources, view }: FleetContext, cause: Cause
+): Promise<void> {
+  const why = view.machines.find(({ name, state }) => state === 'failed' && failure.includes(name))?.reason
+  const stopped = { ...refresh, failure: (why === undefined ? failure : `${failure}: ${why}`).slice(0, 512) }
+  // An operator may have begun another one meanwhile.
+  await resources.change({ id }, ({ definition }) =>
+    isDeepStrictEqual(definition['refresh'], refresh) ? { definition: { ...definition, refresh: stopped } } : null,
+  { cause })
+}
+
 export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
-  const { name, pool, state, since, retired, reason } = machine
+  const { name, pool, state, since, retired, reason, spare, generation, replaces } = machine
   const refused = state === 'wanted' && reason.startsWith(REFUSED)
   const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds
-  const reachable = nodes.some(node => node.name === name && node.reachable)
-  return { name, state, since, retired, reachable, refused, ...bootSeconds === undefined ? {} : { bootSeconds } }
+  const { reachable = false, contents = '' } = nodes.find(node => node.name === name) ?? {}
+  const optional = Object.entries({ bootSeconds, spare, generation, replaces, holdsData: contents !== '' || undefined })
+  return {
+    name, state, since, retired, reachable, refused,
+    ...Object.fromEntries(optional.filter(([, value]) => value !== undefined))
+  }
 }

@@ -1,5 +1,6 @@
 /** Reads response times from nginx, and publishes those of the services that the role `fleet` scales. */
 import { publishFacts, WAITS } from '@hivemind/contracts'
+import { CpuLoad } from '../monitoring/cpu-load.ts'
 import { askNginx } from '../nginx/control-client.ts'
 import { isProxied, poolOf } from '../routes/target.ts'
 import type { Pools, ProxyContext } from '../view.ts'
@@ -10,10 +11,11 @@ interface Taken { readonly counts: Readonly<Record<string, number>>, readonly op
 
 export class WaitReporter {
   readonly #answers = new AnswerWindow()
+  readonly #cpu = new CpuLoad()
 
   /** @param pools - the instances that get traffic */
   async report ({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
-    if (view.scaled.length === 0) return publishFacts({ publish }, WAITS, null)
+    if (view.scaled.length === 0 && !view.isCpuWatched) return publishFacts({ publish }, WAITS, null)
     const services = view.scaled.map(name => {
       const pool = poolOf([{ type: 'service', service: name, base: null }])
       const routes = view.routes.filter(({ targets }) => poolOf(targets.filter(isProxied)) === pool)
@@ -23,6 +25,11 @@ export class WaitReporter {
     const ids = services.flatMap(({ instances }) => instances.map(({ id }) => id))
     const { counts, open } = JSON.parse((await askNginx('PUT', '/waits', JSON.stringify(ids))).text) as Taken
     this.#answers.add(counts, performance.now())
-    publishFacts({ publish }, WAITS, { at: Date.now(), services: serviceReports(services, this.#answers, open) })
+    const cpuPercent = view.isCpuWatched ? this.#cpu.percent() : null
+    publishFacts({ publish }, WAITS, {
+      at: Date.now(),
+      services: serviceReports(services, this.#answers, open),
+      ...(cpuPercent === null ? {} : { cpuPercent })
+    })
   }
 }

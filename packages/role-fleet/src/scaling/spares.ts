@@ -1,0 +1,85 @@
+/**
+ * Spares: ready machines without traffic. One takes over when a machine is lost or late, or when the pool must grow.
+ *
+ * Pure. The policy sees only the other machines. Spares count for the maximum and the budget, and give way first.
+ */
+import { type Decision, isChange, NO_CHANGE } from './decision.ts'
+import { growBy } from './growth.ts'
+import {
+  decide, isArriving, isStaying, limitOf, livingIn, type Policy, type PoolState, presentIn, type ScaledMachine
+} from './policy.ts'
+
+const isSpare = (machine: ScaledMachine): boolean => machine.spare === true && isStaying(machine)
+const namesOf = (machines: readonly ScaledMachine[]): readonly string[] => machines.map(({ name }) => name)
+
+export function decideWithSpares (pool: PoolState): Decision {
+  const { policy, statistics, machines, now, waits } = pool
+  const workers = machines.filter(machine => !isSpare(machine))
+  const forWorkers = (changes: Partial<Policy> = {}): Decision =>
+    decide({ ...policy, ...changes }, statistics, workers, now, waits)
+  if ((policy.paused ?? '') !== '' || (workers.length === machines.length && !policy.spares)) return forWorkers()
+  const usable = machines.filter(machine => isSpare(machine) && machine.state === 'ready' &&
+    machine.reachable !== false && statistics.get(machine.name) !== 'silent')
+  // A spare is paid for already.
+  const first = exchange(workers, usable) ?? promotion(forWorkers({ affordable: Infinity, budget: 0 }), usable) ??
+    surplus(pool, usable)
+  if (first !== null) return first
+  const decision = withinLimits(forWorkers(), pool)
+  return isChange(decision.change) ? decision : replenish(decision, pool)
+}
+
+/**
+ * A machine that takes no clients changes places with a spare, without a wait for its reports. If its node was only
+ * away for a moment, nothing has to be ordered.
+ */
+function exchange (workers: readonly ScaledMachine[], usable: readonly ScaledMachine[]): Decision | null {
+  const lost = workers.filter(({ state, reachable }) => state === 'ready' && reachable === false)
+  const absent = [...lost, ...workers.filter(isArriving)].slice(0, usable.length)
+  if (absent.length === 0) return null
+  return {
+    change: { ...NO_CHANGE, promote: namesOf(usable.slice(0, absent.length)), demote: namesOf(absent) },
+    reasons: absent.map(({ name, state }) => `${name} ${state === 'ready' ? 'does not answer' : 'is not ready yet'}`)
+  }
+}
+
+function promotion ({ change, reasons }: Decision, usable: readonly ScaledMachine[]): Decision | null {
+  const promote = namesOf(usable.slice(0, change.create))
+  return promote.length === 0 ? null : { change: { ...change, create: 0, promote }, reasons: reasons.slice(0, 1) }
+}
+
+function surplus (pool: PoolState, usable: readonly ScaledMachine[]): Decision | null {
+  const living = livingIn(pool)
+  const spares = living.filter(isSpare).length
+  const room = limitOf(pool.policy, living) - (living.filter(isStaying).length - spares)
+  const allowed = Math.max(0, Math.min(pool.policy.spares ?? 0, room))
+  // One that was lost, and has returned, may still have its users.
+  const activeOn = ({ name }: ScaledMachine): number => {
+    const statistic = pool.statistics.get(name)
+    return typeof statistic === 'object' ? statistic.active : Number.MAX_SAFE_INTEGER
+  }
+  const drain = namesOf(usable.filter(({ holdsData }) => holdsData !== true)
+    .sort((one, other) => activeOn(one) - activeOn(other)).slice(0, Math.max(0, usable.length - allowed)))
+  if (drain.length === 0) return null
+  return { change: { ...NO_CHANGE, drain }, reasons: [`${spares} spares, and ${allowed} are allowed`] }
+}
+
+/** The policy has not counted the spares. */
+function withinLimits (decision: Decision, pool: PoolState): Decision {
+  const { change: { create, keep }, reasons: [why = ''] } = decision
+  const limited = growBy(pool.policy, presentIn(pool), create, keep, why)
+  return limited.change.create < create ? limited : decision
+}
+
+function replenish (decision: Decision, pool: PoolState): Decision {
+  const { policy } = pool
+  const living = livingIn(pool)
+  const spares = living.filter(isSpare).length
+  const missing = (policy.spares ?? 0) - spares
+  if (missing <= 0) return decision
+  const why = `${spares} of ${policy.spares} spares`
+  const { change, reasons, isOverBudget } = growBy(policy, presentIn(pool), missing, [], why)
+  if (change.create > 0) return { change: { ...change, spare: true }, reasons }
+  // A machine that is being drained makes room soon.
+  const obstacles = isOverBudget || living.every(isStaying) ? { spares: reasons.join('; ') } : {}
+  return { ...decision, reasons: [...decision.reasons, ...reasons], obstacles }
+}
