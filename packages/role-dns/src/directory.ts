@@ -4,7 +4,7 @@
  * It follows the changes of the state, so each costs what it touches. `apply` only collects them; the zones change in
  * `commit`, all at once.
  */
-import { CERTIFICATE } from '@hivemind/contracts'
+import { CERTIFICATE, MACHINE } from '@hivemind/contracts'
 import {
   addressesOf, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges, SERVICES,
   type StateChanges, type StateTracker
@@ -17,6 +17,7 @@ import { type Host, SERVERS, serverOf, staticRecordOf } from './view.ts'
 import { keyOf, type Name, type NameKey, nameText, parseName } from './wire/name.ts'
 import { ZoneBuilder, type ZoneChange } from './zone/builder.ts'
 import type { ZoneHistory } from './zone/history.ts'
+import { Machines } from './zone/machines.ts'
 import { type Apexes, hostRecords, nodeName, type Records, staticRecords } from './zone/records.ts'
 
 /** The directory after a change. */
@@ -37,6 +38,7 @@ export class Directory implements StateTracker<View> {
   readonly #services = new Map<string, ReturnType<typeof publishedServices> & Pick<Host, 'seq'>>()
   readonly #servers = new Map<string, Host['server']>()
   readonly #hosts = new Map<string, Host>()
+  readonly #machines = new Machines()
   readonly #availability = new ServiceAvailability()
   #self = { id: '', name: '' }
   #degraded = false
@@ -72,9 +74,11 @@ export class Directory implements StateTracker<View> {
     for (const id of resources.drop) {
       this.#changedRecords.set(id, null)
       this.challenges.drop(id)
+      this.#updateMachine(id, null)
     }
     for (const row of resources.put) {
       if (row.kind === CERTIFICATE.name) this.challenges.put(row)
+      else if (row.kind === MACHINE.name) this.#updateMachine(row.id, row)
       else this.#changedRecords.set(row.id, this.#recordsOf(row))
     }
   }
@@ -97,6 +101,12 @@ export class Directory implements StateTracker<View> {
       this.#members.set(row.id, row)
       this.#changedHosts.add(row.id)
     }
+  }
+
+  #updateMachine (id: string, row: ResourceRow | null): void {
+    const node = this.#machines.set(id, row)
+    if (node === null) return
+    for (const member of this.#members.values()) if (member.name === node) this.#changedHosts.add(member.id)
   }
 
   #updateFeeds ({ put, drop }: StateChanges['feeds']): void {
@@ -142,7 +152,8 @@ export class Directory implements StateTracker<View> {
     const { services = [], seq = null } = this.#services.get(id) ?? {}
     const { name } = member
     const host: Host = {
-      id, name, seq, services, addresses: addressesOf(member), server: this.#servers.get(id) ?? null,
+      id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
+      server: this.#servers.get(id) ?? null,
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
     this.#hosts.set(id, host)

@@ -28,3 +28,15 @@ t.test('nodes are chosen in order until they have room for the next clients', t 
     t.equal([...chooseCandidates(nodesOf(nodes), { order, room })].sort().join(' '), expected, `${order} ${nodes}`)
   t.end()
 })
+
+t.test('an even share of a burst overfills no chosen node', t => {
+  const cases = [
+    ['newest-first', 25, 'a 0/10, b 0/10, c 0/10, d 0/10', 'b c d'],
+    ['any', 25, 'a 9/10, b 0/10, c 0/10', 'b c'],
+    ['fill-first', 10, 'a 9/10, b 1/10, c 0/10', 'a b c'],
+    ['any', 25, 'a 9/10, b 9/10, c 8/10', 'a b c']
+  ] as const
+  for (const [order, room, nodes, expected] of cases)
+    t.equal([...chooseCandidates(nodesOf(nodes), { order, room })].sort().join(' '), expected, `${order} ${nodes}`)
+  t.end()
+})

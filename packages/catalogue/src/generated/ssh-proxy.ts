@@ -21,7 +21,7 @@ export const sshProxy: ShippedRole = {
     {"name":"hysteresis","type":"whole number, 0 to 100000","about":"A full node takes new clients again when it is this many sessions below its capacity.","required":false,"default":"5"},
     {"name":"bandwidth","type":"number, 0.001 to 1000000 or object","about":"Megabits a second with which a node is full, in both directions together, or an object like that of `capacity`; by default any number.","required":false},
     {"name":"order","type":"\"any\", \"newest-first\", \"least-used\", \"fill-first\"","about":"Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new clients need.","required":false,"default":"\"any\""},
-    {"name":"room","type":"whole number, 1 to 100000","about":"New clients that the nodes in DNS must have room for.","required":false,"default":"10"},
+    {"name":"room","type":"whole number, 1 to 100000","about":"New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.","required":false,"default":"10"},
     {"name":"connectionsMax","type":"whole number, 1 to 100000","about":"Most connections of a node; further ones are closed at once.","required":false,"default":"1000"},
     {"name":"sessionsPerUser","type":"whole number, 1 to 100000","about":"Most sessions of one user on a node; by default any number.","required":false},
     {"name":"sessionsPerSource","type":"whole number, 1 to 100000","about":"Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default 250.","required":false},

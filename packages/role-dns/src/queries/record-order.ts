@@ -1,12 +1,15 @@
 /**
  * The order of the records in an answer. Clients connect to the first address, and some have only the first ones of a
  * truncated answer. So each answer has a random order, whatever else a client or its resolver asks in between.
+ * But the first records are drawn like cards: each is first once before any is again, so that a burst is spread evenly.
  */
 import type { Rdata } from '../wire/rdata.ts'
 import type { Order } from '../wire/response-writer.ts'
 
 export class RecordOrder {
   #state: number
+  /** The records of a set that have not been first in this round. */
+  readonly #decks = new WeakMap<readonly Rdata[], number[]>()
 
   constructor (seed: number) { this.#state = (seed | 0) || 1 }
 
@@ -20,7 +23,15 @@ export class RecordOrder {
     return Math.floor((state >>> 0) / 2 ** 32 * limit)
   }
 
-  readonly shuffle: Order = (rdatas, needed) => this.#shuffled([...rdatas], 0, needed)
+  readonly shuffle: Order = (rdatas, needed) => this.from(this.#draw(rdatas))(rdatas, needed)
+
+  #draw (rdatas: readonly Rdata[]): number {
+    const left = this.#decks.get(rdatas) ?? []
+    const deck = left.length > 0 ? left : [...rdatas.keys()]
+    this.#decks.set(rdatas, deck)
+    swap(deck, this.below(deck.length), deck.length - 1)
+    return deck.pop() as number
+  }
 
   /** An order that begins with record `first`. */
   readonly from = (first: number): Order => (rdatas, needed) => {
@@ -37,8 +48,8 @@ export class RecordOrder {
   }
 }
 
-function swap (order: Rdata[], one: number, other: number): void {
-  const moved = order[one] as Rdata
-  order[one] = order[other] as Rdata
+function swap<Item> (order: Item[], one: number, other: number): void {
+  const moved = order[one] as Item
+  order[one] = order[other] as Item
   order[other] = moved
 }

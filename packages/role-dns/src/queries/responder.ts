@@ -155,7 +155,7 @@ export class Responder {
     const verdict = this.#checkRate(network, this.#cache.rateKeyOf(entry), now)
     if (verdict === 'drop') return 0
     if (verdict === 'cut') return this.#cache.writeTruncated(entry, memory, at)
-    return this.#cache.write(entry, this.#order.below(this.#cache.ordersOf(entry)), memory, at)
+    return this.#cache.write(entry, this.#cache.drawOrder(entry, this.#order), memory, at)
   }
 
   #checkRate (network: number, rateKey: number, now: number): ReturnType<ResponseRateLimiter['check']> {

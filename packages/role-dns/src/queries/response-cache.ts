@@ -37,8 +37,11 @@ const PROBES_MAX = 8
 const QUERY_BYTES_MAX = 300
 export const ORDERS_MAX = 8
 
-/** Header of an entry, in words. `packets` has offset and length of the truncated answer and of each order. */
-const FIELD = { bytes: 0, kind: 1, rcode: 2, orders: 3, packets: 4 } as const
+/**
+ * Header of an entry, in words. `drawn` has a bit for each order that was sent in this round. `packets` has offset and
+ * length of the truncated answer and of each order.
+ */
+const FIELD = { bytes: 0, kind: 1, rcode: 2, orders: 3, drawn: 4, packets: 5 } as const
 const ENTRY_WORDS = FIELD.packets + 2 * (1 + ORDERS_MAX)
 
 /** Words of a message after its id. */
@@ -91,8 +94,16 @@ export class ResponseCache {
   rateKeyOf (entry: number): number { return this.#words[entry + FIELD.kind] as number }
   rcodeOf (entry: number): number { return this.#words[entry + FIELD.rcode] as number }
 
-  /** Number of orders in which an answer is stored. */
-  ordersOf (entry: number): number { return this.#words[entry + FIELD.orders] as number }
+  /** One of the orders of an answer. Each is sent once before any is sent again. */
+  drawOrder (entry: number, random: { readonly below: (limit: number) => number }): number {
+    const orders = this.#words[entry + FIELD.orders] as number
+    const drawn = this.#words[entry + FIELD.drawn] as number
+    let order = random.below(orders)
+    while ((drawn >> order & 1) === 1) order = (order + 1) % orders
+    // A full round is all bits, and becomes none.
+    this.#words[entry + FIELD.drawn] = (drawn | 1 << order) % ((1 << orders) - 1)
+    return order
+  }
 
   /** Overwrite the query with its answer; the id stays. @returns length of the answer */
   write (entry: number, order: number, memory: MessageMemory, at: number): number {
@@ -126,7 +137,7 @@ export class ResponseCache {
     const from = (at + 2) >> 2
     const entry = this.#end
     const words = this.#words
-    words.set([length, response.rateKey, response.rcode, packets.length - 1], entry)
+    words.set([length, response.rateKey, response.rcode, packets.length - 1, 0], entry)
     words.set(memory.words.subarray(from, from + count), entry + ENTRY_WORDS)
     let end = entry + ENTRY_WORDS + count
     for (const [nth, packet] of packets.entries()) {

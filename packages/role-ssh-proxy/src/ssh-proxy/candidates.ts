@@ -42,6 +42,21 @@ const RANKS: Readonly<Record<Config['order'], (node: Candidate) => readonly [num
   'fill-first': ({ used, capacity, joinedIndex }) => [-used / capacity, joinedIndex]
 }
 
+/** A burst may fill a node up to so many times its capacity. */
+const OVERLOAD = 1.3
+const headroomOf = ({ used, capacity }: Candidate): number => Math.floor(capacity * OVERLOAD) - used
+
+/**
+ * Name servers send each node in DNS the same number of clients. So leave out those that their share of a burst would
+ * overfill, unless the others could take even fewer without them.
+ */
+function withRoomForShare (nodes: readonly Candidate[], room: number): readonly Candidate[] {
+  const headrooms = nodes.map(headroomOf).sort((one, other) => other - one)
+  const bursts = headrooms.map((headroom, at) => Math.min(room, headroom * (at + 1)))
+  const least = headrooms[bursts.lastIndexOf(Math.max(...bursts))] ?? 0
+  return nodes.filter(node => headroomOf(node) >= least)
+}
+
 /**
  * Voters only get clients when no other node has room, because a busy voter delays the whole cluster.
  *
@@ -51,15 +66,18 @@ export function chooseCandidates (
   nodes: readonly Candidate[], { order, room }: Pick<Config, 'order' | 'room'>
 ): ReadonlySet<string> {
   const others = nodes.filter(({ isVoter }) => !isVoter)
-  const ranked = (others.length > 0 ? others : nodes).map(node => ({ node, rank: RANKS[order](node) }))
+  const ranked = withRoomForShare(others.length > 0 ? others : nodes, room)
+    .map(node => ({ node, rank: RANKS[order](node) }))
     .sort(({ rank: one }, { rank: other }) => one[0] - other[0] || one[1] - other[1])
   const chosen = new Set<string>()
   let free = 0
+  let headroom = Infinity
   let last = ''
-  for (const { node: { id, used, capacity }, rank } of ranked) {
-    if (free >= room && rank.join() !== last) break
-    chosen.add(id)
-    free += capacity - used
+  for (const { node, rank } of ranked) {
+    if (free >= room && chosen.size * headroom >= room && rank.join() !== last) break
+    chosen.add(node.id)
+    free += node.capacity - node.used
+    headroom = Math.min(headroom, headroomOf(node))
     last = rank.join()
   }
   return chosen

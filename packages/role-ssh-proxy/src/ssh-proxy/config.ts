@@ -51,7 +51,7 @@ export const config = z.strictObject({
   order: z.enum(['any', 'newest-first', 'least-used', 'fill-first']).default('any')
     .describe('Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new ' +
       'clients need.'),
-  room: connections.default(10).describe('New clients that the nodes in DNS must have room for.'),
+  room: connections.default(10).describe('New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.'),
   connectionsMax: connections.default(1_000)
     .describe('Most connections of a node; further ones are closed at once.'),
   // These have no defaults here, because nodes of release 0.1.1 refuse settings that they do not know.

@@ -51,7 +51,7 @@ export const role = defineRole({
   reconcile: async (view, context) => await proxy.reconcile(view, context),
   release: async reason => { if (reason === 'removed') await proxy.cleanUp() },
   every: {
-    sessions: { ms: 1_000, run: async context => await proxy.publishSessions(context) },
+    sessions: { ms: 250, run: async context => await proxy.publishSessions(context) },
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
     usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },

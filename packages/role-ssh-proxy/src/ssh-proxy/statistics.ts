@@ -17,6 +17,8 @@ const BANDWIDTH_MS = 30_000
 /** A node whose bandwidth was used up takes new clients again when it is so many percent below the limit. */
 const BANDWIDTH_HYSTERESIS = 20
 
+/** How often the number of sessions is published. A node that has become full leaves DNS at once. */
+const SESSIONS_MS = 900
 /** How often usage is published while nobody is near the end of a quota. */
 const USAGE_MS = 5_000
 
@@ -32,6 +34,9 @@ export class Statistics {
   #hasRoom = true
   #hasBandwidth = true
   #published = ''
+  #publishedMs = 0
+  /** What decides on DNS, as it was published. */
+  #offer = ''
   #publishedUsage = ''
   /** Bytes that were counted at several times, the oldest first. */
   #totals: ReadonlyArray<{ readonly ms: number, readonly bytes: number }> = []
@@ -55,12 +60,16 @@ export class Statistics {
     this.#hasRoom = isAccepting(used, capacity, config.hysteresis, this.#hasRoom)
     const percent = megabits / bandwidthOf(config, self.name) * 100
     this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
-    const load: Load = { used, capacity, accepting: this.#hasRoom && this.#hasBandwidth && !view.isDraining }
+    const accepting = this.#hasRoom && this.#hasBandwidth && !view.isDraining && view.isSpare !== true
+    const load: Load = { used, capacity, accepting }
     this.#load = load
     const facts = { ...load, megabits: Math.round(megabits) }
-    const standby = !chooseCandidates(view.candidates(load), config).has(self.id)
-    const text = JSON.stringify({ facts, standby })
+    const room = Math.max(config.room, view.poolRoom ?? 0)
+    const standby = !chooseCandidates(view.candidates(load), { ...config, room }).has(self.id)
+    const offer = JSON.stringify([accepting, standby, view.isDraining])
+    const text = JSON.stringify({ facts, offer })
     if (text === this.#published) return
+    if (this.#published !== '' && offer === this.#offer && performance.now() - this.#publishedMs < SESSIONS_MS) return
     publish(SESSIONS, { sessions: facts })
     this.reportConnections(context)
     report(`${used} of ${capacity} sessions, ${users}`)
@@ -70,6 +79,8 @@ export class Statistics {
       port, accepting: !view.isDraining, standby, process: PROGRAM, ...address === undefined ? {} : { address }
     })
     this.#published = text
+    this.#offer = offer
+    this.#publishedMs = performance.now()
   }
 
   /** Report how many sessions there are, also when that has not changed. */

@@ -10,8 +10,8 @@ import { USERS, type User, userOf } from '../shared/user.ts'
 import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
 import type { SyncFacts } from './proxy.ts'
 
-const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state', 'reached')
-const POOL_CAPACITY = pickFields(POOL, 'connections')
+const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state', 'reached', 'spare')
+const POOL_CAPACITY = pickFields(POOL, 'connections', 'freeLow')
 
 /** What a node has applied; null when that is unknown. */
 export interface NodeRow { readonly name: string, readonly reachable: boolean, readonly facts: SyncFacts | null }
@@ -29,6 +29,10 @@ export interface View {
   readonly isVoter: (node: string) => boolean
   /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
   readonly isDraining: boolean
+  /** It is a spare of its pool, and gets clients only while no other node has room. */
+  readonly isSpare?: true
+  /** The free connections that this node's pool keeps for a burst, if it has a pool. */
+  readonly poolRoom?: number
   /** Connections that a machine of this node's pool carries, if it has a pool. */
   readonly poolCapacity?: number
   /** The first IP address that this node advertises, if it has one. */
@@ -70,17 +74,21 @@ class ViewTracker implements StateTracker<View> {
   view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): View {
     const own = this.#members.get(self.id)
     const machine = this.#definition(MACHINE_STATE, self.name)
-    const poolCapacity = this.#definition(POOL_CAPACITY, machine?.pool)?.connections
+    const pool = this.#definition(POOL_CAPACITY, machine?.pool)
     const isDraining = own?.isDraining === true ||
       (machine !== undefined && (isLeaving(machine) || isUnreached(machine)))
     const [address] = own?.addresses.flatMap(one => addressesOf({ addresses: [one] })) ?? [] // In the node's own order.
     const before = this.#view
     const fields = {
-      degraded, isDraining, ...address === undefined ? {} : { address },
-      ...typeof poolCapacity === 'number' ? { poolCapacity } : {}
+      degraded,
+      isDraining,
+      ...(address === undefined ? {} : { address }),
+      ...(pool && { poolCapacity: pool.connections, poolRoom: pool.freeLow }),
+      ...(machine?.spare && { isSpare: true as const })
     }
     const isSame = before?.degraded === degraded && before.isDraining === isDraining && before.address === address &&
-      before.poolCapacity === fields.poolCapacity
+      before.poolCapacity === fields.poolCapacity && before.poolRoom === fields.poolRoom &&
+      before.isSpare === fields.isSpare
     if (isSame) return before
     const users = before?.users ?? [...this.#users.values()]
     this.#view = {
