@@ -34,6 +34,7 @@ t.test('a fleet serves its clients and leaves nothing behind', { skip }, async t
   t.match(clients, { arrived: 4, refused: 0, cut: 0, problems: [] })
   t.ok(clients.mostConnected > 0 && machines.mostConnections > 0, stdout)
   t.ok(machines.created >= 2, stderr)
+  t.equal(machines.orphans, 0)
   t.match(stderr, /wanted: \d free connections, below 4/)
   t.same(processes(), [])
   t.notOk(existsSync(dir))

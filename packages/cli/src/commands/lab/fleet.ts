@@ -4,6 +4,7 @@ import { EXIT, type ExitCode, LIMITS } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
+import { countOrphans } from './demo/machines.ts'
 import { requirePrograms } from './demo/programs.ts'
 import { type DemoFigures, inDemoDirectory, runDemo } from './demo/run-demo.ts'
 import { type DemoCluster, PROGRAMS, startDemoCluster } from './fleet/demo-cluster.ts'
@@ -22,7 +23,7 @@ export const labFleet = defineCommand({
   about: 'Show a fleet of ssh proxies on this machine that grows and shrinks with its clients.',
   details: 'Starts a cluster whose role fleet creates machines (real agents, with the provider local), and real ssh ' +
     'clients that find them in DNS. They come, stay a while and leave. Ctrl-C stops and deletes everything. Exit code 1 ' +
-    'means that a client was refused, or that its connection was cut.',
+    'means that a client was refused, that its connection was cut, or that the fleet has lost track of a machine.',
   examples: [
     'hivemind lab fleet', 'hivemind lab fleet --for 60s -o json', 'hivemind lab fleet --clients 200 --capacity 25'
   ],
@@ -31,6 +32,8 @@ export const labFleet = defineCommand({
     clients: { kind: 'count', value: 'N', default: '60', minimum: 1, about: 'Number of ssh clients in each wave.' },
     capacity: { kind: 'count', value: 'N', default: '10', minimum: 1, about: 'Connections that fit on a machine.' },
     voters: { kind: 'count', value: 'N', default: '3', minimum: 1, about: 'Number of voters.' },
+    spares: { kind: 'count', value: 'N', default: '0', minimum: 0, about: 'Ready machines that get no clients yet.' },
+    faults: { kind: 'flag', about: 'The provider is sold out of the first size, and fails every third call.' },
     for: {
       kind: 'duration', value: 'TIME', minimum: 10_000,
       about: 'Show one wave of that length, then the figures. Without it, a wave takes 2 minutes, and another follows.'
@@ -42,8 +45,8 @@ export const labFleet = defineCommand({
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-fleet.' }
   },
   async run ({ options }, context) {
-    const { clients, capacity, voters, for: endMs } = options
-    const plan = { clients, capacity, waveMs: endMs ?? WAVE_MS }
+    const { clients, capacity, voters, spares, faults: hasFaults, for: endMs } = options
+    const plan = { clients, capacity, spares, hasFaults, waveMs: endMs ?? WAVE_MS }
     if (clients > CLIENTS_MAX) throw usageError(`--clients must be 1 to ${CLIENTS_MAX}; found ${clients}`)
     if (voters > LIMITS.votersMax) throw usageError(`--voters must be 1 to ${LIMITS.votersMax}; found ${voters}`)
     if (poolFor(plan).maximum > MACHINES_MAX)
@@ -71,22 +74,23 @@ async function showFleet (context: Context, cluster: DemoCluster, plan: DemoPlan
       while (clients.figures.left < left && clients.leave());
     },
     clientsText: style => clientsText(clients.figures, style),
-    finish: async figures => showFigures(context, figures, clients, cluster),
+    finish: async (figures, client) => showFigures(context, figures, clients, cluster, await countOrphans(client)),
     stop: async () => await clients.stop()
   })
 }
 
 function showFigures (
-  context: Context, { seconds, machines }: DemoFigures, { figures }: SshClients, { isolation }: DemoCluster
+  context: Context, { seconds, machines }: DemoFigures, { figures }: SshClients, { isolation }: DemoCluster,
+  orphans: number | null
 ): ExitCode {
-  const { created, deleted, most, mostConnections } = machines
-  const load = `at most ${most} at a time, with up to ${mostConnections} connections`
+  const { created, deleted, most } = machines
+  const load = `at most ${most} at a time, with up to ${figures.mostOnOneMachine} connections; ${orphans ?? 'unknown'} orphans`
   context.output.show({
-    kind: 'FleetDemo', item: { seconds, clients: figures, machines: { ...machines, isolation } },
+    kind: 'FleetDemo', item: { seconds, clients: figures, machines: { ...machines, isolation, orphans } },
     text: style => [
       '', clientsText(figures, style), `machines: ${created} created, ${deleted} deleted, ${load}`,
       ...figures.problems
     ].join('\n')
   })
-  return figures.refused + figures.cut === 0 ? EXIT.ok : EXIT.failure
+  return figures.refused + figures.cut === 0 && (orphans ?? 0) === 0 ? EXIT.ok : EXIT.failure
 }

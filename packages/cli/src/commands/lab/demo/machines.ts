@@ -18,6 +18,8 @@ export interface Machine {
 }
 
 const DECISIONS = 10
+/** The provider of a demo may fail on purpose. */
+const ATTEMPTS = 5
 /** Decisions that are made again. */
 const HISTORY = 100
 const PAINTS = { ready: 'green', draining: 'yellow', deleting: 'yellow', failed: 'red' } as const
@@ -26,6 +28,15 @@ const paintOf = (state: string): typeof PAINTS[keyof typeof PAINTS] | null =>
 
 export const listMachines = async (client: Client): Promise<readonly Machine[]> =>
   await askFleet(client, 'list') as readonly Machine[]
+
+/** Machines at the provider that the log does not contain; null if the provider does not say. */
+export async function countOrphans (client: Client): Promise<number | null> {
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    const answer = await client.askRole({ role: 'fleet', ask: 'orphans', input: {}, reads: true }).catch(() => null)
+    if (answer?.type === 'reply') return (answer.reply.item.answer as unknown as readonly unknown[]).length
+  }
+  return null
+}
 
 /** How many decisions are in the log, and how many of them are the same when they are made again. */
 export async function replayDecisions (

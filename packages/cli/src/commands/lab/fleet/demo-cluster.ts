@@ -17,6 +17,8 @@ import type { SshClientsOptions } from './ssh-clients.ts'
 
 export const POOL = 'px'
 const LOGIN = 'ada'
+/** A pool of the provider `local` has the size `process`. */
+const FAULTS = { soldOut: ['process'], failEvery: 3 }
 /** What the demo needs besides hivemind, and the Debian packages with them. */
 export const PROGRAMS: readonly Program[] = [
   ['/usr/sbin/sshd', 'openssh-server'], ['/usr/bin/ssh', 'openssh-client']
@@ -56,7 +58,7 @@ export async function startDemoCluster (
   })
   const user: InputOf<typeof USER> = { keys: [readFileSync(`${keys.user}.pub`, 'utf8').trim()] }
   await run('resource', 'create', USER.name, LOGIN, '-d', JSON.stringify(user))
-  await enable('fleet', ['--on', names.join()], { providers: { local: machines } })
+  await enable('fleet', ['--on', names.join()], { providers: { local: { ...machines, ...plan.hasFaults && FAULTS } } })
   await run('pool', 'add', POOL, ...poolOptions(poolFor(plan)))
   const { uid, username } = userInfo()
   return {

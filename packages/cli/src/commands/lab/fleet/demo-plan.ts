@@ -11,6 +11,9 @@ export interface DemoPlan {
   readonly capacity: number
   /** Length of a wave of clients: they arrive, stay, leave, and then the pool shrinks. */
   readonly waveMs: number
+  readonly spares?: number
+  /** Whether the provider is sold out of the first size, and fails every third call. */
+  readonly hasFaults?: boolean
 }
 
 /** Times in a wave, as shares of its length. */
@@ -19,6 +22,8 @@ const LEAVING = 0.45
 const LEFT = 0.6
 /** How long it takes until a new machine takes clients, on a busy computer. */
 const MACHINE_READY_MS = 10_000
+/** An order that is answered with an error is given up after 15 seconds, and the next one may fail too. */
+const FAULTS_MS = 30_000
 
 const between = (from: number, to: number, share: number): number =>
   Math.min(1, Math.max(0, (share - from) / (to - from)))
@@ -36,11 +41,18 @@ export function clientsAt (
 }
 
 /** The definition of the pool. So many connections stay free that all who come while a machine starts find one. */
-export function poolFor ({ clients, capacity, waveMs }: DemoPlan): LocalPool {
+export function poolFor ({ clients, capacity, waveMs, spares = 0, hasFaults = false }: DemoPlan): LocalPool {
   const perMs = clients / (waveMs * ARRIVED)
-  const free = Math.min(clients, Math.max(Math.ceil(capacity / 2), Math.ceil(perMs * MACHINE_READY_MS)))
+  const readyMs = MACHINE_READY_MS + (hasFaults ? FAULTS_MS : 0)
+  const free = Math.min(clients, Math.max(Math.ceil(capacity / 2), Math.ceil(perMs * readyMs)))
   return {
     connections: capacity,
-    minimum: 1, maximum: Math.ceil((clients + free) / capacity) + 1, freeLow: free, freeHigh: free, idleSeconds: 2
+    ...(spares > 0 ? { spares } : {}),
+    ...(hasFaults ? { fallbackSizes: ['other'] } : {}),
+    minimum: 1,
+    maximum: Math.ceil((clients + free) / capacity) + 1 + spares,
+    freeLow: free,
+    freeHigh: free,
+    idleSeconds: 2
   }
 }

@@ -30,6 +30,7 @@ export interface ClientFigures {
   /** Connections that ended before their client wanted that. */
   readonly cut: number
   readonly mostConnected: number
+  readonly mostOnOneMachine: number
   readonly longestWaitMs: number
   /** Why clients were refused or cut; the first few. */
   readonly problems: readonly string[]
@@ -41,7 +42,7 @@ const FAREWELL = 'bye\n'
 /** A lookup or a connection that takes longer is refused. */
 const CONNECT_SECONDS = 20
 
-interface Session { readonly child: ChildProcess, output: string, isLeaving: boolean }
+interface Session { readonly child: ChildProcess, readonly address: string, output: string, isLeaving: boolean }
 
 export class SshClients {
   readonly #options: SshClientsOptions
@@ -50,7 +51,7 @@ export class SshClients {
   readonly #sessions = new Set<Session>()
   readonly #children = new Set<ChildProcess>()
   readonly #problems: string[] = []
-  #count = { arrived: 0, left: 0, refused: 0, cut: 0, mostConnected: 0, longestWaitMs: 0 }
+  #count = { arrived: 0, left: 0, refused: 0, cut: 0, mostConnected: 0, mostOnOneMachine: 0, longestWaitMs: 0 }
   #isStopped = false
 
   constructor (options: SshClientsOptions) {
@@ -74,6 +75,8 @@ export class SshClients {
     void this.#connect().then(() => {
       this.#count.longestWaitMs = Math.max(this.#count.longestWaitMs, Math.round(performance.now() - startedMs))
       this.#count.mostConnected = Math.max(this.#count.mostConnected, this.#sessions.size)
+      const counts = [...Map.groupBy(this.#sessions, ({ address }) => address).values()].map(({ length }) => length)
+      this.#count.mostOnOneMachine = Math.max(this.#count.mostOnOneMachine, ...counts)
     }, (error: Error) => { this.#fail('refused', error.message) })
   }
 
@@ -105,7 +108,7 @@ export class SshClients {
     if (address === undefined) throw new Error(`${host} has no address`)
     if (this.#isStopped) return
     const child = this.#spawnSsh(address)
-    const session: Session = { child, output: '', isLeaving: false }
+    const session: Session = { child, address, output: '', isLeaving: false }
     let errors = ''
     child.stderr?.on('data', text => { errors = `${errors}${String(text)}`.slice(-500) })
     child.stdin?.on('error', () => {})

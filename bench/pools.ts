@@ -1,0 +1,169 @@
+/**
+ * Whether a pool has capacity when it is needed. Limits: a spare has the clients 10 s after a machine is killed or
+ * full; no machine gets more than 1.3 times its capacity; nobody is refused; idle connections order no machine.
+ *
+ * Needs root. Starts agents, sshd, ssh and nginx in a network of its own. `--rounds 3`, and `--only NAME` for one of
+ * spare, balancer, refresh, burst, faults and idle.
+ */
+import { connect } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { runSync } from '@hivemind/system'
+import { enterNetwork } from '../packages/cli/src/commands/lab/fleet/own-network.ts'
+import type { SshClients } from '../packages/cli/src/commands/lab/fleet/ssh-clients.ts'
+import { run } from '../test/fleet.ts'
+import { loadAverageText } from './measure/comparison.ts'
+import { CAPACITY, PoolCluster, SSH_PORT } from './measure/pool-cluster.ts'
+
+const TAKEOVER_MS_MAX = 10_000
+const LOAD_MAX = CAPACITY * 1.3
+/** For documentation (RFC 5737), and only routed in the network of this bench. */
+const FLOATING = '198.51.100.10'
+const POOL = `pool add px --provider local --connections ${CAPACITY}`
+
+const { values } = parseArgs({ options: { rounds: { type: 'string', default: '3' }, only: { type: 'string' } } })
+const rounds = Number(values.rounds)
+const { host } = enterNetwork('namespaces', process.env)
+
+function report (isMet: boolean, text: string): void {
+  console.log(`${isMet ? 'met' : 'NOT MET'}: ${text}`)
+  if (!isMet) process.exitCode = 1
+}
+const since = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`
+
+/** Resolves when all have logged in, or are refused. */
+async function arrive (cluster: PoolCluster, clients: SshClients, count: number): Promise<void> {
+  const done = (): number => clients.figures.connected + clients.figures.refused
+  const wanted = done() + count
+  for (let one = 0; one < count; one++) clients.arrive()
+  await cluster.wait(`${count} clients`, async () => done() >= wanted)
+}
+
+async function leaveAll (cluster: PoolCluster, clients: SshClients): Promise<void> {
+  while (clients.leave());
+  await cluster.wait('the end of all clients', async () => clients.figures.connected === 0)
+}
+
+async function spare (cluster: PoolCluster): Promise<void> {
+  const clients = await cluster.startProxies()
+  await cluster.hivemind(`${POOL} --minimum 1 --spares 1 --maximum 3 --free-low 1 --free-high 1`)
+  for (let round = 0; round <= rounds; round++) {
+    const [active = '', waiting = ''] = (await cluster.settled('ready', 'spare')).map(({ name }) => name)
+    await cluster.wait('DNS without the spare', async () => (await cluster.inDns()).join() === active)
+    const isKilled = round < rounds
+    if (!isKilled) await arrive(cluster, clients, CAPACITY)
+    const startMs = performance.now()
+    if (isKilled) await cluster.kill(active)
+    await cluster.wait('DNS with only the spare', async () => (await cluster.inDns()).join() === waiting)
+    await arrive(cluster, clients, 1)
+    const isMet = performance.now() - startMs <= TAKEOVER_MS_MAX && clients.figures.refused === 0
+    const taken = `a machine is ${isKilled ? 'killed' : 'full'}, and a client is on the spare after ${since(startMs)}`
+    await cluster.wait('a new spare', async () =>
+      (await cluster.machines()).some(({ name, state }) => state === 'spare' && name !== active && name !== waiting))
+    report(isMet, `${taken}; a new spare is ready after ${since(startMs)}`)
+    await leaveAll(cluster, clients)
+    if (isKilled) await cluster.delete(active)
+  }
+}
+
+async function balancer (cluster: PoolCluster): Promise<void> {
+  for (const role of ['nginx', 'floating-ip']) await cluster.enable(role, '-l pool=px')
+  await cluster.hivemind(`${POOL} --minimum 2 --maximum 2 --scale-by none`)
+  await cluster.settled('ready', 'ready')
+  runSync('/usr/bin/ip', ['route', 'add', FLOATING, 'dev', cluster.bridge])
+  await cluster.hivemind(`address add ${FLOATING}/32 --interface eth0 --check tcp:127.0.0.1:80`)
+  const holder = async (): Promise<string> => await cluster.wait('an answer at the address', async () => {
+    await fetch(`http://${FLOATING}/`, { signal: AbortSignal.timeout(500), headers: { connection: 'close' } })
+    return (await cluster.ask<{ readonly node: string }>('floating-ip', 'address-list'))[0]?.node || false
+  })
+  for (let round = 0; round < rounds; round++) {
+    const active = await holder()
+    const startMs = performance.now()
+    await cluster.kill(active)
+    await cluster.delete(active)
+    const next = await holder()
+    const moved = `the active balancer is deleted, and the address answers on the other after ${since(startMs)}`
+    await cluster.wait('its end', async () => (await cluster.machines()).every(({ name }) => name !== active))
+    await cluster.settled('ready', 'ready')
+    report(next !== active, `${moved}; a new passive one is ready after ${since(startMs)}`)
+  }
+}
+
+async function refresh (cluster: PoolCluster): Promise<void> {
+  const clients = await cluster.startProxies()
+  await cluster.hivemind(`${POOL} --minimum 2 --maximum 2 --free-low 5 --free-high 5`)
+  const old = (await cluster.settled('ready', 'ready')).map(({ name }) => name)
+  const traffic = setInterval(() => {
+    clients.arrive()
+    if (clients.figures.connected > 4) clients.leave()
+  }, 1_000)
+  const startMs = performance.now()
+  try {
+    await cluster.hivemind('pool refresh px')
+    await cluster.wait('a third machine', async () => (await cluster.machines()).length === 3)
+    const { items } = await cluster.fleet.agent('a').client.call('role-list')
+    await cluster.fleet.kill(items.find(({ name }) => name === 'fleet')?.holding[0]?.name ?? '')
+    await cluster.wait('new machines', async () => (await cluster.machines()).every(({ name }) => !old.includes(name)))
+    await cluster.settled('ready', 'ready')
+  } finally { clearInterval(traffic) }
+  const { arrived, refused, cut, problems } = clients.figures
+  report(refused + cut === 0, `two machines are replaced in ${since(startMs)}, although the holder is killed: ` +
+    [`of ${arrived} clients, ${refused} are refused and ${cut} cut`, ...problems].join('; '))
+}
+
+async function burst (cluster: PoolCluster): Promise<void> {
+  const clients = await cluster.startProxies({ order: 'newest-first' })
+  await cluster.hivemind(`${POOL} --minimum 3 --maximum 3`)
+  await cluster.settled('ready', 'ready', 'ready')
+  for (let round = 0; round < rounds; round++) {
+    await cluster.wait('three machines in DNS', async () => (await cluster.inDns()).length === 3)
+    await arrive(cluster, clients, 25)
+    await leaveAll(cluster, clients)
+  }
+  const { mostOnOneMachine: most, refused } = clients.figures
+  report(most <= LOAD_MAX && refused === 0,
+    `${rounds} bursts of 25 clients with newest-first: at most ${most} on a machine for ${CAPACITY}, ${refused} refused`)
+}
+
+async function idle (cluster: PoolCluster): Promise<void> {
+  const clients = await cluster.startProxies()
+  await cluster.hivemind(`${POOL} --minimum 1 --maximum 3 --free-low 3 --free-high 20`)
+  const [{ name } = { name: '' }] = await cluster.settled('ready')
+  for (let round = 0; round < 2 * rounds; round++) {
+    // The clients come from the address of the bridge.
+    const sockets = Array.from({ length: 1_000 }, () =>
+      connect({ host: cluster.addressOf(name), port: SSH_PORT, localAddress: host }).on('error', () => {}).resume())
+    await arrive(cluster, clients, 2)
+    await delay(5_000) // For a report of the machine.
+    await leaveAll(cluster, clients)
+    for (const socket of sockets) socket.destroy()
+  }
+  const [{ arrived, refused }, { length }] = [clients.figures, await cluster.machines()]
+  report(refused === 0 && length === 1, `one host opens 1,000 idle connections ${2 * rounds} times: ` +
+    `${refused} of ${arrived} other clients are refused, and ${length - 1} machines are ordered`)
+}
+
+async function faults ({ fleet: { directory } }: PoolCluster): Promise<void> {
+  const { code, stdout, stderr } =
+    await run(['lab', 'fleet', '--faults', '--for', '150s', '--dir', `${directory}/lab`, '-o', 'json'])
+  if (stdout === '') return report(false, stderr)
+  const { clients: { arrived, refused, cut, mostOnOneMachine: most }, machines } = JSON.parse(stdout).item
+  report(code === 0 && most <= LOAD_MAX, `the first size is sold out, and every third call fails: of ${arrived} ` +
+    `clients, ${refused} are refused and ${cut} cut; at most ${most} on a machine for ${CAPACITY}; ` +
+    `${machines.created} machines, ${machines.orphans} orphans`)
+}
+
+const trials = [spare, balancer, refresh, burst, idle, faults].filter(({ name }) => name === (values.only ?? name))
+if (trials.length === 0) throw new Error(`there is no trial "${values.only}"`)
+// Agents outlive this process, so it must get to stop them.
+const interrupted = new Promise((_resolve, reject) => {
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => reject(new Error(`ended by ${signal}`)))
+})
+interrupted.catch(() => {})
+for (const trial of trials) {
+  await using cluster = new PoolCluster(host)
+  if (trial !== faults) await cluster.start()
+  await Promise.race([trial(cluster), interrupted])
+}
+console.log(loadAverageText())
+process.exit()
