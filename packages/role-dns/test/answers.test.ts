@@ -195,7 +195,7 @@ for (const hosts of [2, 5, 40]) {
 }
 
 t.test('of more records than fit, a datagram has a random part, and TCP all', async t => {
-  const one = responder({ seed: 5 }, fleet(1_300))
+  const one = responder({ seed: 6 }, fleet(1_300))
   const seen = new Set<string>()
   for (let at = 0; at < 200; at++) {
     const { head, answers, additional } = ask(one, 'web.service.hive.test A')

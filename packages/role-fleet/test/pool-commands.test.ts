@@ -72,7 +72,7 @@ t.test('a change keeps all other settings, and says what it replaces', async t =
   t.strictSame((answer as { readonly notes: unknown }).notes, [
     '--size was cx23, and is cx33', '--maximum was 4, and is 1', '--budget was 200.00, and is none',
     '--service was shop, and is none', 'machines to drain and delete: 1 of 2',
-    'existing machines stay as they are; replace one with hivemind fleet delete NAME',
+    'existing machines stay as they are; replace them with hivemind pool refresh NAME',
     'the announcement "sale" gets only 1 of its 3 machines'
   ])
   t.match(answer, { region: 'fsn1', minimum: 1, state: 'paused: for the test', announcements })
