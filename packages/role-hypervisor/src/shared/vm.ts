@@ -116,7 +116,13 @@ export const vmSchema = {
     userData: text,
     command: { type: 'array', maxItems: 256, items: text },
     environment: { type: 'object' },
-    volumes: { type: 'array', maxItems: 16, items: { type: 'object', required: ['name', 'path'] } },
+    volumes: {
+      type: 'array', maxItems: 16,
+      items: {
+        type: 'object', required: ['name', 'path'],
+        properties: { name: text, path: text, readOnly: { type: 'boolean' } }
+      }
+    },
     storage: text,
     hint: text,
     nodeTags: text,
