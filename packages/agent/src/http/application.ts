@@ -149,7 +149,7 @@ function parseJsonBodies (app: FastifyInstance): void {
 async function answerDelegated (
   service: Service, uses: TokenUses, call: DelegatedCall, from: NodeId
 ): Promise<unknown> {
-  const { route, params, query, body, token, deadlineMs } = call
+  const { route, params, query, body, token, deadlineMs, accept = '' } = call
   if (!Object.hasOwn(PATHS, route) || TEXT_ROUTES.has(route) || STREAM_ROUTES.has(route))
     throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `"${String(route).slice(0, 60)}" has no single answer`))
   const control = service.node.control()
@@ -158,7 +158,7 @@ async function answerDelegated (
   if (holder.permission !== null) uses.note(String(token), holder.actor)
   const caller = { ...holder, token: '' }
   checkAccess(caller, route)
-  const request = { id: requestIdOf({ headers: {} }), headers: {} }
+  const request = { id: requestIdOf({ headers: {} }), headers: { accept: String(accept) } }
   const reply = { code: () => undefined, header: () => undefined }
   const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs), request, reply }
   return await carryOut(route, service, handlers, given)

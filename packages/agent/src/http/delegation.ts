@@ -6,6 +6,7 @@ import { errorOf, type RouteName } from '@hivemind/api'
 import { HivemindError, type NodeId } from '@hivemind/base'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { askVoters } from '../calls/voter-calls.ts'
+import { Streamed } from './streamed.ts'
 
 export interface DelegatedCall {
   readonly route: RouteName
@@ -14,13 +15,18 @@ export interface DelegatedCall {
   readonly body?: unknown
   readonly token: string
   readonly deadlineMs: number
+  /** The media types that the caller reads. Voters of 0.1.1 ignore it, and collect a stream into one answer. */
+  readonly accept?: string
 }
+
+/** The first value of a streamed answer, with its media type. Its pieces follow. No envelope has this field. */
+interface StreamHead { readonly streamed?: string }
 
 /** Name of the call between agents. */
 const CALL = 'api'
 
 export interface DelegationNeeds {
-  readonly calls: Pick<PeerCalls, 'handle' | 'ask'>
+  readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly voters: () => readonly NodeId[]
   readonly leader: () => NodeId | null
 }
@@ -29,7 +35,13 @@ export interface DelegationNeeds {
 export function answerDelegated (
   peers: Pick<DelegationNeeds, 'calls'> | undefined, answer: (call: DelegatedCall, from: NodeId) => Promise<unknown>
 ): void {
-  peers?.calls.handle(CALL, async function * (input, from) { yield await answer(input as DelegatedCall, from) })
+  peers?.calls.handle(CALL, async function * (input, from, signal) {
+    const answered = await answer(input as DelegatedCall, from)
+    if (!(answered instanceof Streamed)) return yield answered
+    const pieces = answered.pieces(signal)
+    yield { streamed: answered.media } satisfies StreamHead
+    yield * pieces
+  })
 }
 
 /**
@@ -41,13 +53,31 @@ export function answerDelegated (
 export async function delegate (
   { calls, voters, leader }: DelegationNeeds, call: DelegatedCall, denied: HivemindError
 ): Promise<unknown> {
-  const signal = AbortSignal.timeout(call.deadlineMs)
+  const ended = new AbortController()
+  const timer = setTimeout(() => ended.abort(), call.deadlineMs)
   try {
     return await askVoters({ voters: voters(), first: [leader()], unreached: () => denied }, async id =>
-      await calls.ask(id, CALL, call, signal))
+      await answerIn(calls.call(id, CALL, call, ended.signal), ended))
   } catch (error) {
-    if (error instanceof HivemindError || !signal.aborted) throw error
+    if (error instanceof HivemindError || !ended.signal.aborted) throw error
     const message = `no voter answered within ${call.deadlineMs} ms`
     throw new HivemindError(errorOf('HIVE_TIMEOUT', message, { changed: 'unknown' }), { cause: error })
+  } finally { clearTimeout(timer) }
+}
+
+/** One answer, or a stream that goes on until its reader leaves. */
+async function answerIn (values: AsyncGenerator<unknown, void, void>, ended: AbortController): Promise<unknown> {
+  const { value: first, done } = await values.next()
+  if (done === true)
+    throw new HivemindError(errorOf('HIVE_TIMEOUT', 'the voter gave no answer', { changed: 'unknown' }))
+  const { streamed } = Object(first) as StreamHead
+  if (streamed === undefined) {
+    await values.return()
+    return first
   }
+  return new Streamed(streamed, disconnected => {
+    if (disconnected.aborted) ended.abort()
+    disconnected.addEventListener('abort', () => ended.abort())
+    return values as AsyncGenerator<string, void, void>
+  })
 }

@@ -64,7 +64,8 @@ export async function carryOut (
     const { caller: { token }, params, query, body } = given
     const isHelped = token !== '' || permissionOf(name) === 'none'
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !isHelped) throw error
-    return await service.delegate({ route: name, params, query, body, token, deadlineMs }, error)
+    const { accept = '' } = given.request.headers
+    return await service.delegate({ route: name, params, query, body, token, deadlineMs, accept }, error)
   }
 }
 

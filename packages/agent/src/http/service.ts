@@ -9,6 +9,7 @@ import type { HttpsPort } from './https/port.ts'
 import type { LocalNode } from './local-node.ts'
 import type { LogPages } from './log-pages.ts'
 import type { ReadIndexBatcher } from './read-index-batching.ts'
+import { Streamed } from './streamed.ts'
 import type { TokenAuthority } from './token-authority.ts'
 
 /** The part of pino that the server uses. */
@@ -60,16 +61,7 @@ export type Handler<Name extends RouteName> = (call: Call<Name>) => Answered<Nam
 type Answered<Name extends RouteName> = Reply<Name> | Streamed
 export type Handlers = { readonly [Name in RouteName]: Handler<Name> }
 
-/** An answer in pieces of text or bytes. `disconnected` is aborted when the client disconnects or the server stops. */
-export class Streamed {
-  readonly media: string
-  readonly pieces: (disconnected: AbortSignal) => AsyncGenerator<string | Uint8Array, void, void>
-
-  constructor (media: string, pieces: (disconnected: AbortSignal) => AsyncGenerator<string | Uint8Array, void, void>) {
-    this.media = media
-    this.pieces = pieces
-  }
-}
+export { Streamed }
 
 /** Whether the client can read a stream of this type. */
 export const accepts = ({ request }: { readonly request: RequestInfo }, media: string): boolean =>

@@ -107,9 +107,9 @@ t.test('the address of a port with a certificate of an authority is a name in it
 t.test('a voter that does not answer in time is no internal error', async t => {
   const calls = {
     handle: () => undefined,
-    ask: async (_to: NodeId, _name: string, _input: unknown, signal: AbortSignal): Promise<never> => {
+    async * call (_to: NodeId, _name: string, _input: unknown, signal: AbortSignal) {
       await once(signal, 'abort')
-      throw signal.reason
+      yield signal.throwIfAborted()
     }
   }
   const voter = nodeId('12D3KooWvoter')

@@ -19,9 +19,9 @@ t.test('a node that does not vote lets the voter finish a sign-on', async t => {
   const asked: DelegatedCall[] = []
   const calls = {
     handle: ignore,
-    ask: async (_to: NodeId, _name: string, input: unknown) => {
+    async * call (_to: NodeId, _name: string, input: unknown) {
       asked.push(input as DelegatedCall)
-      return {}
+      yield {}
     }
   }
   const socketPath = newSocketPath()

@@ -1,7 +1,7 @@
 /** Requests to roles, on this node and on others. Streamed answers are sent as they come, or collected. */
 import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
-import { checkAsker, fenceOf } from '@hivemind/control'
+import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
 import type { AnswerPart, RoleAsk } from '../../roles/reach/answers.ts'
 import { ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
@@ -53,7 +53,9 @@ async function answer (call: AnyCall, request: Request) {
     if (first === undefined) throw new TypeError(`role ${role} gave no answer to ${ask}`)
     const isStream = isAll || (first.part !== undefined && 'values' in first.part)
     if (isStream && accepts(call, NDJSON)) return new Streamed(NDJSON, gone => {
-      if (gone.aborted) ended.abort() // `rows` does not start then.
+      // The reader may leave before `rows` has started.
+      if (gone.aborted) ended.abort()
+      gone.addEventListener('abort', () => ended.abort())
       return rows(call, first, parts, gone, ended)
     })
     const { answers, last } = await collect(call, first, parts, ended)
@@ -82,6 +84,10 @@ async function partsOf (call: AnyCall, { on, ...request }: Request, signal: Abor
   if (on === undefined) return reach.askSoon(role, name, input, deadlineMs, signal)
   if (on === 'all') return reach.askAll(role, name, input, deadlineMs, signal)
   const { id } = await memberNamed(call, on)
+  // That node would refuse it, and note each keystroke in its audit log, before a voter is asked.
+  const isRemoteWrite = token !== '' && !request.readsOnly && id !== node.view().self
+  const denied = isRemoteWrite ? checkRemoteAsker(node.control(), node.view().self, role) : null
+  if (denied !== null) throw new HivemindError(denied)
   return reach.askNode(id, name, input, deadlineMs, signal)
 }
 
@@ -92,9 +98,6 @@ const writtenOf = ({ written }: Pick<AnswerPart, 'written'> = {}): Pick<RoleAnsw
 async function * rows (
   call: AnyCall, first: From, parts: Parts, gone: AbortSignal, ended: AbortController
 ): AsyncGenerator<string, void, void> {
-  const end = (): void => ended.abort()
-  gone.addEventListener('abort', end)
-  if (gone.aborted) end()
   let node = nameOf(call, first.node)
   try {
     yield linesOf(call, first)
@@ -105,10 +108,7 @@ async function * rows (
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     if (!gone.aborted) yield `${JSON.stringify({ node, problem: problemOf(error.details, call.request.id) })}\n`
-  } finally {
-    gone.removeEventListener('abort', end)
-    end()
-  }
+  } finally { ended.abort() }
 }
 
 function linesOf (call: AnyCall, { node, part, error }: From): string {
