@@ -57,9 +57,9 @@ t.test('no command of a role prints JSON unless it is asked to', async t => {
   t.same(
     [...declared]
       .filter(
-        ([name, { columns, format, terminal }]) =>
+        ([name, { columns, format, terminal, pipe }]) =>
           columns.length === 0 &&
-          terminal === undefined &&
+          (terminal ?? pipe) === undefined &&
           (format ?? (name.endsWith(' show') ? 'fields' : 'json')) === 'json'
       )
       .map(([name]) => name),
@@ -69,8 +69,8 @@ t.test('no command of a role prints JSON unless it is asked to', async t => {
 
 t.test('writes take --reason and --dry-run, removals --yes, and queries -w', async t => {
   const lacking = ofRoles.flatMap(({ name, options, watches }) => {
-    const { reads, next, terminal } = declared.get(name) ?? {}
-    if (terminal !== undefined) return []
+    const { reads, next, terminal, pipe, format } = declared.get(name) ?? {}
+    if ((terminal ?? pipe) !== undefined || format === 'lines') return []
     if (reads === true && next?.reads !== false) return watches === true ? [] : [`${name} -w`]
     const isOfLog = / (add|change|remove|define|undefine)$/.test(name)
     return ['reason', ...isOfLog ? ['dry-run'] : [], ...name.endsWith(' remove') ? ['yes'] : []]

@@ -180,6 +180,7 @@ export const roleCommands = z.object({
       name: z.string(), about: z.string(), kind: z.enum(['flag', 'text', 'number', 'list', 'file', 'path', 'json']),
       required: z.boolean(), choices: words.optional(), default: z.string().optional(),
       option: z.string().optional().meta({ description: 'Name of the option. By default it follows from `name`.' }),
+      short: z.string().optional().meta({ description: 'One letter for the option.' }),
       pairs: z.boolean().optional().meta({ description: 'An object of texts, which can be given as KEY=VALUE.' }),
       numbers: z.boolean().optional().meta({ description: 'A list of numbers, which can be given with commas.' }),
       split: z.boolean().optional().meta({ description: 'False for a list that is not split at commas.' }),
@@ -188,7 +189,8 @@ export const roleCommands = z.object({
     arguments: words.meta({ description: 'Fields that are given without their names, in this order.' }),
     columns: words.meta({ description: 'Fields of the answer for a table; empty for JSON.' }),
     problems: z.string().optional().meta({ description: 'Field of the answer with a list of what was refused.' }),
-    format: z.enum(['json', 'fields']).optional().meta({ description: 'How an answer without columns is shown.' }),
+    format: z.enum(['json', 'fields', 'lines']).optional()
+      .meta({ description: 'How an answer without columns is shown.' }),
     notes: z.string().optional().meta({ description: 'Field of the answer with sentences to print below it.' }),
     confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
     dryRun: z.boolean().optional().meta({ description: 'Whether its request can be tried without an effect.' }),
@@ -198,6 +200,12 @@ export const roleCommands = z.object({
     }),
     terminal: z.object({ input: z.string() }).optional().meta({
       description: 'The answer is a terminal: request for what the user types.'
+    }),
+    pipe: z.object({ input: z.string() }).optional().meta({
+      description: 'The answer is a program: request for its stdin.'
+    }),
+    explain: z.object({ role: roleName, ask: z.string() }).optional().meta({
+      description: 'Query whose lines say why it has failed. Its input is the field `explain` of a streamed value.'
     })
   })),
   problem: z.string().optional().meta({ description: 'Why its commands are unknown: it may be starting or moving.' })

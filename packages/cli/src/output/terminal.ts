@@ -2,7 +2,12 @@
 import { escapeControls } from '@hivemind/base'
 
 /** An output stream. */
-export interface Sink { readonly write: (text: string) => unknown, readonly isTTY?: boolean, readonly columns?: number }
+export interface Sink {
+  readonly write: (text: string) => unknown
+  readonly isTTY?: boolean
+  readonly columns?: number
+  readonly rows?: number
+}
 
 /** What an output stream can display. */
 export interface Style {

@@ -35,6 +35,8 @@ const definition = z.strictObject({
   options: z.record(field, z.strictObject({
     /** Another name for the option. */
     name: z.string().regex(/^[a-z][a-z0-9-]{0,31}$/).optional(),
+    /** One letter for it. */
+    short: z.string().regex(/^[a-gi-npqs-vxz]$/, 'expected a letter that no standard option has').optional(),
     /** For a list: false if each value is one item, commas included, such as KEY=VALUE. */
     split: z.literal(false).optional(),
     /** For a text: the option may be repeated, and its values are joined by this. */
@@ -42,8 +44,11 @@ const definition = z.strictObject({
   })).default({}),
   /** Fields of the answer that are shown as a table. */
   columns: z.array(z.string().min(1).max(64)).max(16).default([]),
-  /** An answer without columns is shown as JSON, or as names and values, which is the default for `show`. */
-  format: z.enum(['json', 'fields']).optional(),
+  /**
+   * An answer without columns is shown as JSON, or as names and values, which is the default for `show`. With `lines`
+   * it is a stream of objects, of which the field `text` is shown.
+   */
+  format: z.enum(['json', 'fields', 'lines']).optional(),
   /** Field of the answer with sentences to print below it, such as what a change has removed. */
   notes: z.string().min(1).max(64).optional(),
   /** What it destroys, as in "This will ...": on a terminal it asks first. `remove` and `delete` ask without it. */
@@ -67,7 +72,14 @@ const definition = z.strictObject({
    * The answer is a terminal: a stream that begins with `{ id, title }`, and goes on with text, which is shown as it
    * is. What the user types is sent with the ask `input`, as `{ id, text }`, to the node that answers.
    */
-  terminal: z.strictObject({ input: z.string().min(1).max(64) }).optional()
+  terminal: z.strictObject({ input: z.string().min(1).max(64) }).optional(),
+  /** The answer is a program with stdin, stdout, stderr and an exit code. The ask `input` gets its stdin. */
+  pipe: z.strictObject({ input: z.string().min(1).max(64) }).optional(),
+  /**
+   * A query that answers with `lines`. If a streamed answer fails, the field `explain` of its values is sent there, as
+   * with `next`, and the lines are shown before the error.
+   */
+  explain: z.strictObject({ role: named(NAMES.role), ask: z.string().min(1).max(64) }).optional()
 })
 export type CommandInput = z.input<typeof definition>
 
@@ -88,6 +100,7 @@ export interface CommandField {
   /** For `json`: a list of numbers, which can also be given with commas. */
   readonly numbers?: true
   readonly option?: string
+  readonly short?: string
   readonly split?: false
   readonly join?: string
 }
@@ -108,7 +121,7 @@ export interface RoleCommand {
   readonly arguments: readonly string[]
   readonly columns: readonly string[]
   readonly problems?: string
-  readonly format?: 'json' | 'fields'
+  readonly format?: 'json' | 'fields' | 'lines'
   readonly notes?: string
   readonly confirm?: string
   /** Whether its ask can be tried without an effect. */
@@ -119,6 +132,10 @@ export interface RoleCommand {
   readonly next?: { readonly role: string, readonly ask: string, readonly reads: boolean }
   /** The answer is shown as it is on the user's terminal, and what is typed there is sent with the ask `input`. */
   readonly terminal?: { readonly input: string }
+  /** The answer is a program, whose stdin is sent with the ask `input`. */
+  readonly pipe?: { readonly input: string }
+  /** The query whose lines say why it has failed. */
+  readonly explain?: { readonly role: string, readonly ask: string }
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST with the command that is invalid */

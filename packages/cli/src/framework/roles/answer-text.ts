@@ -1,5 +1,6 @@
 /** The answer of a role as text: a table, names and values, or JSON. Pure. */
 import type { RoleCommands } from '@hivemind/api'
+import { escapeControls } from '@hivemind/base'
 import { fields } from '../../output/reply.ts'
 import { renderTable } from '../../output/table.ts'
 import { paint, printable, type Style } from '../../output/terminal.ts'
@@ -39,8 +40,12 @@ function listIn (answer: unknown, field: string | undefined): readonly unknown[]
 /** What the role has refused of a command that succeeded in part. */
 export const refusedIn = ({ problems }: Command, answer: unknown): readonly unknown[] => listIn(answer, problems)
 
+/** A line of a program's output. */
+export const outputLine = (value: unknown): string => escapeControls(String(isRow(value) ? value['text'] : value), '\t')
+
 export function answerTextOf (command: Command): AnswerText {
   const { name, columns, notes, format = name.endsWith(' show') ? 'fields' : 'json' } = command
+  if (format === 'lines') return { whole: answer => [answer].flat().map(outputLine).join('\n'), line: outputLine }
   const isJson = columns.length === 0 && format === 'json'
   const body = (answer: unknown, style: Style): string => {
     if (isJson) return jsonText.whole(answer, style)

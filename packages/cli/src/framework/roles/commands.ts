@@ -10,7 +10,9 @@ import type { Context } from '../context.ts'
 import { usageError } from '../options.ts'
 import { answerTextOf, refusedIn } from './answer-text.ts'
 import { answerResult, fromLogNote, onOption, showAnswer } from './answers.ts'
+import { withExplanation } from './explanation.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
+import { runPipe } from './pipe.ts'
 import { type SendOptions, sendCommand } from './requests.ts'
 import { runTerminal } from './terminal.ts'
 
@@ -35,7 +37,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
     operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
     options: { ...listed, ...standard },
     unlisted: { ...unlisted, ...isFree('dry-run') && { 'dry-run': checkOption } },
-    ...!writes(command) && command.terminal === undefined && { watches: true },
+    ...!writes(command) && !isSession(command) && command.format !== 'lines' && { watches: true },
     async run ({ options: given, operands }, context) {
       const input = inputOf(positional, named, given, operands)
       const dryRun = isFree('dry-run') && given['dry-run'] === true
@@ -51,6 +53,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   }
 }
 
+const isSession = ({ terminal, pipe }: RoleCommand): boolean => terminal !== undefined || pipe !== undefined
 const writes = ({ reads, next }: RoleCommand): boolean => !reads || next?.reads === false
 
 /** What a command destroys, as in "This will ..."; null for nothing. */
@@ -62,7 +65,7 @@ function destructionOf (command: RoleCommand, operands: readonly string[]): stri
 
 const standardOptions = (command: RoleCommand): OptionTable => ({
   ...command.dryRun === true && { 'dry-run': checkOption },
-  ...writes(command) && command.terminal === undefined && { reason: reasonOption },
+  ...writes(command) && !isSession(command) && { reason: reasonOption },
   ...destructionOf(command, []) !== null && { yes: yesOption },
   on: onOption
 })
@@ -75,9 +78,10 @@ const operandOf = ({ name, about, required, kind }: Field, isLast: boolean): Ope
 async function runCommand (
   context: Context, role: string, command: RoleCommand, input: Readonly<Record<string, unknown>>, how: SendOptions
 ): Promise<ExitCode> {
-  const { terminal } = command
+  const { terminal, pipe, explain } = command
   const isAll = how.on === 'all'
   if (terminal !== undefined) return await runTerminal(context, role, { ...command, terminal }, input, how.on)
+  if (pipe !== undefined) return await runPipe(context, role, { ...command, pipe }, input, how.on)
   const request = async (): Promise<RoleReply> => await sendCommand(context, role, command, input, how)
   const text = answerTextOf(command)
   if (context.globals.watch) {
@@ -92,6 +96,6 @@ async function runCommand (
   const isImport = role === 'hypervisor' && command.ask === 'image-import'
   const upload = isImport ? await (await import('./image-upload.ts')).importByUpload(context, input, how) : null
   const reply = upload ?? await request()
-  const code = await showAnswer(context, reply, how, text)
+  const code = await showAnswer(context, explain ? withExplanation(context, explain, reply) : reply, how, text)
   return reply.type === 'reply' && refusedIn(command, reply.reply.item.answer).length > 0 ? EXIT.partial : code
 }

@@ -105,7 +105,8 @@ function guarded (command: AnyCommand, enabled: Enabled | null, doubt: HivemindE
 }
 
 /** The options that say where the agent is, among those of a command that is not known yet. */
-function locationIn (argv: readonly string[], env: Environment): Location {
+function locationIn (words: readonly string[], env: Environment): Location {
+  const argv = words.includes('--') ? words.slice(0, words.indexOf('--')) : words // The rest may be another program's.
   const valueAfter = (name: keyof Location): string | undefined => {
     const at = argv.findLastIndex(word => word === `--${name}` || word.startsWith(`--${name}=`))
     const word = argv[at] ?? ''

@@ -78,7 +78,8 @@ export const listedOptions = (options: readonly FieldOption[]): OptionTable =>
     const { field, names: [name] } = option
     const negation = negationOf(option)
     const off = { kind: 'flag', about: `Turn off --${name}, which is the default.` } as const
-    return [[name, rowOf(field)], ...negation === undefined ? [] : [[negation, off]]]
+    const row = { ...rowOf(field), ...field.short !== undefined && { short: field.short } }
+    return [[name, row], ...negation === undefined ? [] : [[negation, off]]]
   }))
 
 export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
@@ -92,7 +93,9 @@ export function inputOf (
     ...positional.map((field, at) => {
       // A list at the end takes all words that are left.
       const words = operands.slice(at, field.kind === 'list' && at === positional.length - 1 ? undefined : at + 1)
-      return [field.name, words.length === 0 ? undefined : readValue(field, field.name.toUpperCase(), words)] as const
+      if (words.length === 0) return [field.name, undefined] as const
+      // The words of a program may be empty, or look like JSON.
+      return [field.name, field.split === false ? words : readValue(field, field.name.toUpperCase(), words)] as const
     }),
     ...options.map(option => [option.field.name, readOption(option, given)] as const)
   ]

@@ -24,23 +24,27 @@ export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
   readonly signal?: AbortSignal
   /** What the first role may read of this machine. */
   readonly files?: OfferedFiles
+  /** More fields for the input of the last request. */
+  readonly more?: object
 }
 
 export async function sendCommand (
   context: Context, role: string, { name, ask, reads, fields, next }: Sent, input: unknown,
-  { on, files, signal = context.io.stop, ...terms }: SendOptions
+  { on, files, more, signal = context.io.stop, ...terms }: SendOptions
 ): Promise<RoleReply> {
   const client = await context.client()
   const isLong = fields.some(({ kind }) => kind === 'file')
   const options = { ...terms, signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
   if (next !== undefined && on === 'all')
     throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
-  const asked = { role, ask, input, reads, on, ...options }
+  const withMore = (given: unknown): unknown => more === undefined ? given : { ...given as object, ...more }
+  const asked = { role, ask, input: next === undefined ? withMore(input) : input, reads, on, ...options }
   const first = files === undefined
     ? await client.askRole(asked)
     : await (await import('./uploads.ts')).askWithFiles(context, asked, files)
   if (next === undefined) return first
-  const request = { ...next, ...requestIn(await lastValue(first, role, context)), ...options }
+  const second = requestIn(await lastValue(first, role, context))
+  const request = { ...next, ...second, input: withMore(second.input), ...options }
   const endMs = performance.now() + START_MS
   for (;;) {
     try {
@@ -57,7 +61,7 @@ export async function sendCommand (
 }
 
 /** The answer says what the next role is asked, and may say where. */
-function requestIn (answer: unknown): Pick<RoleRequest, 'input' | 'on'> {
+export function requestIn (answer: unknown): Pick<RoleRequest, 'input' | 'on'> {
   if (typeof answer !== 'object' || answer === null || !('on' in answer)) return { input: answer }
   const { on, ...input } = answer
   return { input, on: String(on) }

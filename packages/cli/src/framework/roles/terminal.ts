@@ -6,13 +6,12 @@
  */
 import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { RoleAnswerRow, RoleCommands, RoleReply } from '@hivemind/api'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import { errorFromProblem } from '../../output/reply.ts'
+import type { RoleAnswerRow, RoleCommands } from '@hivemind/api'
+import { EXIT, type ExitCode } from '@hivemind/base'
 import { TerminalModes } from '../../output/terminal-modes.ts'
 import type { CommandIo, Context } from '../context.ts'
 import { sendCommand } from './requests.ts'
+import { exitCodeIn, followSize, opened, sizeOf, valueIn } from './session.ts'
 
 /** Ctrl-], as for `virsh console` and telnet. */
 const LEAVE = 0x1D
@@ -33,45 +32,36 @@ export async function runTerminal (
   const leave = new AbortController()
   const signal = AbortSignal.any([io.stop, leave.signal])
   const reply = await sendCommand(context, role, command, input, { on, signal })
-  const { rows, node, id, title } = await opened(reply, role)
+  const { rows, node, id, title, resizes } = await opened(reply, role)
   const client = await context.client()
-  const typed = new TypedInput(async text => {
-    await client.askRole({
-      role: command.next?.role ?? role, ask: command.terminal.input, on: node, input: { id, text }, signal
-    })
-  })
-  const isTerminal = io.stdin.isTTY === true
-  progress.hint(`Connected to ${title} on ${node}. Leave with ${isTerminal ? 'Ctrl-]' : 'Ctrl-C'}.`)
-  const release = takeInput(io, typed, () => leave.abort())
-  const modes = new TerminalModes()
-  try {
-    for await (const row of rows) {
-      const text = textIn(row)
-      modes.follow(text)
-      io.stdout.write(text)
-    }
-  } finally {
-    release()
-    if (io.stdout.isTTY === true) io.stdout.write(`${modes.undo}\r\n`)
-  }
+  const ask = { role: command.next?.role ?? role, ask: command.terminal.input, on: node, signal }
+  const send = async (input: object): Promise<unknown> => await client.askRole({ ...ask, input: { id, ...input } })
+  const size = resizes ? sizeOf(io) : undefined
+  if (size !== undefined) await send({ size })
+  const typed = new TypedInput(async text => await send({ text }))
+  progress.hint(`Connected to ${title} on ${node}. Leave with ${io.stdin.isTTY === true ? 'Ctrl-]' : 'Ctrl-C'}.`)
+  const releases = [takeInput(io, typed, () => leave.abort()), ...size === undefined ? [] : [followSize(io, send)]]
+  const code = await show(rows, io).finally(() => { for (const release of releases) release() })
   if (typed.error !== null) throw typed.error
   progress.hint(signal.aborted ? `Left ${title}.` : `${title} has closed the connection.`)
-  return EXIT.ok
+  return code
 }
 
-/** The stream begins with the terminal's id and title. */
-async function opened (reply: RoleReply, role: string) {
-  const first = reply.type === 'stream' ? await reply.rows.next() : undefined
-  if (first?.value?.problem !== undefined) textIn(first.value)
-  const { id, title = role } = (first?.value?.value ?? {}) as { readonly id?: unknown, readonly title?: unknown }
-  if (reply.type !== 'stream' || first?.value === undefined || typeof id !== 'string')
-    throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} has not opened a terminal`))
-  return { rows: reply.rows, node: first.value.node, id, title: String(title) }
-}
-
-function textIn ({ value, problem }: RoleAnswerRow): string {
-  if (problem !== undefined) throw new HivemindError(errorFromProblem(problem))
-  return typeof value === 'string' ? value : ''
+async function show (rows: AsyncIterable<RoleAnswerRow>, { stdout }: CommandIo): Promise<ExitCode> {
+  const modes = new TerminalModes()
+  let code: ExitCode = EXIT.ok
+  try {
+    for await (const row of rows) {
+      const value = valueIn(row)
+      code = exitCodeIn(value) ?? code
+      if (typeof value !== 'string') continue
+      modes.follow(value)
+      stdout.write(value)
+    }
+  } finally {
+    if (stdout.isTTY === true) stdout.write(`${modes.undo}\r\n`)
+  }
+  return code
 }
 
 /** Read what the user types. @returns a function that gives the terminal back */
