@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { until } from './fleet.ts'
 
-const CACHED = join(import.meta.dirname, '../node_modules/.cache/hivemind-bookworm')
+export const CACHED = join(import.meta.dirname, '../node_modules/.cache/hivemind-bookworm')
 const ENVIRONMENT = ['PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root', 'DEBIAN_FRONTEND=noninteractive']
 const BUILD_MS = 900_000
 const PACKAGES = 'iproute2,systemd,systemd-sysv'

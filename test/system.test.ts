@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Container, prepareContainers } from './container.ts'
 import { until } from './fleet.ts'
+import { checkSystemdGuest } from './systemd-guest.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const ADDRESS = '10.9.9.1'
@@ -137,3 +138,5 @@ t.test('removal stops the agent, and only an answer lets a purge delete the data
   container.run('dpkg --purge hivemind')
   container.run('test ! -e /var/lib/hivemind && test ! -e /etc/hivemind')
 })
+
+t.test('as a guest, Debian boots systemd with the rights of any container, and shuts down cleanly', checkSystemdGuest)

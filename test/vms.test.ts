@@ -65,8 +65,17 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   t.match(await fleet.run('a', ['vm', 'snapshot-remove', 'web', 'one']), { code: 5, stderr: /no snapshot "one"/ })
   t.match(await cluster.ask('a', address), /"boots":2/, 'dry runs have changed nothing')
 
+  const vm = await fleet.agent('b').client.vms.get('web')
+  await vm.snapshot('two')
+  t.match(await vm.snapshots(), [{ name: 'two' }])
+  t.match(await fleet.run('a', ['vm', 'exec', 'web', '--', 'true']), { stderr: /the driver qemu runs no programs/ })
+
   await cluster.hivemind('vm', 'shutdown', 'web')
   t.equal((await cluster.guest('web')).state, 'stopped')
+  t.match(await cluster.hivemind('vm', 'logs', 'web'), /Power down/)
+  await vm.restore('two')
+  await vm.removeSnapshot('two')
+  t.same(await vm.snapshots(), [])
   await cluster.hivemind('vm', 'undefine', 'web')
   await t.rejects(cluster.guest('web'))
   t.equal((await fleet.run('a', ['vm', 'show', 'web'])).code, 5)

@@ -154,12 +154,10 @@ t.test('its terminal has a shell; it can be asked to end, and is ended', async t
   await container.provision(guest)
   await begin(guest)
   const terminal = await container.console(guest)
-  terminal.write('echo $((6 * 7)) $PPID\n')
-  let shown = ''
-  for await (const chunk of terminal) {
-    shown += String(chunk)
-    if (/^42 \d/m.test(shown)) break
-  }
+  await terminal.resize?.({ rows: 31, columns: 101 })
+  terminal.write('echo; echo $((6 * 7)) $(stty size); exit 9\n')
+  t.match(await text(terminal), /^42 31 101\r$/m)
+  t.equal(terminal.exitCode, 9)
   t.match(await container.status(guest), { process: 'running', run: 4 })
   // A shell ignores the signal, as the first process of a container does without a handler.
   await container.shutdown(guest)

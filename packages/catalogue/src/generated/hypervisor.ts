@@ -26,6 +26,9 @@ export const hypervisor: ShippedRole = {
   asks: [
     {"name":"console","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"exec","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"exec-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"logs","reads":true,"permission":{"needs":"operator","ownNode":true}},
     {"name":"snapshots","reads":true,"permission":{"needs":"viewer"}},
     {"name":"snapshot","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"restore","reads":false,"permission":{"needs":"operator","ownNode":true}},

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Context, Metric, Problem } from '@hivemind/role'
 import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblem } from '../shared/facts.ts'
 import { LAYERS_FEATURE } from '../shared/image.ts'
+import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import type { Config } from './config.ts'
 import { Drivers } from './drivers/drivers.ts'
@@ -136,7 +137,7 @@ export class Hypervisor {
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
       storages,
       drivers: [...this.#drivers.working],
-      features: [LAYERS_FEATURE, ...this.#drivers.features],
+      features: [LAYERS_FEATURE, RUN_OPTIONS, ...this.#drivers.features],
       problems: {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
@@ -154,6 +155,7 @@ export class Hypervisor {
     return hypervisorProblems(guests, this.#storageProblems, self.name)
   }
 
+  measure (): void { this.#guests?.measure() }
   metrics (): readonly Metric[] { return guestMetrics(this.#guests?.usage() ?? []) }
 
   async checkDrivers (context: HypervisorContext): Promise<void> {

@@ -8,7 +8,9 @@ import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
 import { consoleAsks } from './commands/console.ts'
+import { execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
+import { logsAsk } from './commands/logs.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
 import { uploadPartAsk } from './commands/uploads.ts'
 import { config } from './config.ts'
@@ -16,6 +18,7 @@ import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/uploads.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
+import { MEASURE_MS } from './usage-meter.ts'
 import { trackView } from './view.ts'
 
 const hypervisor = new Hypervisor()
@@ -42,11 +45,13 @@ export const role = defineRole({
   metrics: () => hypervisor.metrics(),
   asks: {
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
+    ...execAsks(id => hypervisor.lookup.findExecutor(id)), logs: logsAsk(id => hypervisor.lookup.findOutput(id)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads)
   },
   commands: imageCommands,
   every: {
+    usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }
   }

@@ -6,7 +6,7 @@ import { readVm, type Vm } from '../shared/vm.ts'
 import type { ConsoleGuest } from './commands/console.ts'
 import type { SnapshotGuest } from './commands/snapshots.ts'
 import type { Config } from './config.ts'
-import type { Driver } from './drivers/driver.ts'
+import type { Driver, GuestPlace, OutputFiles, Program, ProgramRequest } from './drivers/driver.ts'
 import type { Guests } from './guests/guests.ts'
 import type { MovePeer, Storage } from './guests/services.ts'
 import type { DiskCopy, OfferedDisks } from './transfer/peer-transfer.ts'
@@ -42,13 +42,37 @@ export class GuestLookup {
 
   /** @throws when it does not run on this node */
   findRunning (id: string): ConsoleGuest {
+    const { driver, place } = this.#running(id)
+    return { id, name: place.vm.name, openConsole: async () => await driver.console(place) }
+  }
+
+  /** @throws when it does not run on this node, or runs no programs */
+  findExecutor (id: string): (request: ProgramRequest) => Program {
+    const { driver: { execute }, place } = this.#running(id)
+    if (execute !== undefined) return request => execute(place, request)
+    const { driver, name } = place.vm
+    throw new Error(`the driver ${driver} runs no programs in its guests; use ssh, or: hivemind vm console ${name}`)
+  }
+
+  /** @throws when the guest is not on this node, or its output is not kept */
+  findOutput (id: string): OutputFiles {
+    const { self } = this.#node.context()
+    const vm = this.find(id)
+    const directory = this.#node.guests()?.directoryOf(id)
+    if (vm === null || directory === undefined || vm.parent !== self.id)
+      throw new Error(`${vm?.name ?? id} is not on ${self.name}; hivemind vm list shows where it is`)
+    const { output } = this.#node.driver(vm.driver)
+    if (output === undefined) throw new Error(`the driver ${vm.driver} does not keep the output of its guests`)
+    return output({ directory })
+  }
+
+  #running (id: string): { readonly driver: Driver, readonly place: GuestPlace } {
     const { self } = this.#node.context()
     const vm = this.find(id)
     const worker = this.#node.guests()?.get(id)
     if (vm === null || worker === undefined || !HAS_CONSOLE.has(worker.fact?.state ?? 'stopped'))
       throw new Error(`${vm?.name ?? id} does not run on ${self.name}; hivemind vm list shows where it is`)
-    const driver = this.#node.driver(vm.driver)
-    return { id, name: vm.name, openConsole: async () => await driver.console(worker.placeOf(vm)) }
+    return { driver: this.#node.driver(vm.driver), place: worker.placeOf(vm) }
   }
 
   /** @throws when the guest is not on this node, or has none */

@@ -69,7 +69,7 @@ function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownSta
   return vm.wanted === 'running' && ended !== vm.run ? 'starting' : 'stopped'
 }
 
-function isAsOrdered (vm: Vm, { state, run, install }: GuestFact): boolean {
+function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolean {
   if (vm.moveTo !== '' || install !== (vm.installed ? vm.install : 0)) return false
-  return vm.wanted === 'running' ? state === 'running' && run === vm.run : state === 'stopped'
+  return vm.wanted === 'running' ? state === 'running' && run === vm.run && young !== true : state === 'stopped'
 }

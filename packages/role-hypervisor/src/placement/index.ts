@@ -20,10 +20,13 @@ import { resourceProblem } from './checks/resources.ts'
 import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { fenceAsks, fenceCommands } from './commands/fence.ts'
+import { hypervisorAsks, hypervisorCommands } from './commands/hypervisors.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
 import { networkAsks, networkCommands } from './commands/networks.ts'
 import { orderAsks, orderCommands } from './commands/orders.ts'
+import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
+import { ADMIN_FIELDS } from './commands/run-options.ts'
 import { snapshotAsks, snapshotCommands } from './commands/snapshots.ts'
 import { volumeAsks, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
@@ -48,7 +51,10 @@ export const role = defineRole({
   proposes: { resources: KINDS },
   protects: {
     reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],
-    admin: ['vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters']
+    admin: [
+      'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
+      ...ADMIN_FIELDS.map(name => `vm.${name}`)
+    ]
   },
   kinds: {
     [VM_KIND]: vmSchema, [NETWORK_KIND]: networkSchema, [NODE_ADDRESS_KIND]: nodeAddressSchema,
@@ -62,10 +68,12 @@ export const role = defineRole({
   metrics: ({ view }) => placementMetrics(view),
   actions,
   asks: {
+    ...programAsks, ...hypervisorAsks,
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
     ...snapshotAsks, ...volumeAsks
   },
   commands: {
+    ...programCommands, ...hypervisorCommands,
     ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
     ...consoleCommands, ...snapshotCommands, ...volumeCommands
   }

@@ -1,5 +1,6 @@
 /** What hypervisors tell `placement` and each other, without the log. Pure. */
 import * as z from 'zod'
+import { programFacts, usageFact } from './run-options.ts'
 
 /** Topic with a fact for each guest that a node has, by `factName`. */
 export const GUESTS = 'guests'
@@ -32,6 +33,8 @@ export const guestFact = z.object({
   problem: z.string().default(''),
   /** For a volume: how full it is. */
   usedPercent: z.int().optional(),
+  ...programFacts.shape,
+  usage: usageFact.optional(),
   /** Since when it has the state, in milliseconds since 1970. */
   since: z.int().default(0),
   /** A guest that runs here and that no resource describes, and how it was started. */

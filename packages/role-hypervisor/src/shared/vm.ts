@@ -1,15 +1,13 @@
 /** The resource kind `vm`: a virtual machine or container, as operators order it and `placement` assigns it. Pure. */
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
 import { volumeMount } from './volume.ts'
 
 export const VM_KIND = 'vm'
 
 /** Names of drivers, disks and storages: parts of file names and options of programs. */
 const word = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case letters, digits and dashes')
-
-/** Of a program. It ends at a zero. */
-const argument = z.string().max(4_096).regex(/^[^\0]*$/, 'expected no NUL character')
 
 function isSelector (text: string): boolean {
   try { return parseSelector(text).length >= 0 } catch { return false }
@@ -46,6 +44,7 @@ const fields = z.object({
   environment: z.record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument).default({})
     .describe('For containers: variables besides those of the image.'),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
+  ...runFields,
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
@@ -123,6 +122,7 @@ export const vmSchema = {
         properties: { name: text, path: text, readOnly: { type: 'boolean' } }
       }
     },
+    ...runSchema,
     storage: text,
     hint: text,
     nodeTags: text,
@@ -163,6 +163,7 @@ function problemOf ({ issues: [issue] }: z.ZodError): string {
 
 /** The fields that a guest is started with. A change of them waits for its next start. */
 const STARTED_WITH = [
+  ...CONTAINER_FIELDS,
   'processor', 'commonProcessor', 'firmware',
   'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'volumes', 'networks', 'userData', 'command', 'environment',
   'storage'

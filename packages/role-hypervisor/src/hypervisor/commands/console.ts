@@ -1,9 +1,9 @@
 /** The consoles of the guests on this node, for `hivemind vm console`. */
 import { randomUUID } from 'node:crypto'
-import type { Duplex } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
+import type { GuestConsole, TerminalSize } from '../drivers/driver.ts'
 
 /** Bytes of one value of the answer. */
 const PART_BYTES = 32_768
@@ -11,13 +11,16 @@ const PART_BYTES = 32_768
 const TYPED_BYTES_MAX = 1_048_576
 
 /** A console may be a shell, in which what is typed runs. */
-const SHELL = { local: true, needs: 'admin', ownNode: true } as const
+export const SHELL = { local: true, needs: 'admin', ownNode: true } as const
+
+const characters = z.int().min(1).max(65_535)
+export const terminalSize = z.strictObject({ rows: characters, columns: characters })
 
 /** A guest that runs on this node. */
 export interface ConsoleGuest {
   readonly id: string
   readonly name: string
-  readonly openConsole: () => Promise<Duplex>
+  readonly openConsole: () => Promise<GuestConsole>
 }
 
 /** @param find - throws when it does not run here */
@@ -26,18 +29,20 @@ export function consoleAsks (find: (vm: string) => ConsoleGuest): Readonly<Recor
   return {
     console: defineAsk(z.strictObject({ vm: z.string().max(63) }),
       ({ vm }, { signal }) => consoles.watch(find(vm), signal), { ...SHELL, audit: ({ vm }) => vm }),
-    'console-input': defineAsk(z.strictObject({ id: z.uuid(), text: z.string().max(65_536) }),
-      ({ id, text }) => consoles.write(id, text), { ...SHELL, audit: false })
+    'console-input': defineAsk(
+      z.strictObject({ id: z.uuid(), text: z.string().max(65_536).default(''), size: terminalSize.optional() }),
+      async ({ id, text, size }) => await consoles.write(id, text, size), { ...SHELL, audit: false }
+    )
   }
 }
 
 class Consoles {
-  readonly #streams = new Map<string, Duplex>()
+  readonly #streams = new Map<string, GuestConsole>()
 
   /** Until it ends or `signal` is aborted. The first value has the id for `write`. */
   async * watch (
     { name, openConsole }: ConsoleGuest, signal: AbortSignal
-  ): AsyncGenerator<{ readonly id: string, readonly title: string } | string, void, void> {
+  ): AsyncGenerator<object | string, void, void> {
     const id = randomUUID()
     const stream = await openConsole()
     const close = (): void => { stream.destroy() }
@@ -46,10 +51,11 @@ class Consoles {
     this.#streams.set(id, stream)
     signal.addEventListener('abort', close)
     try {
-      yield { id, title: name }
+      yield { id, title: name, resizes: stream.resize !== undefined }
       for await (const bytes of stream as AsyncIterable<Buffer>) {
         for (let at = 0; at < bytes.length; at += PART_BYTES) yield decoder.write(bytes.subarray(at, at + PART_BYTES))
       }
+      if (stream.exitCode !== undefined) yield { exit: stream.exitCode }
     } catch (error) {
       if (!signal.aborted) throw error
     } finally {
@@ -60,9 +66,10 @@ class Consoles {
   }
 
   /** Type something. Nothing happens if the console has ended, which its user learns. */
-  write (id: string, text: string): void {
+  async write (id: string, text: string, size: TerminalSize | undefined): Promise<void> {
     const stream = this.#streams.get(id)
-    if (stream?.writable !== true) return
+    if (size !== undefined) await stream?.resize?.(size)
+    if (stream?.writable !== true || text === '') return
     if (stream.writableLength > TYPED_BYTES_MAX)
       throw new Error('the guest does not read what is typed; this text was not sent')
     stream.write(text)

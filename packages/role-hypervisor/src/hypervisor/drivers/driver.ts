@@ -4,7 +4,8 @@
  * Every function can be interrupted at any moment, also by the end of this process, and is then called again: it finds
  * out what is done and does the rest. Guests must not depend on this process, and must go on when it ends.
  */
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable, Writable } from 'node:stream'
+import type { ProgramFacts } from '../../shared/run-options.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { LocalGuest } from '../guests/step.ts'
 
@@ -67,6 +68,7 @@ export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent'> {
   /** Why a guest that runs does not go on. */
   readonly problem?: string
+  readonly program?: ProgramFacts
 }
 
 /** `cpuSeconds` since it has started. */
@@ -135,7 +137,11 @@ export interface Driver {
   readonly resume: (place: GuestPlace) => Promise<void>
   readonly status: (place: GuestPlace) => Promise<Process>
   /** Its console: what is written to it is typed. It ends with the guest, and closing it changes nothing. */
-  readonly console: (place: GuestPlace) => Promise<Duplex>
+  readonly console: (place: GuestPlace) => Promise<GuestConsole>
+  /** Where its output is, also while it does not run. The driver limits their size. */
+  readonly output?: (place: Pick<GuestPlace, 'directory'>) => OutputFiles
+  /** Run a program in a guest that runs. */
+  readonly execute?: (place: GuestPlace, request: ProgramRequest) => Program
   /** What it uses of the node; null when it does not run. */
   readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
   /** Absent if guests must be stopped to be moved. */
@@ -156,4 +162,40 @@ export interface Snapshots {
   readonly restore: (place: GuestPlace, name: string) => Promise<void>
   readonly remove: (place: GuestPlace, name: string) => Promise<void>
   readonly list: (place: GuestPlace) => Promise<readonly Snapshot[]>
+}
+
+export interface TerminalSize { readonly rows: number, readonly columns: number }
+
+export interface GuestConsole extends Duplex {
+  readonly resize?: (size: TerminalSize) => Promise<void>
+  /** Of the shell with which it has ended. */
+  readonly exitCode?: number | undefined
+}
+
+export interface OutputFiles {
+  /** The oldest first; any may be missing. The last one grows, and may be replaced or emptied. */
+  readonly paths: readonly string[]
+  /** Reads a line of them, if they have a format; null skips it. Texts have a character for each byte. */
+  readonly decode?: (line: string) => OutputPiece | null
+}
+
+/** A line that a guest has printed, or a part of one. */
+export interface OutputPiece { readonly time?: string, readonly text: string, readonly isComplete: boolean }
+
+export interface ProgramRequest {
+  readonly command: readonly string[]
+  readonly user?: { readonly uid: number, readonly gid: number } | undefined
+  /** With a terminal, all output is in `stdout`. */
+  readonly terminal?: TerminalSize | undefined
+}
+
+export interface Program {
+  readonly stdin: Writable
+  readonly stdout: Readable
+  readonly stderr: Readable
+  /** Its exit code, once its output is read. Never rejects. */
+  readonly exit: Promise<number>
+  readonly resize: (size: TerminalSize) => Promise<void>
+  /** End it, if it still runs. */
+  readonly kill: () => void
 }

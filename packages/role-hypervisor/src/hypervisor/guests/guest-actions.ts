@@ -98,12 +98,15 @@ export class GuestActions {
   /** Ask it to shut down. One that has to go on elsewhere, or again, is stopped when it does not. */
   async #shutDown (vm: Vm, { run }: LocalGuest, driver: Driver, isForced: boolean): Promise<'soon'> {
     const place = this.placeOf(vm)
-    const next = this.shutdown.next(run, this.#node.shutdownMs())
+    const next = this.shutdown.next(
+      run,
+      vm.stopSeconds === undefined ? this.#node.shutdownMs() : vm.stopSeconds * 1_000
+    )
     if (next === 'ask') {
       this.file.write(vm, { asked: run })
       await driver.shutdown(place)
     } else if (next === 'give-up') {
-      if (isForced) await driver.stop(place)
+      if (isForced || vm.stopSeconds !== undefined) await driver.stop(place)
       else this.#report.complain(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
     }
     return 'soon'

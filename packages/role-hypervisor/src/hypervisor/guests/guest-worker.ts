@@ -34,6 +34,7 @@ export class GuestWorker {
   #failures = 0
   /** What is wrong with a guest that runs. */
   #pause = ''
+  #program: Process['program']
 
   /** @param directory - for the guests of this node */
   constructor (id: string, directory: string, node: NodeServices, signal: AbortSignal) {
@@ -109,6 +110,7 @@ export class GuestWorker {
   async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#actions.file.present
     const process = record === null ? NO_PROCESS : await driver.status(place)
+    this.#program = process.program
     this.#pause = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {
@@ -176,7 +178,7 @@ export class GuestWorker {
     this.#report.publishMove(this.#actions.mover.withStart(moveFactOf(vm, local, around, ports), place, local.run))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: exchanged(vm, local, around),
+      exchanged: exchanged(vm, local, around), ...this.#program,
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)

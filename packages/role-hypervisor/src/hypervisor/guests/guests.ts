@@ -3,6 +3,7 @@ import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import type { Usage } from '../drivers/driver.ts'
+import { UsageMeter } from '../usage-meter.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
 import type { NodeServices } from './services.ts'
@@ -14,6 +15,7 @@ export class Guests {
   readonly #node: NodeServices
   readonly #signal: AbortSignal
   readonly #workers = new Map<string, GuestWorker>()
+  readonly #meter = new UsageMeter()
   readonly #work = new Set<Promise<void>>()
 
   /** @param directory - where each guest has one */
@@ -30,6 +32,7 @@ export class Guests {
 
   get all (): Iterable<GuestWorker> { return this.#workers.values() }
   get (id: string): GuestWorker | undefined { return this.#workers.get(id) }
+  directoryOf (id: string): string { return join(this.#directory, id) }
 
   /** The log has changed, or what another hypervisor says. */
   update (view: View, before: View | null): void {
@@ -42,9 +45,10 @@ export class Guests {
 
   /** By `factName`. */
   facts (): Readonly<Record<string, GuestFact>> {
-    return Object.fromEntries(
-      [...this.#workers].flatMap(([id, { fact }]) => (fact === null ? [] : [[factName(id), fact]]))
-    )
+    return Object.fromEntries([...this.#workers].flatMap(([id, { fact }]) => {
+      const usage = fact?.state === 'running' ? this.#meter.get(id) : undefined
+      return fact === null ? [] : [[factName(id), usage === undefined ? fact : { ...fact, usage }]]
+    }))
   }
 
   /** For `hivemind resource show`. A node can observe 128 resources, and other roles do so, too. */
@@ -55,13 +59,18 @@ export class Guests {
     return Object.fromEntries(known.slice(0, OBSERVED_MAX))
   }
 
-  /** What those that run use, by name. */
-  usage (): ReadonlyArray<readonly [string, Usage]> {
+  /** Bring the usage in their facts up to date. */
+  measure (): void {
+    if (this.#meter.measure(this.usage('id'), performance.now())) this.#node.changed()
+  }
+
+  /** What those that run use. */
+  usage (by: 'name' | 'id' = 'name'): ReadonlyArray<readonly [string, Usage]> {
     return [...this.#workers].flatMap(([id, { fact }]) => {
       const vm = fact?.state === 'running' ? this.#node.find(id) : null
       const usage =
-        vm === null ? null : this.#node.driver(vm.driver).usage?.({ vm, directory: join(this.#directory, id) })
-      return vm === null || usage == null ? [] : [[vm.name, usage] as const]
+        vm === null ? null : this.#node.driver(vm.driver).usage?.({ vm, directory: this.directoryOf(id) })
+      return vm === null || usage == null ? [] : [[vm[by], usage] as const]
     })
   }
 

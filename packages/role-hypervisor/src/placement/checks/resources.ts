@@ -8,6 +8,7 @@ import { volumeProblem } from '../volumes/checks.ts'
 import { imageProblem } from './images.ts'
 import { installationProblem } from './installations.ts'
 import { networkProblem } from './networks.ts'
+import { runOptionsProblem } from './run-options.ts'
 
 const READERS = { [VM_KIND]: readVm, [NETWORK_KIND]: readNetwork, [IMAGE_KIND]: readImage }
 
@@ -16,6 +17,7 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
   const read = READERS[row.kind as keyof typeof READERS]?.(row)
   if (typeof read === 'string') return read
   return (
-    networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view) ?? volumeProblem(row, view)
+    networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view) ??
+    volumeProblem(row, view) ?? runOptionsProblem(row, view)
   )
 }

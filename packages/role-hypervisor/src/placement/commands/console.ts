@@ -4,18 +4,21 @@ import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
 import { guestState } from '../guest-state.ts'
 import { findVm, guestName, } from '../lookup.ts'
+import type { PlacementView } from '../view.ts'
 import type { Asks, Commands, } from './asks.ts'
+
+/** The input for the role `hypervisor`, and its node. @throws when the guest does not run */
+export function locateRunning (name: string, view: PlacementView): { readonly on: string, readonly vm: string } {
+  const vm = findVm(name, view)
+  const { state, node } = guestState(vm, view)
+  if (node === '' || state === 'stopped')
+    throw new Error(`${vm.name} does not run; start it with: hivemind vm start ${vm.name}`)
+  return { on: vm.parent, vm: vm.id }
+}
 
 export const consoleAsks: Asks = {
   'vm-locate': defineAsk(z.strictObject({ name: guestName.describe('Name of the guest.') }),
-    ({ name }, context) => {
-      const { view } = context
-      const vm = findVm(name, view)
-      const { state, node } = guestState(vm, view)
-      if (node === '' || state === 'stopped')
-        throw new Error(`${vm.name} does not run; start it with: hivemind vm start ${vm.name}`)
-      return { on: vm.parent, vm: vm.id }
-    }, { reads: true })
+    ({ name }, { view }) => locateRunning(name, view), { reads: true })
 }
 
 export const consoleCommands: Commands = {

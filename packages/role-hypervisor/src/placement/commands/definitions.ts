@@ -16,6 +16,7 @@ import {
   readOptions,
   tagsOf
 } from './definition-options.ts'
+import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
 import { createMissingVolumes } from './volumes.ts'
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
@@ -46,11 +47,11 @@ async function remove (rows: readonly ResourceRow[], { proposeAll }: PlacementAs
 
 export const definitionAsks: Asks = {
   'vm-define': defineAsk(z.strictObject({
-    name: guestName.describe('Name of the guest.'), ...definitionOptions
+    name: guestName.describe('Name of the guest.'), ...definitionOptions, ...runOptions
   }), async ({ name, ...options }, context) => {
     const present = await context.resources.find(VM_KIND, name)
     if (present === null) {
-      const definition = readOptions(options, null)
+      const definition = withRunOptions(readOptions(options, null), options)
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       const notes = await createMissingVolumes(definition, context)
@@ -61,7 +62,7 @@ export const definitionAsks: Asks = {
     // Its node or its address may be written at the same time.
     const row = await context.resources.change({ id: present.id }, now => {
       before = now
-      const definition = { ...now.definition, ...readOptions(options, expectVm(now)) }
+      const definition = withRunOptions({ ...now.definition, ...readOptions(options, expectVm(now)) }, options)
       checkUses({ ...now, definition }, context)
       return { definition, keys: vmKeys(now, definition), tags: tagsOf(options) ?? now.tags }
     })
@@ -73,8 +74,8 @@ export const definitionAsks: Asks = {
   }, {
     ...WRITE_ONE,
     stricter: {
-      needs: 'admin', about: 'with a command, an environment or user data',
-      when: input => 'command' in input || 'environment' in input || 'user-data' in input
+      needs: 'admin', about: 'with what runs in the guest, its user, its environment or user data',
+      when: input => 'command' in input || 'environment' in input || 'user-data' in input || needsAdmin(input)
     }
   }),
   'vm-undefine': defineAsk(z.strictObject({ names: guestNames }), async ({ names }, context) => {
@@ -105,6 +106,7 @@ export const definitionCommands: Commands = {
       'hivemind vm define web --memory 4G',
       'hivemind vm define db --driver container --image postgres --volume pgdata:/var/lib/postgresql/data',
       'hivemind vm define app --driver container --image app --environment OPTS=a=1,b=2 --environment TZ=UTC',
+      'hivemind vm define db --health-command pg_isready --stop-timeout 2m --shm-size 1G',
       'hivemind vm define web-2 --image debian-12 --tags service=web --node-tags zone=ams'
     ]
   },

@@ -95,7 +95,7 @@ export const orderAsks: Asks = {
   }), WRITE_GUESTS)
 }
 
-const progress = { arguments: ['names'], columns: ['message'] }
+const progress = { arguments: ['names'], columns: ['message'], explain: { role: 'hypervisor', ask: 'logs' } }
 
 export const orderCommands: Commands = {
   'vm start': {

@@ -2,7 +2,8 @@
 
 import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
-import { factName } from '../../shared/facts.ts'
+import { factName, type GuestFact } from '../../shared/facts.ts'
+import { runFieldsOf } from '../../shared/run-options.ts'
 import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { formatMount, isVolume } from '../../shared/volume.ts'
 import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
@@ -10,6 +11,7 @@ import { findVm, guestName, matcherOf, } from '../lookup.ts'
 import { problemOf } from '../problems.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { scorers } from '../scoring/scorers.ts'
+import { sizeText } from '../scoring/scoring.ts'
 import type { Asks, Commands, PlacementAskContext } from './asks.ts'
 import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
@@ -23,6 +25,28 @@ function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
   const cause = problem === '' && isHolder ? problemOf(vm, view, Date.now())?.cause ?? '' : problem
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
+}
+
+/** What its node says now. */
+function factOf ({ id, parent }: Vm, { view }: PlacementAskContext): Partial<GuestFact> {
+  const host = view.hosts.get(parent)
+  return host?.reachable === true ? host.guests.get(factName(id)) ?? {} : {}
+}
+
+/** Only what is known, because the length of a list has a limit. */
+const measuresOf = ({ health, usage }: Partial<GuestFact>): { health?: string, cpu?: string, memory?: string } => ({
+  ...health !== undefined && { health }, ...usage?.cpuPercent !== undefined && { cpu: `${usage.cpuPercent}%` },
+  ...usage !== undefined && { memory: sizeText(usage.memoryMiB) }
+})
+
+/** A very long list has no usage. @throws when it is too long even so */
+function fitList (rows: ReadonlyArray<{ readonly name: string, cpu?: string, memory?: string }>): readonly object[] {
+  const sorted = rows.toSorted((one, other) => (one.name < other.name ? -1 : 1))
+  if (JSON.stringify(sorted).length <= LIST_MAX) return sorted
+  const short = sorted.map(({ cpu: _cpu, memory: _memory, ...rest }) => rest)
+  if (JSON.stringify(short).length <= LIST_MAX) return short
+  throw new Error(`${rows.length} guests are too many for one list; choose some with --name "web-*", --node, ` +
+    '--state or --tags')
 }
 
 export const queryAsks: Asks = {
@@ -43,13 +67,9 @@ export const queryAsks: Asks = {
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
         .filter(vm => !isVolume(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
-        .map(vm => describe(vm, context))
+        .map(vm => ({ ...describe(vm, context), ...measuresOf(factOf(vm, context)) }))
         .filter(one => state === undefined || one.state === state)
-      const all = [...valid, ...(state === undefined ? invalid : [])]
-      if (JSON.stringify(all).length > LIST_MAX)
-        throw new Error(`${all.length} guests are too many for one list; choose some with --name "web-*", --node, ` +
-          '--state or --tags')
-      return all.sort((one, other) => (one.name < other.name ? -1 : 1))
+      return fitList([...valid, ...(state === undefined ? invalid : [])])
     },
     { fromLog: true }
   ),
@@ -59,11 +79,13 @@ export const queryAsks: Asks = {
       const { view } = context
       const vm = findVm(name, view)
       const fact = view.hosts.get(vm.parent)?.guests.get(factName(vm.id))
+      const { health, usage, exit } = factOf(vm, context)
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
         ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
         changed: fact?.changed === true, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint,
-        volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment
+        volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment,
+        ...runFieldsOf(vm), nodeId: vm.parent, health, usage, exit: exit && { code: exit.code, outcome: exit.outcome }
       }
     },
     { fromLog: true }
@@ -112,7 +134,8 @@ export const queryAsks: Asks = {
 export const queryCommands: Commands = {
   'vm list': {
     about: 'List guests: where they are, what they do, and why one is not as it was ordered.',
-    columns: ['name', 'state', 'node', 'address', 'problem'], options: { tags: { join: ',' } },
+    columns: ['name', 'state', 'node', 'address', 'health', 'cpu', 'memory', 'problem'],
+    options: { tags: { join: ',' } },
     examples: ['hivemind vm list -w', 'hivemind vm list --node a --state running', 'hivemind vm list --name "web-*"']
   },
   'vm show': {

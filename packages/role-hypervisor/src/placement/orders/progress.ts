@@ -4,6 +4,7 @@ import { incomplete } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
 import { type GuestState, guestState } from '../guest-state.ts'
 import type { PlacementView } from '../view.ts'
+import { type EarlyEnd, earlyEndOf } from './early-end.ts'
 
 /** The view is in memory, so that looking at it often costs little. */
 const LOOK_MS = 50
@@ -17,6 +18,7 @@ export interface Progress {
   readonly problem: string
   /** `web: running on b` */
   readonly message: string
+  readonly explain?: EarlyEnd['explain']
 }
 
 export const describeProgress = (name: string, { state, node, problem }: GuestState): Progress => ({
@@ -55,8 +57,12 @@ export async function * awaitGuests (
     for (const [id, one] of waiting) {
       const vm = view.vms.get(id)
       const { name } = one.ordered
-      let failure = failureOf(one.ordered, vm)
-      if (vm !== undefined && failure === '') {
+      const end = earlyEndOf(one.ordered, view)
+      let failure = end === null ? failureOf(one.ordered, vm) : end.explain === undefined ? '' : end.text
+      if (vm !== undefined && end !== null) {
+        yield { ...describeProgress(name, { ...guestState(vm, view), problem: end.text }), explain: end.explain }
+        waiting.delete(id)
+      } else if (vm !== undefined && failure === '') {
         const state = guestState(vm, view)
         const progress = describeProgress(name, state)
         if (progress.message !== one.message) {
@@ -75,9 +81,8 @@ export async function * awaitGuests (
     if (waiting.size === 0) break
     await delay(LOOK_MS, undefined, { signal: context.signal })
   }
-  if (failures.length > 0) {
+  if (failures.length > 0)
     throw incomplete(`${summarize(failures)}${isTriedFurther ? '. The order stays, and is tried further' : ''}`)
-  }
 }
 
 /** Errors have a limited length. */

@@ -8,6 +8,7 @@ import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { storageProblem } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { runRefusals } from '../checks/run-options.ts'
 import { machineRefusals } from '../orders/machines.ts'
 import type { Host } from '../view.ts'
 
@@ -40,7 +41,7 @@ const CPU_LOAD_MAX = 8
 /** What an image is worth that need not be fetched. */
 const IMAGE_POINTS = 5
 
-const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 const percent = (share: number): string => `${Math.round(100 * share)} %`
 
 export const diskMiB = ({ disks }: Pick<Vm, 'disks'>): number => disks.reduce((sum, { sizeMiB }) => sum + sizeMiB, 0)
@@ -89,7 +90,7 @@ export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
-  refusals.push(...machineRefusals(vm, capacity.host))
+  refusals.push(...machineRefusals(vm, capacity.host), ...runRefusals(vm, capacity.host))
   if (freeMemoryMiB < vm.memoryMiB)
     refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)

@@ -2,14 +2,18 @@
 import { createHash } from 'node:crypto'
 import { chmodSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import * as z from 'zod'
 import { mountVolumes } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace } from '../driver.ts'
 import { mountFiles } from './files.ts'
 import { hasSeccomp, openFilesMax } from './node-check.ts'
 import { bundleOf, readInside } from './paths.ts'
-import { networkFiles, runtimeConfig, STOP_SIGNAL, SYSTEM_INIT } from './runtime-config.ts'
+import { type Supervision, supervision } from './run-record.ts'
+import { checkOf } from './running/health-rules.ts'
+import { commandOf, networkFiles, runtimeConfig } from './runtime-config.ts'
+import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './systemd.ts'
 import { findIds } from './users.ts'
+
+const SUPERVISION = 'supervision.json'
 
 export async function writeBundle (guest: Guest): Promise<void> {
   const { vm, links } = guest
@@ -23,32 +27,30 @@ export async function writeBundle (guest: Guest): Promise<void> {
   }
   const read = (name: string): string => readInside(files, name) ?? ''
   const hasInit = lstatSync(join(files, SYSTEM_INIT), { throwIfNoEntry: false }) !== undefined
+  const init = hasInit ? SYSTEM_INIT : '/bin/sh'
+  const [program] = commandOf({ vm, image, init })
+  const systemdGroup = findSystemdGroup(files, program, cgroupOf(guest))
   const config = runtimeConfig({
-    vm, image, files, etc, ids: findIds(image.user, read('etc/passwd'), read('etc/group')),
-    init: hasInit ? SYSTEM_INIT : '/bin/sh', cgroup: cgroupOf(guest), filesMax: openFilesMax(),
-    binds: await mountVolumes(guest, files),
+    vm, image, files, etc, ids: findIds(vm.runAs ?? image.user, read('etc/passwd'), read('etc/group')),
+    init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(), binds: await mountVolumes(guest, files),
     seccomp: await hasSeccomp() ? process.arch : null
   })
   writeFileSync(join(bundle, 'config.json'), JSON.stringify(config))
+  writeFileSync(
+    join(bundle, SUPERVISION),
+    JSON.stringify({
+      isSystem: isInit(program),
+      systemdGroup,
+      restart: vm.restartPolicy,
+      check: checkOf(vm.healthCheck, image.healthCheck),
+      stopSignal: vm.stopSignal ?? (systemdGroup === undefined ? image.stopSignal : SYSTEMD_STOP_SIGNAL)
+    } satisfies Supervision)
+  )
 }
 
 /** Several nodes can run on one machine, and a guest that moves is on two of them. */
 export const cgroupOf = ({ vm, directory }: Pick<GuestPlace, 'vm' | 'directory'>): string =>
   `/hivemind/${vm.id}-${createHash('sha256').update(directory).digest('hex').slice(0, 8)}`
 
-const written = z.object({
-  process: z.object({ args: z.array(z.string()) }), annotations: z.object({ [STOP_SIGNAL]: z.string() })
-})
-
-/** How its program is asked to end. */
-export function readBundle (place: Pick<GuestPlace, 'directory'>): {
-  /** Whether it is a whole system, which can shut itself down. */
-  readonly isSystem: boolean
-  readonly stopSignal: string
-} {
-  const { process: { args }, annotations } = written.parse(
-    JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8'))
-  )
-  return { isSystem: args[0] === SYSTEM_INIT, stopSignal: annotations[STOP_SIGNAL] }
-}
-
+export const readSupervision = (place: Pick<GuestPlace, 'directory'>): Supervision =>
+  supervision.parse(JSON.parse(readFileSync(join(bundleOf(place), SUPERVISION), 'utf8')))

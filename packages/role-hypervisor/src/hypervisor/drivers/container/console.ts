@@ -1,58 +1,54 @@
-/** A terminal in a container. It shows what the container prints, until somebody types: then it is a shell. */
+/**
+ * A terminal in a container. It shows what the container prints, until somebody types: then it is a shell, and ends
+ * with that.
+ */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { lstatSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { Duplex, type Readable, type Writable } from 'node:stream'
-import type { GuestPlace } from '../driver.ts'
+import { Duplex, type Readable } from 'node:stream'
+import type { GuestConsole, GuestPlace, Program, TerminalSize } from '../driver.ts'
 import { bundleOf } from './paths.ts'
-import { outputOf, runcOptions } from './runtime.ts'
+import { execute } from './running/exec.ts'
+import { decodeOutput } from './running/output.ts'
+import { outputOf } from './runtime.ts'
 
 const LINES = 100
 
-type Shell = ChildProcessByStdio<Writable, Readable, null>
-
-export class ContainerConsole extends Duplex {
+export class ContainerConsole extends Duplex implements GuestConsole {
+  exitCode: number | undefined
   readonly #place: GuestPlace
-  readonly #pid: number
-  #follower: ChildProcessByStdio<null, Readable, null> | null = null
-  #shell: Shell | null = null
+  readonly #follower: ChildProcessByStdio<null, Readable, null>
+  #shell: Program | null = null
+  #size: TerminalSize = { rows: 24, columns: 80 }
 
   /** @param pid - main process of the container, with which this ends */
   constructor (place: GuestPlace, pid: number) {
     super({ allowHalfOpen: false })
     this.#place = place
-    this.#pid = pid
-    this.#follow(LINES)
-  }
-
-  #follow (lines: number): void {
-    const child = spawn('tail', [
-      '--lines', String(lines), '--follow=name', '--retry', `--pid=${this.#pid}`, '--', outputOf(this.#place)
+    this.#follower = spawn('tail', [
+      '--lines', String(LINES), '--follow=name', '--retry', `--pid=${pid}`, '--', outputOf(place)
     ], { stdio: ['ignore', 'pipe', 'ignore'] })
-    this.#follower = child
-    const lineReader = createInterface({ input: child.stdout })
-    lineReader.on('line', line => this.push(readOutput(line)))
-    lineReader.on('close', () => { if (this.#follower === child) this.push(null) })
-    child.on('error', error => this.destroy(error))
+    const lineReader = createInterface({ input: this.#follower.stdout })
+    lineReader.on('line', line => { if (this.#shell === null) this.push(textOf(line)) })
+    lineReader.on('close', () => { if (this.#shell === null) this.push(null) })
+    this.#follower.on('error', error => this.destroy(error))
   }
 
-  #openShell (): Shell {
-    const [option = '', path = ''] = runcOptions(this.#place)
-    // `script` gives the shell a terminal, and needs the command as text.
-    const child = spawn('script', [
-      '--quiet', '--return', '--command', `exec runc ${option} "$RUNC_ROOT" exec --tty guest /bin/sh`, '/dev/null'
-    ], { env: { ...process.env, SHELL: '/bin/sh', RUNC_ROOT: path }, stdio: ['pipe', 'pipe', 'ignore'] })
-    child.stdout.on('data', chunk => { if (!this.push(chunk)) child.stdout.pause() })
-    child.stdin.on('error', () => {}) // It has ended, which is seen below.
-    child.on('error', error => this.destroy(error))
-    child.on('close', () => {
-      this.#shell = null
-      if (!this.destroyed) this.#follow(0)
+  async resize (size: TerminalSize): Promise<void> {
+    this.#size = size
+    await this.#shell?.resize(size)
+  }
+
+  #openShell (): Program {
+    const shell = execute(this.#place, { command: ['/bin/sh'], terminal: this.#size })
+    shell.stdout.on('data', chunk => { if (!this.push(chunk)) shell.stdout.pause() })
+    void shell.exit.then(code => {
+      this.exitCode = code
+      this.push(null)
     })
-    this.#follower?.kill()
-    this.#follower = null
-    return child
+    this.#follower.kill()
+    return shell
   }
 
   get #hasShell (): boolean {
@@ -69,14 +65,13 @@ export class ContainerConsole extends Duplex {
   }
 
   override _destroy (error: Error | null, done: (error?: Error | null) => void): void {
-    this.#follower?.kill()
-    this.#shell?.kill('SIGHUP')
+    this.#follower.kill()
+    this.#shell?.kill()
     done(error)
   }
 }
 
-/** A line of the file that conmon writes: time, stream, `F` for a complete line or `P` for a part of one, and text. */
-function readOutput (line: string): string {
-  const [, part, text = ''] = /^\S+ \S+ ([FP]) (.*)$/s.exec(line) ?? []
-  return part === undefined ? '' : `${text}${part === 'F' ? '\r\n' : ''}`
+function textOf (record: string): string {
+  const { text = '', isComplete = false } = decodeOutput(record) ?? {}
+  return isComplete ? `${text}\r\n` : text
 }

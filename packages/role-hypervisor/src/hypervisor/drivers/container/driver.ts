@@ -1,27 +1,37 @@
-/** The driver `container`: runs containers with runc. See docs/vms.md. */
+/** The driver `container`: runs containers with runc. See docs/containers.md. */
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { constants } from 'node:os'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
+import { signalNumber } from '../../../shared/run-options.ts'
 import { fullDisk } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
-import { cgroupOf, readBundle, writeBundle } from './bundle.ts'
+import { cgroupOf, readSupervision, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
 import { createDisk, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { attachLinks } from './links.ts'
 import { findProblem } from './node-check.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
-import { isFinished, planRestart } from './restart.ts'
-import { forgetExit, forgetRun, readExit, readRun, writeRun } from './run-record.ts'
+import { exitFactOf, isFinished, planRestart } from './restart.ts'
+import { forgetExit, forgetRun, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
+import { execute } from './running/exec.ts'
+import { HealthChecks } from './running/health.ts'
+import { keepOutput, limitOutput, outputFiles } from './running/output.ts'
+import { handlesSignal } from './running/signals.ts'
+import { cgroupUsage } from './running/usage.ts'
 import {
   createContainer, executeInside, findContainer, hasMonitor, removeContainer, signalContainer, startContainer
 } from './runtime.ts'
-import { handlesSignal } from './signals.ts'
-import { cgroupUsage } from './usage.ts'
+import { limitGroups } from './systemd.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
+/** A program that ends sooner has not started. */
+const YOUNG_MS = 1_000
+
+const healthChecks = new HealthChecks()
 
 export const container: Driver = {
   device: 'veth',
@@ -44,7 +54,8 @@ export const container: Driver = {
     await stop(place)
     await new UnpackedImages(unpackedOf(place)).keep(usedImages(place))
   },
-  start, stop, shutdown, status,
+  start, stop, shutdown, status, execute,
+  output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),
   resume: async () => { throw new Error('a container does not move while it runs') },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
@@ -52,16 +63,23 @@ export const container: Driver = {
 
 async function start (guest: Guest): Promise<void> {
   const { vm: { name, run }, links } = guest
-  const { failures, atMs, problem } = planRestart(run, readRun(guest), readExit(guest))
+  const [last, exit] = [readRun(guest), readExit(guest)]
+  const { failures, atMs, problem } = planRestart(run, last, exit)
   if (Date.now() < atMs) throw new Error(problem)
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)
   forgetExit(guest) // First: it must not count for the new start.
-  const record = { run, failures, startedAt: Date.now(), pid: 0, ticks: '', isAsked: false, ...readBundle(guest) }
+  const record = {
+    run, failures, startedAt: Date.now(), pid: 0, ticks: '', isAsked: false, ...readSupervision(guest),
+    exit: last === null || exit === null ? last?.exit : exitFactOf(last, exit)
+  }
   writeRun(guest, record)
+  limitOutput(guest)
   const pid = await createContainer(guest)
+  keepOutput(guest)
+  if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   await attachLinks(pid, links)
   await startContainer(guest)
-  writeRun(guest, { ...record, pid, ticks: statOf(pid)?.start ?? '' })
+  writeRun(guest, { ...record, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
 }
 
 async function stop (place: GuestPlace): Promise<void> {
@@ -71,17 +89,21 @@ async function stop (place: GuestPlace): Promise<void> {
   await removeContainer(place)
   await unmount(place)
   forgetRun(place)
+  healthChecks.forget(place)
 }
 
 async function shutdown (place: GuestPlace): Promise<void> {
   const last = readRun(place)
   if (last === null || (await status(place)).process !== 'running') return
   writeRun(place, { ...last, isAsked: true })
-  if (last.isSystem) return await executeInside(place, 'poweroff')
-  const signal = last.stopSignal || 'SIGTERM'
+  if (last.isSystem && last.stopSignal === '') return await executeInside(place, 'poweroff')
+  // Many programs take a second signal as the order to end at once, or no longer handle it.
+  if (last.isSignalled === true) return
+  const signal = signalNumber(last.stopSignal) ?? constants.signals.SIGTERM
   // The kernel drops signals that the first process of a container does not handle. It may still be about to do that.
-  const isDeaf = last.isAsked && !handlesSignal(last.pid, signal)
-  await signalContainer(place, isDeaf ? 'SIGKILL' : signal)
+  const isHandled = handlesSignal(last.pid, signal)
+  await signalContainer(place, last.isAsked && !isHandled && !last.isSystem ? constants.signals.SIGKILL : signal)
+  if (isHandled && !last.isSystem) writeRun(place, { ...last, isAsked: true, isSignalled: true })
 }
 
 /** One that does not run has nothing mounted, so that its files and volumes can be copied. */
@@ -95,14 +117,26 @@ async function status (place: GuestPlace): Promise<Process> {
 async function findProcess (place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
-  const running: Process = { ...NONE, process: 'running', run: last.run }
-  if (last.pid > 0 && statOf(last.pid)?.start === last.ticks) return running
+  keepOutput(place)
+  if (last.pid > 0 && statOf(last.pid)?.start === last.ticks) return runningStatus(place, last)
+  healthChecks.forget(place)
+  const running: Process = { ...NONE, process: 'running', run: last.run, program: { young: true } }
+  const isMonitored = hasMonitor(place) // First: conmon writes the exit code just before it ends.
   const exit = readExit(place)
-  if (exit !== null) return { ...NONE, ended: isFinished(last, exit) ? last.run : 0 }
-  if (last.pid > 0) return hasMonitor(place) ? running : NONE // Its exit code is about to be written.
+  if (exit !== null)
+    return { ...NONE, ended: isFinished(last, exit) ? last.run : 0, program: { exit: exitFactOf(last, exit) } }
+  if (last.pid > 0) return isMonitored ? running : NONE // Its exit code is about to be written.
   // We were interrupted while it was started.
   const { status: found, pid = 0 } = await findContainer(place) ?? {}
   if (found === 'running') writeRun(place, { ...last, pid, ticks: statOf(pid)?.start ?? '' })
   if (found === 'running' || found === 'paused') return running
   return hasMonitor(place) ? { ...NONE, process: 'incoming' } : NONE
+}
+
+function runningStatus (place: GuestPlace, last: RunRecord): Process {
+  const { run, startedAt, exit } = last
+  const { program: health, ...problem } = healthChecks.look(place, last)
+  const young = Math.abs(Date.now() - startedAt) < YOUNG_MS
+  const program = { ...health, ...young && { young }, ...exit && { exit } }
+  return { ...NONE, process: 'running', run, ...problem, program }
 }

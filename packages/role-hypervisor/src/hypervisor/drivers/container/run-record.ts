@@ -4,10 +4,25 @@ import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
+import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
+import { check } from './running/health-rules.ts'
 
-const record = z.object({
+/** How a container is looked after, as its guest and its image said at its start. */
+export const supervision = z.object({
+  /** Whether it is a whole system, which can shut itself down. */
+  isSystem: z.boolean().default(false),
+  /** Empty for SIGTERM, or in a system for its program `poweroff`. */
+  stopSignal: z.string().default(''),
+  restart: z.enum(RESTART_POLICIES).optional(),
+  check: check.optional(),
+  /** Directory of the control group that its systemd manages. */
+  systemdGroup: z.string().optional()
+})
+export type Supervision = z.output<typeof supervision>
+
+const record = supervision.extend({
   /** Number of the start that was ordered. */
   run: z.int(),
   /** In milliseconds since 1970. */
@@ -18,11 +33,13 @@ const record = z.object({
   ticks: z.string().default(''),
   /** How often it has failed since it was ordered, without a longer time in which it ran. */
   failures: z.int().default(0),
-  /** Whether it is a whole system, which can shut itself down. */
-  isSystem: z.boolean().default(false),
-  stopSignal: z.string().default(''),
   /** Whether somebody has asked it to end. */
-  isAsked: z.boolean().default(false)
+  isAsked: z.boolean().default(false),
+  /** Whether it has got its stop signal while it handled that. */
+  isSignalled: z.boolean().optional(),
+  health: programFacts.shape.health,
+  /** How the run before has ended. */
+  exit: programFacts.shape.exit
 })
 export type RunRecord = z.output<typeof record>
 

@@ -2,15 +2,17 @@
  * What runc is told about a container, with the limits of `docker run`. Pure.
  * See https://github.com/opencontainers/runtime-spec
  */
+import type { RunFields } from '../../../shared/run-options.ts'
 import type { Vm } from '../../../shared/vm.ts'
 import type { BindMount } from '../../volumes/container-mounts.ts'
 import type { GuestLink } from '../driver.ts'
 import type { ImageConfig } from './images/image-config.ts'
 import { seccompProfile } from './system-calls.ts'
+import { isInit, LIMIT_FILES, systemdMounts } from './systemd.ts'
 import type { Ids } from './users.ts'
 
 export interface ContainerInput {
-  readonly vm: Pick<Vm, 'name' | 'cpus' | 'memoryMiB' | 'command' | 'environment'>
+  readonly vm: Pick<Vm, 'name' | 'cpus' | 'memoryMiB' | 'command' | 'environment'> & RunFields
   readonly image: ImageConfig
   readonly ids: Ids
   /** What runs if neither the guest nor the image says it. */
@@ -23,17 +25,13 @@ export interface ContainerInput {
   readonly binds?: readonly BindMount[]
   /** Its control group, as an absolute path in each hierarchy. */
   readonly cgroup: string
+  /** Directory of that group, if the container runs systemd. */
+  readonly systemdGroup?: string | undefined
   /** Open files that the node allows. */
   readonly filesMax: number
   /** Of this node, as in `process.arch`; null if runc was built without seccomp. */
   readonly seccomp: string | null
 }
-
-/** A system as a whole starts with this program, and may shut itself down. */
-export const SYSTEM_INIT = '/sbin/init'
-
-/** Where the specification puts the signal that ends the program. Empty for SIGTERM. */
-export const STOP_SIGNAL = 'org.opencontainers.image.stopSignal'
 
 const ENVIRONMENT = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'TERM=xterm']
 const CAPABILITIES = [
@@ -43,9 +41,12 @@ const CAPABILITIES = [
 /** Processes and threads. One container must not take all of the node. */
 const PROCESSES_MAX = 16_384
 const CPU_PERIOD_US = 100_000
+const SHM_MIB = 64
 
 export function commandOf ({ vm, image, init }: Pick<ContainerInput, 'vm' | 'image' | 'init'>): readonly string[] {
-  const command = [...image.entrypoint, ...vm.command.length > 0 ? vm.command : image.command]
+  // The command of an image consists of arguments for its own entry point.
+  const usesOwn = vm.command.length > 0 || vm.entrypoint !== undefined
+  const command = [...vm.entrypoint ?? image.entrypoint, ...usesOwn ? vm.command : image.command]
   return command.length > 0 ? command : [init]
 }
 
@@ -54,8 +55,7 @@ export const runtimeConfig = (input: ContainerInput): object => ({
   process: processOf(input),
   root: { path: input.files },
   hostname: hostNameOf(input.vm.name),
-  mounts: [...(input.binds ?? []).map(bindOf), ...mountsOf(input.etc)],
-  annotations: { [STOP_SIGNAL]: input.image.stopSignal },
+  mounts: [...(input.binds ?? []).map(bindOf), ...mountsOf(input)],
   linux: {
     cgroupsPath: input.cgroup,
     namespaces: ['pid', 'network', 'ipc', 'uts', 'mount', 'cgroup'].map(type => ({ type })),
@@ -73,18 +73,24 @@ export const runtimeConfig = (input: ContainerInput): object => ({
       '/proc/sched_debug', '/proc/scsi', '/proc/timer_list', '/proc/timer_stats', '/sys/devices/virtual/powercap',
       '/sys/firmware'
     ],
-    readonlyPaths: ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger']
+    readonlyPaths: [
+      '/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger',
+      ...input.systemdGroup === undefined ? [] : LIMIT_FILES
+    ]
   }
 })
 
 function processOf (input: ContainerInput): object {
   const { vm, image, ids, filesMax } = input
   const args = commandOf(input)
-  const granted = [...CAPABILITIES, ...args[0] === SYSTEM_INIT ? ['SYS_BOOT'] : []].map(name => `CAP_${name}`)
+  // In a container, reboot(2) only ends its first process.
+  const granted = [...CAPABILITIES, ...isInit(args[0]) ? ['SYS_BOOT'] : []].map(name => `CAP_${name}`)
+  const system = input.systemdGroup === undefined ? [] : ['container=hivemind']
   const effective = ids.uid === 0 ? granted : []
   return {
-    terminal: true, user: ids, args, cwd: image.directory || '/', noNewPrivileges: true, oomScoreAdj: 0,
-    env: mergeEnvironment([...ENVIRONMENT, ...image.environment], vm.environment),
+    terminal: true, consoleSize: { height: 24, width: 80 },
+    user: ids, args, cwd: vm.workdir ?? (image.directory || '/'), noNewPrivileges: true, oomScoreAdj: 0,
+    env: mergeEnvironment([...ENVIRONMENT, ...system, ...image.environment], vm.environment),
     capabilities: { bounding: granted, permitted: effective, effective, inheritable: [], ambient: [] },
     rlimits: [{ type: 'RLIMIT_NOFILE', soft: Math.min(1_024, filesMax), hard: filesMax }]
   }
@@ -100,7 +106,8 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
 const bindOf = ({ source, path, readOnly }: BindMount): object =>
   ({ destination: path, type: 'bind', source, options: ['bind', 'rprivate', 'nodev', readOnly ? 'ro' : 'rw'] })
 
-function mountsOf (etc: string): readonly object[] {
+function mountsOf ({ vm, etc, systemdGroup }: ContainerInput): readonly object[] {
+  const shmSize = `size=${vm.shmMiB ?? SHM_MIB}m`
   const safe = ['nosuid', 'noexec', 'nodev']
   return [
     { destination: '/proc', type: 'proc', source: 'proc', options: safe },
@@ -109,10 +116,12 @@ function mountsOf (etc: string): readonly object[] {
       destination: '/dev/pts', type: 'devpts', source: 'devpts',
       options: ['nosuid', 'noexec', 'newinstance', 'ptmxmode=0666', 'mode=0620', 'gid=5']
     },
-    { destination: '/dev/shm', type: 'tmpfs', source: 'shm', options: [...safe, 'mode=1777', 'size=64m'] },
+    { destination: '/dev/shm', type: 'tmpfs', source: 'shm', options: [...safe, 'mode=1777', shmSize] },
     { destination: '/dev/mqueue', type: 'mqueue', source: 'mqueue', options: safe },
     { destination: '/sys', type: 'sysfs', source: 'sysfs', options: [...safe, 'ro'] },
-    { destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', 'ro'] },
+    ...systemdGroup === undefined
+      ? [{ destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', 'ro'] }]
+      : systemdMounts(systemdGroup),
     ...['hosts', 'hostname', 'resolv.conf'].map(name => (
       { destination: `/etc/${name}`, type: 'bind', source: `${etc}/${name}`, options: ['bind', 'rprivate'] }
     ))

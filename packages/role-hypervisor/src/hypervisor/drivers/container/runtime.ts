@@ -17,7 +17,7 @@ import { bundleOf } from './paths.ts'
 
 /** runc has a directory for each guest, so that all can have the same name. */
 const NAME = 'guest'
-const OUTPUT_BYTES_MAX = 1_048_576
+export const OUTPUT_BYTES_MAX = 1_048_576
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -95,8 +95,8 @@ export async function findContainer (place: Place): Promise<ContainerState | nul
   }
 }
 
-export const signalContainer = async (place: Place, signal: string): Promise<unknown> =>
-  await runc(place, ['kill'], signal)
+export const signalContainer = async (place: Place, signal: number): Promise<unknown> =>
+  await runc(place, ['kill'], String(signal))
 
 /** @param program - in the container, without options */
 export const executeInside = async (place: Place, program: string): Promise<void> => {

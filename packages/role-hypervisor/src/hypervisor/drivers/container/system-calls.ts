@@ -13,6 +13,11 @@ const BLOCKED = [
   'sysfs', 'umount', 'umount2', 'uselib', 'userfaultfd', 'ustat', 'vm86', 'vm86old'
 ]
 
+/** AF_ALG leads to much code of the kernel, and AF_VSOCK out of the network namespace, to the host of the node. */
+const BLOCKED_SOCKETS = [38, 40]
+/** The kernel ignores the other bits of an argument of type int. */
+const INT_BITS = 0xFFFF_FFFF
+
 const NEW_USER_NAMESPACE = 0x1000_0000
 const [EPERM, ENOSYS] = [1, 38]
 
@@ -30,6 +35,10 @@ export const seccompProfile = (architecture: string): object => ({
       names: ['clone', 'unshare'], action: 'SCMP_ACT_ERRNO', errnoRet: EPERM,
       args: [{ index: 0, value: NEW_USER_NAMESPACE, valueTwo: NEW_USER_NAMESPACE, op: 'SCMP_CMP_MASKED_EQ' }]
     },
+    ...BLOCKED_SOCKETS.map(family => ({
+      names: ['socket'], action: 'SCMP_ACT_ERRNO', errnoRet: EPERM,
+      args: [{ index: 0, value: INT_BITS, valueTwo: family, op: 'SCMP_CMP_MASKED_EQ' }]
+    })),
     // Its flags cannot be checked. Programs use `clone` instead.
     { names: ['clone3'], action: 'SCMP_ACT_ERRNO', errnoRet: ENOSYS }
   ]

@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readSync, renameSync, statSync, trunca
 import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { replaceFileSync } from '@hivemind/system'
-import type { GuestPlace } from '../driver.ts'
+import type { GuestPlace, OutputFiles } from '../driver.ts'
 import { FILES } from './command-line.ts'
 import { connectSocket } from './sockets.ts'
 
@@ -31,6 +31,9 @@ function recentOutput (place: Place): Buffer {
   const end = readEnd(join(place.directory, FILES.consoleLog), RECENT_BYTES)
   return end.length < RECENT_BYTES ? end : end.subarray(end.indexOf(10) + 1)
 }
+
+export const consoleFiles = ({ directory }: Place): OutputFiles =>
+  ({ paths: [`${FILES.consoleLog}.old`, FILES.consoleLog].map(name => join(directory, name)) })
 
 /** A user who opens the console of a new run does not see the last one. */
 export function beginConsoleLog ({ directory }: Place): void {

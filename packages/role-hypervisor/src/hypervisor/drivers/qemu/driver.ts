@@ -7,7 +7,7 @@ import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process 
 import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
 import { commandLine, FILES } from './command-line.ts'
-import { beginConsoleLog, limitConsoleLog, openConsole } from './console.ts'
+import { beginConsoleLog, consoleFiles, limitConsoleLog, openConsole } from './console.ts'
 import { createDisks, ensureVariables, originOf, updateDisks, wipeDisks } from './disks.ts'
 import { features } from './features.ts'
 import { paddingFor } from './migration/emulation.ts'
@@ -111,6 +111,7 @@ export const driver: Driver = {
   status,
   usage: place => usageOf(processId(place) ?? 0),
   console: openConsole,
+  output: consoleFiles,
   migration: liveMigration,
   snapshots
 }

@@ -1,11 +1,7 @@
 /** Whether a process does something when it gets a signal. */
 import { readFileSync } from 'node:fs'
-import { constants } from 'node:os'
 
-/** @param signal - name or number */
-export function handlesSignal (pid: number, signal: string): boolean {
-  const number = constants.signals[signal as NodeJS.Signals] ?? Number(signal)
-  if (!(number >= 1 && number <= 64)) return true // A real-time signal: who names one handles it.
+export function handlesSignal (pid: number, number: number): boolean {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8')
   // A blocked one is read later, for example from a descriptor.
   return ['SigCgt', 'SigBlk'].some(field => {

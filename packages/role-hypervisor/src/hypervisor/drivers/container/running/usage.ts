@@ -1,6 +1,6 @@
 /** CPU time and memory of a control group (cgroups(7)). */
 import { readFileSync } from 'node:fs'
-import type { Usage } from '../driver.ts'
+import type { Usage } from '../../driver.ts'
 
 const CGROUPS = '/sys/fs/cgroup'
 

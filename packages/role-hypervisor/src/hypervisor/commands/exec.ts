@@ -1,0 +1,80 @@
+/** Programs that users run in the guests of this node, for `hivemind vm exec`. */
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { PassThrough } from 'node:stream'
+import { type Ask, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { argument } from '../../shared/run-options.ts'
+import type { Program, ProgramRequest } from '../drivers/driver.ts'
+import { SHELL, terminalSize } from './console.ts'
+
+/** Time that a request waits until a program has read what it got before. */
+const ROOM_MS = 1_000
+/** Bytes that a program has not taken yet. */
+const UNREAD_BYTES_MAX = 262_144
+
+const id = z.int().min(0).max(4_294_967_294)
+const request = z.strictObject({
+  vm: z.string().max(63), command: z.array(argument).min(1).max(256),
+  user: z.strictObject({ uid: id, gid: id }).optional(), terminal: terminalSize.optional()
+})
+const input = z.strictObject({
+  id: z.uuid(), data: z.base64().max(400_000).optional(), end: z.boolean().optional(), size: terminalSize.optional()
+})
+
+/** @param find - throws when the guest does not run here, or runs no programs */
+export function execAsks (
+  find: (vm: string) => (request: ProgramRequest) => Program
+): Readonly<Record<string, Ask>> {
+  const programs = new Programs()
+  return {
+    exec: defineAsk(request, ({ vm, ...rest }, { signal }) => {
+      const execute = find(vm)
+      return programs.run(() => execute(rest), signal)
+    }, { ...SHELL, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
+    'exec-input': defineAsk(input, async given => await programs.write(given), { ...SHELL, audit: false })
+  }
+}
+
+class Programs {
+  readonly #running = new Map<string, Program>()
+
+  /** It runs only as fast as its output is read, and is ended when `signal` is aborted. */
+  async * run (start: () => Program, signal: AbortSignal): AsyncGenerator<object, void, void> {
+    if (signal.aborted) return
+    const [id, program] = [randomUUID(), start()]
+    const values = outputOf(program, signal)
+    this.#running.set(id, program)
+    signal.addEventListener('abort', program.kill)
+    try {
+      yield { id }
+      yield * values
+    } finally { this.#running.delete(id) }
+  }
+
+  /** Nothing happens if the program has ended, which its user learns. */
+  async write ({ id, data = '', end = false, size }: z.output<typeof input>): Promise<{ readonly full: boolean }> {
+    const program = this.#running.get(id)
+    if (size !== undefined) await program?.resize(size)
+    if (program?.stdin.writable !== true) return { full: false }
+    const { stdin } = program
+    const isFull = (): boolean => data !== '' && stdin.writable && stdin.writableLength > UNREAD_BYTES_MAX
+    if (isFull()) await once(stdin, 'drain', { signal: AbortSignal.timeout(ROOM_MS) }).catch(() => {})
+    if (isFull()) return { full: true }
+    if (data !== '') stdin.write(Buffer.from(data, 'base64'))
+    if (end) stdin.end()
+    return { full: false }
+  }
+}
+
+/** Both outputs as they come, and then the exit code. */
+function outputOf (program: Program, signal: AbortSignal): AsyncIterable<object> {
+  const values = new PassThrough({ objectMode: true, highWaterMark: 2 })
+  const copy = async (name: 'stdout' | 'stderr'): Promise<void> => {
+    for await (const bytes of program[name] as AsyncIterable<Buffer>)
+      if (!values.write({ [name]: bytes.toString('base64') })) await once(values, 'drain', { signal })
+  }
+  Promise.all([program.exit, copy('stdout'), copy('stderr')])
+    .then(([exit]) => values.end({ exit }), () => values.end()) // Its caller has gone.
+  return values
+}

@@ -1,0 +1,63 @@
+/** Runs the health checks of the containers of this node. */
+import type { GuestPlace, Process } from '../../driver.ts'
+import { type RunRecord, readRun, writeRun } from '../run-record.ts'
+import { execute } from './exec.ts'
+import { afterCheck, type Check, type Health, STARTING } from './health-rules.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+interface Watched {
+  readonly startedAt: number
+  /** The same time, by a clock that nobody sets. */
+  readonly zeroMs: number
+  health: Health
+  isChecking: boolean
+}
+
+export class HealthChecks {
+  readonly #watched = new Map<string, Watched>()
+
+  /** Begin a check if one is due. @returns what is known so far about a container that runs */
+  look (place: Place, { check, startedAt, health: noted, isAsked }: RunRecord): Pick<Process, 'problem' | 'program'> {
+    if (check === undefined) return {}
+    let watched = this.#watched.get(place.directory)
+    if (watched?.startedAt !== startedAt) {
+      const zeroMs = performance.now() - Math.max(0, Date.now() - startedAt)
+      watched = { startedAt, zeroMs, health: { ...STARTING, state: noted ?? 'starting' }, isChecking: false }
+      this.#watched.set(place.directory, watched)
+    }
+    const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
+    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, check, watched)
+    const problem = `its health check fails${failure && `: ${failure}`}`
+    return { program: { health: state }, ...state === 'unhealthy' && { problem } }
+  }
+
+  /** It does not run any more. */
+  forget ({ directory }: Place): void { this.#watched.delete(directory) }
+
+  async #check (place: Place, check: Check, watched: Watched): Promise<void> {
+    watched.isChecking = true
+    const failure = await runCheck(place, check).catch((error: Error) => error.message)
+    watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs)
+    watched.isChecking = false
+    // So that a restart of the role does not make a healthy container `starting`.
+    const [record, { state }] = [readRun(place), watched.health]
+    if (record?.startedAt !== watched.startedAt || record.health === state) return
+    try { writeRun(place, { ...record, health: state }) } catch { /* The disk is full; the next check tries again. */ }
+  }
+}
+
+/** What it prints may be secret, and everybody reads facts. @returns why it has failed; empty if it has not */
+async function runCheck (place: Place, { command, timeoutMs }: Check): Promise<string> {
+  const program = execute(place, { command })
+  program.stdin.end()
+  for (const output of [program.stdout, program.stderr]) output.resume()
+  let isLate = false
+  const timer = setTimeout(() => {
+    isLate = true
+    program.kill()
+  }, timeoutMs).unref()
+  const code = await program.exit
+  clearTimeout(timer)
+  return isLate ? `it did not end in ${timeoutMs / 1_000} s` : code === 0 ? '' : `it has ended with exit code ${code}`
+}

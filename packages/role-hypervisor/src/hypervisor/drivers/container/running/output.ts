@@ -1,0 +1,39 @@
+/**
+ * What a container has printed, in all its runs on this node. When the file of conmon is full, conmon replaces it by an
+ * empty one. So we give each file a second name, which keeps it.
+ */
+import { linkSync, renameSync, rmSync, statSync } from 'node:fs'
+import type { GuestPlace, OutputFiles, OutputPiece } from '../../driver.ts'
+import { OUTPUT_BYTES_MAX, outputOf } from '../runtime.ts'
+
+type Place = Pick<GuestPlace, 'directory'>
+
+function pathsOf (place: Place): readonly [old: string, link: string, newest: string] {
+  const path = outputOf(place)
+  return [`${path}.old`, `${path}.link`, path]
+}
+
+export const outputFiles = (place: Place): OutputFiles => ({ paths: pathsOf(place), decode: decodeOutput })
+
+/** A line of the file that conmon writes: time, stream, `F` for a complete line or `P` for a part of one, and text. */
+export function decodeOutput (record: string): OutputPiece | null {
+  const [, time, part, text = ''] = /^(\S+) \S+ ([FP]) (.*)$/s.exec(record) ?? []
+  return time === undefined ? null : { time, text, isComplete: part === 'F' }
+}
+
+export function keepOutput (place: Place): void {
+  const [old, link, newest] = pathsOf(place)
+  const [linked, found] = [link, newest].map(path => statSync(path, { throwIfNoEntry: false })?.ino)
+  if (found === undefined || found === linked) return
+  try {
+    if (linked !== undefined) renameSync(link, old)
+    linkSync(newest, link)
+  } catch { /* On a full disk the guest goes on, and its older lines are lost. */ }
+}
+
+/** Before a start. Each conmon only counts what it writes itself, so a container that crashes would have no limit. */
+export function limitOutput (place: Place): void {
+  keepOutput(place)
+  const path = outputOf(place)
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) >= OUTPUT_BYTES_MAX) rmSync(path)
+}

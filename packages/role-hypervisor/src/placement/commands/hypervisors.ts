@@ -1,0 +1,34 @@
+/** `hivemind vm nodes`: the nodes that run guests, and what they have left. */
+import { defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { isVolume } from '../../shared/volume.ts'
+import { capacityOf } from '../scoring/scorers.ts'
+import { sizeText } from '../scoring/scoring.ts'
+import type { Host } from '../view.ts'
+import type { Asks, Commands } from './asks.ts'
+
+const stateOf = ({ reachable, isDraining, offer }: Host): string =>
+  !reachable ? 'unreachable' : offer === null ? 'unknown' : isDraining ? 'drained' : 'ready'
+
+export const hypervisorAsks: Asks = {
+  'vm-nodes': defineAsk(z.strictObject({}), (_, { view }) => {
+    const capacity = capacityOf(view)
+    const guests = Map.groupBy([...view.vms.values()].filter(vm => !isVolume(vm)), ({ parent }) => parent)
+    return [...view.hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1).map(host => {
+      const { id, name, offer } = host
+      const freeMemoryMiB = offer === null ? null : Math.max(0, capacity.freeMemoryMiB(id) ?? 0)
+      return {
+        id, name, state: stateOf(host), guests: guests.get(id)?.length ?? 0, cpus: offer?.cpus ?? null,
+        memoryMiB: offer?.memoryMiB ?? null, freeMemoryMiB, drivers: offer?.drivers ?? [],
+        memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
+      }
+    })
+  }, { reads: true })
+}
+
+export const hypervisorCommands: Commands = {
+  'vm nodes': {
+    about: 'List the nodes that run guests, and what they have left.', examples: ['hivemind vm nodes'],
+    columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers']
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * `hivemind vm logs` and `vm exec`: this role knows where the guest is, and the role `hypervisor` there does the rest.
+ */
+import { defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { argument } from '../../shared/run-options.ts'
+import { findVm, guestName } from '../lookup.ts'
+import type { Asks, Commands } from './asks.ts'
+import { locateRunning } from './console.ts'
+
+const name = guestName.describe('Name of the guest.')
+
+/** Names are not looked up: the files of a running container can change while they are read. */
+function idsOf (user: string): { readonly uid: number, readonly gid: number } {
+  const [uid = 0, gid = uid] = user === 'root' ? [] : user.split(':').map(Number)
+  return { uid, gid }
+}
+
+export const programAsks: Asks = {
+  'vm-logs': defineAsk(z.strictObject({
+    name, follow: z.boolean().default(false).describe('Keep running and show new lines, also after a restart.'),
+    tail: z.int().min(0).optional().describe('Only so many of the last lines.')
+  }), ({ name, ...options }, { view }) => {
+    const vm = findVm(name, view)
+    if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
+    return { on: vm.parent, vm: vm.id, ...options }
+  }, { fromLog: true }),
+  'vm-exec': defineAsk(z.strictObject({
+    name, command: z.array(argument).min(1).max(256).describe('Program and its arguments, after "--".'),
+    user: z.string().regex(/^(root|\d{1,10}(:\d{1,10})?)$/, 'expected root, UID or UID:GID').optional()
+      .describe('Run it as root, UID or UID:GID; by default as the program of the container.')
+  }), ({ name, command, user }, { view }) =>
+    ({ ...locateRunning(name, view), command, ...user !== undefined && { user: idsOf(user) } }), { reads: true })
+}
+
+export const programCommands: Commands = {
+  'vm logs': {
+    about: 'Show what a guest has printed on its node, also in earlier runs.',
+    details: 'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their time.',
+    arguments: ['name'], options: { follow: { short: 'f' }, tail: { short: 'n' } }, format: 'lines',
+    examples: ['hivemind vm logs web --tail 50', 'hivemind vm logs web -f'],
+    next: { role: 'hypervisor', ask: 'logs', reads: true }
+  },
+  'vm exec': {
+    about: 'Run a program in a container, and exit with its code.',
+    details: 'It gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave.',
+    arguments: ['name', 'command'], options: { command: { split: false }, user: { short: 'u' } },
+    examples: [
+      'hivemind vm exec web -- sh', 'hivemind vm exec db -- psql -U postgres < dump.sql',
+      'hivemind vm exec web --user root -- ls -l /root'
+    ],
+    next: { role: 'hypervisor', ask: 'exec' }, pipe: { input: 'exec-input' }
+  }
+}

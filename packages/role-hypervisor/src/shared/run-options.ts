@@ -1,0 +1,98 @@
+/** How the program of a container runs and ends: fields of the kind `vm`, and what its node reports about it. Pure. */
+import { constants } from 'node:os'
+import * as z from 'zod'
+
+/** What a hypervisor offers if it knows these fields. One of 0.1.1 would ignore them. */
+export const RUN_OPTIONS = 'run-options'
+
+/** Real-time signals as the C library of GNU counts them, which is what images mean. */
+const [SIGRTMIN, SIGRTMAX] = [34, 64]
+
+/** @param text - such as `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. @returns null if it is no signal */
+export function signalNumber (text: string): number | null {
+  const name = text.toUpperCase().replace(/^SIG/, '')
+  const [, realTime, offset = '0'] = /^(RTMIN|RTMAX)([+-]\d{1,2})?$/.exec(name) ?? []
+  const number = realTime !== undefined
+    ? (realTime === 'RTMIN' ? SIGRTMIN : SIGRTMAX) + Number(offset)
+    : /^\d{1,2}$/.test(name) ? Number(name) : constants.signals[`SIG${name}` as NodeJS.Signals]
+  return number >= 1 && number <= SIGRTMAX ? number : null
+}
+
+/** Of a program. It ends at a zero. */
+export const argument = z.string().max(4_096).regex(/^[^\0]*$/, 'expected no NUL character')
+
+const DAY_SECONDS = 86_400
+
+export const healthCheck = z.object({
+  command: z.array(argument).max(256).optional().describe('Program and arguments; empty for no check.'),
+  intervalSeconds: z.number().min(1).max(DAY_SECONDS).optional().describe('Time between two checks.'),
+  timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional().describe('A check that takes longer has failed.'),
+  retries: z.int().min(1).max(1_000).optional().describe('Failures in a row that make it unhealthy.'),
+  startSeconds: z.number().min(0).max(DAY_SECONDS).optional().describe('Time after a start in which no failure counts.')
+})
+export type HealthCheck = z.output<typeof healthCheck>
+
+export const RESTART_POLICIES = ['no', 'on-failure', 'always'] as const
+
+/** Those that a container is started with. */
+const containerFields = {
+  entrypoint: z.array(argument).max(256).optional()
+    .describe('For containers: replaces the entry point of the image, whose command is then not used.'),
+  runAs: z.string().regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP, as names or numbers')
+    .optional().describe('For containers: USER or USER:GROUP, instead of that of the image.'),
+  workdir: argument.startsWith('/', 'expected an absolute path').optional()
+    .describe('For containers: the working directory, instead of that of the image.'),
+  stopSignal: z.string().max(16).refine(text => signalNumber(text) !== null, 'expected a signal such as SIGQUIT')
+    .optional().describe('For containers: the signal of a shutdown, instead of that of the image.'),
+  restartPolicy: z.enum(RESTART_POLICIES).optional()
+    .describe('For containers: when it is started again after its program has ended; by default `on-failure`.'),
+  healthCheck: healthCheck.optional().describe('For containers: each field replaces that of the check of the image.'),
+  shmMiB: z.int().min(1).max(67_108_864).optional().describe('For containers: size of /dev/shm; by default 64.')
+}
+export const CONTAINER_FIELDS = Object.keys(containerFields) as ReadonlyArray<keyof typeof containerFields>
+
+export const runFields = {
+  ...containerFields,
+  stopSeconds: z.int().min(1).max(3_600).optional().describe('Time to shut down, after which it is stopped.')
+}
+export type RunFields = z.output<z.ZodObject<typeof runFields>>
+export const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunFields>
+
+/** Those that a guest has. */
+export const runFieldsOf = (vm: RunFields): RunFields =>
+  Object.fromEntries(RUN_FIELDS.flatMap(name => vm[name] === undefined ? [] : [[name, vm[name]]]))
+
+const text = { type: 'string' } as const
+
+/** What the log checks. */
+export const runSchema = {
+  entrypoint: { type: 'array', maxItems: 256, items: text }, runAs: text, workdir: text, stopSignal: text,
+  restartPolicy: { type: 'string', enum: [...RESTART_POLICIES] }, healthCheck: { type: 'object' },
+  shmMiB: { type: 'integer', minimum: 1 }, stopSeconds: { type: 'integer', minimum: 1 }
+}
+
+/** What a driver finds out about the program of a guest. */
+export const programFacts = z.object({
+  /** Set in the first second of a run: who waits for the start learns of a program that crashes at once. */
+  young: z.boolean().optional(),
+  /** Absent without a health check, and while it does not run. */
+  health: z.enum(['starting', 'healthy', 'unhealthy']).optional(),
+  /** The last end of its program on this node, also if it runs again. A signal is 128 and its number. */
+  exit: z.object({
+    /** Number of the start that it ran for. */
+    run: z.int(),
+    code: z.int(),
+    /** `asked`: somebody has shut it down. */
+    outcome: z.enum(['finished', 'failed', 'out-of-memory', 'asked'])
+  }).optional()
+})
+export type ProgramFacts = z.output<typeof programFacts>
+export type ExitFact = NonNullable<ProgramFacts['exit']>
+
+export const describeExit = ({ code, outcome }: Omit<ExitFact, 'run'>): string => outcome === 'out-of-memory'
+  ? 'its program was killed, because it needed more memory than the container may use'
+  : `its program has ended with exit code ${code}`
+
+/** What a running guest uses of its node. 100 percent are one CPU; absent until it was measured twice. */
+export const usageFact = z.object({ cpuPercent: z.int().optional(), memoryMiB: z.int() })
+export type UsageFact = z.output<typeof usageFact>

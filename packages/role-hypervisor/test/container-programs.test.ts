@@ -1,0 +1,130 @@
+/** Real containers as users live with them: their output, programs in them, their health and their end. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import t from 'tap'
+import { container } from '../src/hypervisor/drivers/container/driver.ts'
+import { readRun } from '../src/hypervisor/drivers/container/run-record.ts'
+import { execute } from '../src/hypervisor/drivers/container/running/exec.ts'
+import { outputFiles } from '../src/hypervisor/drivers/container/running/output.ts'
+import type { Guest } from '../src/hypervisor/drivers/driver.ts'
+import { readOutput } from '../src/hypervisor/drivers/output-files.ts'
+import { begin, ContainerNode, ended, shell, until } from './container-node.ts'
+import { dockerArchive } from './tar-archive.ts'
+
+const BUSYBOX = '/bin/busybox'
+const skip = await container.problem() ?? (existsSync(BUSYBOX) ? false : 'busybox-static is not installed')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const node = new ContainerNode(dockerArchive({
+  Entrypoint: ['/bin/sh', '-c'], Cmd: ['sleep 600'], Env: ['GREETING=a $(b) `c`\nEND'],
+  Healthcheck: { Test: ['CMD-SHELL', 'test -e /dev/shm/well'], Interval: 1e9, Retries: 1 }
+}, [[
+  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
+  { type: 'link', name: 'bin/sh', text: '/bin/busybox' },
+  { type: 'file', name: 'etc/passwd', text: 'www:x:33:34::/:/bin/sh\n' }
+]]))
+t.teardown(async () => await node.remove())
+
+const started = async (id: string, definition: object): Promise<Guest> =>
+  await node.start(id, { healthCheck: { command: [] }, ...definition })
+
+const linesOf = async (guest: Guest, tail?: number): Promise<string[]> =>
+  (await Readable.from(readOutput(outputFiles(guest), { tail })).toArray()).map(({ text }) => text)
+
+t.test('the output of all runs is kept, also after a crash and a stop, and its size has a limit', async t => {
+  const guest = await started('talker', { command: ['echo x >> /runs; echo run $(wc -l < /runs); printf end; exit 3'] })
+  t.match(await ended(guest), { ended: 0, program: { exit: { run: 1, code: 3, outcome: 'failed' } } })
+  await begin(guest, 2)
+  await ended(guest)
+  await container.stop(guest)
+  t.match((await linesOf(guest)).join('\n'), /^run 1\nend\n?run 2\nend$/)
+
+  const loud = await started('loud', { command: ['yes $(seq -s " " 200) | head -n 1000; echo last'] })
+  for (let run = 2; run <= 8; run++) {
+    await ended(loud)
+    await begin(loud, run)
+  }
+  await ended(loud)
+  const files = new Map(outputFiles(loud).paths.map(path => statSync(path)).map(({ ino, size }) => [ino, size]))
+  t.ok([...files.values()].reduce((sum, size) => sum + size) < 4 * 1_048_576, 'of more than 5 MiB')
+  t.ok((await linesOf(loud)).length > 1_400, 'at least 1 MiB is left')
+  t.same(await linesOf(loud, 1), ['last'])
+})
+
+t.test('lines are not lost when conmon replaces its file', async t => {
+  const wait = 'until [ -e /dev/shm/go ]; do sleep 0.02; done'
+  const guest = await started('counter', { command: [`echo 0; ${wait}; seq 30000`] })
+  const follow = new AbortController()
+  const followed: string[] = []
+  for await (const { text } of readOutput(outputFiles(guest), { follow: follow.signal })) {
+    if (followed.push(text) === 1) await shell(guest, 'touch /dev/shm/go')
+    if (text === '30000') follow.abort()
+  }
+  const all = Array.from({ length: 30_001 }, (_, at) => at).join()
+  t.ok(followed.join() === all, 'for a reader who follows')
+  t.ok((await linesOf(guest)).join() === all, 'and for one who comes later')
+})
+
+t.test('a program gets its words and stdin as they are, and has two outputs and an exit code', async t => {
+  const guest = await started('host', { runAs: 'www', workdir: '/etc', shmMiB: 8 })
+  t.same(await shell(guest, 'echo "$GREETING $(id -u):$(id -g) $PWD"; echo no >&2; exit 7'), {
+    stdout: 'a $(b) `c`\nEND 33:34 /etc\n', stderr: 'no\n', code: 7
+  })
+  t.match(await shell(guest, 'grep /dev/shm /proc/mounts'), { stdout: /size=8192k/ })
+  t.match(await shell(guest, 'touch /file'), { code: 1 })
+  t.match(await shell(guest, 'touch /file && chown 5 /file', { user: { uid: 0, gid: 0 } }), { code: 0 })
+  t.match(await shell(guest, 'kill -9 $$'), { code: 137 })
+  t.match(await shell(guest, '', { command: ['missing'] }), { code: 255, stderr: /"missing".*not found/ })
+  const [bytes, cat] = [randomBytes(3_000_000), execute(guest, { command: [BUSYBOX, 'cat'] })]
+  cat.stdin.end(bytes)
+  t.ok(bytes.equals(await buffer(cat.stdout)))
+})
+
+t.test('a terminal has the size of the user, and follows it; a program ends when its user leaves', async t => {
+  const guest = await started('terminal', {})
+  const line = 'stty size; until [ "$(stty size)" = "50 132" ]; do sleep 0.02; done'
+  const program = execute(guest, { command: ['/bin/sh', '-c', `${line}; exit 4`], terminal: { rows: 30, columns: 99 } })
+  t.equal(String(await new Promise(resolve => program.stdout.once('data', resolve))).trim(), '30 99')
+  await program.resize({ rows: 50, columns: 132 })
+  t.equal(await program.exit, 4)
+
+  const deaf = execute(guest, { command: ['/bin/sh', '-c', 'trap "" HUP; sleep 777 & echo; wait'] })
+  await new Promise(resolve => deaf.stdout.once('data', resolve))
+  deaf.kill()
+  await deaf.exit
+  await until(async () => (await shell(guest, 'ps | grep "sleep 77[7]"')).code === 1)
+})
+
+t.test('the health check of the image says whether a container works, and a guest can replace it', async t => {
+  const healthIs = async (guest: Guest, health: string): Promise<void> =>
+    await until(async () => (await container.status(guest)).program?.health === health)
+  const guest = await started('patient', { healthCheck: undefined })
+  t.match(await container.status(guest), { program: { health: 'starting' } })
+  await shell(guest, 'touch /dev/shm/well')
+  await healthIs(guest, 'healthy')
+  t.equal(readRun(guest)?.health, 'healthy', 'for the next process of the role')
+  await shell(guest, 'rm /dev/shm/well')
+  await healthIs(guest, 'unhealthy')
+  t.match(await container.status(guest), { problem: 'its health check fails: it has ended with exit code 1' })
+  const slow = await started('slow', { healthCheck: { command: [BUSYBOX, 'sleep', '888'], timeoutSeconds: 1 } })
+  await healthIs(slow, 'unhealthy')
+  t.match(await container.status(slow), { problem: /did not end in 1 s/ })
+})
+
+t.test('a container gets its stop signal once, and its policy says whether it starts again', async t => {
+  const entrypoint = ['/bin/sh', '-c', 'trap "echo quit; trap - QUIT" QUIT; echo up; until [ -e /end ]; do sleep 0.02; done']
+  const guest = await started('graceful', { entrypoint, stopSignal: 'quit' })
+  for (const line of ['up', 'quit']) {
+    await until(async () => (await linesOf(guest)).includes(line))
+    await container.shutdown(guest)
+  }
+  await shell(guest, 'touch /end')
+  t.match(await ended(guest), { program: { exit: { code: 0, outcome: 'asked' } } })
+  t.match(await ended(await started('job', { command: ['exit 2'], restartPolicy: 'no' })), { ended: 1 })
+  t.match(await ended(await started('loop', { command: ['exit 0'], restartPolicy: 'always' })), { ended: 0 })
+})

@@ -1,0 +1,66 @@
+/** Lines of guests from their files, however the bytes arrive. */
+import { appendFileSync, renameSync, truncateSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import t from 'tap'
+import { decodeOutput } from '../src/hypervisor/drivers/container/running/output.ts'
+import { LINE_BYTES_MAX, LineJoiner, readOutput } from '../src/hypervisor/drivers/output-files.ts'
+import { consoleFiles } from '../src/hypervisor/drivers/qemu/console.ts'
+import { randomFrom } from './random.ts'
+
+t.test('lines are the same wherever conmon and the reader cut them', async t => {
+  const wrong = Array.from({ length: 200 }, (_, seed) => seed).filter(seed => {
+    const random = randomFrom(seed)
+    const below = (limit: number): number => Math.floor(random() * limit)
+    const cut = (text: string): string[] => {
+      const at = below(text.length + 1)
+      return random() < 0.3 ? [text] : [text.slice(0, at), ...cut(text.slice(at))]
+    }
+    const lines = Array.from({ length: below(20) }, () =>
+      Array.from({ length: below(30) }, () => 'F P\r\0\xff'[below(6)]).join('')
+    )
+    const file = lines.flatMap(line =>
+      cut(line).map((part, at, { length }) => `T stdout ${at < length - 1 ? 'P' : 'F'} ${part}\n`)
+    )
+    const forms = [
+      [decodeOutput, file],
+      [undefined, lines.map(line => `${line}\n`)]
+    ] as const
+    return forms.some(([decode, records]) => {
+      const joiner = new LineJoiner(decode)
+      const read = cut(records.join('')).flatMap(bytes => joiner.push(bytes)).map(({ text }) => text)
+      return JSON.stringify(read) !== JSON.stringify(lines)
+    })
+  })
+  t.same(wrong, [])
+})
+
+t.test('a line without an end does not fill the memory', async t => {
+  const joiner = new LineJoiner(undefined)
+  t.same(
+    joiner.push('x'.repeat(2 * LINE_BYTES_MAX + 1)).map(({ text }) => text.length),
+    [LINE_BYTES_MAX, LINE_BYTES_MAX]
+  )
+  t.same(joiner.end(), [{ text: 'x' }])
+})
+
+t.test('a reader follows a machine through a restart, and when its file is emptied', async t => {
+  const directory = t.testdir({
+    'console.log.old': 'first\r\n',
+    'console.log': '\u001b[32mgrün\u001b[0m\r\n1%\r2%\r\n'
+  })
+  const [files, path] = [consoleFiles({ directory }), join(directory, 'console.log')]
+  t.same(await Readable.from(readOutput(files, {})).toArray(), [{ text: 'first' }, { text: 'grün' }, { text: '2%' }])
+  t.same(await Readable.from(readOutput(files, { tail: 0 })).toArray(), [])
+  const lines = readOutput(files, { tail: 1, follow: new AbortController().signal })
+  const next = async (): Promise<unknown> => (await lines.next()).value?.text
+  t.equal(await next(), '2%')
+  appendFileSync(path, 'off\n')
+  renameSync(path, `${path}.old`)
+  appendFileSync(path, 'on again\n')
+  t.same([await next(), await next()], ['off', 'on again'])
+  truncateSync(path)
+  appendFileSync(path, 'new\n')
+  t.equal(await next(), 'new')
+  await lines.return()
+})
