@@ -25,18 +25,14 @@ for (let isReady = false; !isReady; await new Promise(resolve => setTimeout(reso
 }
 
 // hivemind vm define centos --driver sleeper --memory 8M
-await client.askRole({
-  role: 'placement',
-  ask: 'vm-define',
-  input: { name: 'centos', driver: 'sleeper', memory: '8M' }
-})
-
-const vm = await client.vms.get('centos')
-console.log(vm.name, vm.state)
+const vm = await client.vms.define('centos', { driver: 'sleeper', memory: '8M', tags: { service: 'web' } })
+console.log(vm)
+console.log(vm.definition.memoryMiB, 'MiB', vm.tags, vm.parent)
 await vm.start()
-console.log(vm.name, vm.state, vm.node === '' ? 'nowhere' : 'on a node')
+const host = (await client.vms.hypervisors()).find(({ id }) => id === vm.parent?.id)
+console.log(vm.name, vm.metadata.state, 'on a node with', host?.guests, 'guest')
 await vm.stop()
-console.log(vm.name, vm.state)
+console.log(vm.name, (await client.vms.get('centos')).state)
 console.log((await client.vms.list({ state: 'running' })).length, 'guests run')
 
 await client.vms.get('debian').catch(error => console.log(error.code))

@@ -3,7 +3,10 @@ export * from './address.ts'
 export * from './client/client.ts'
 export * from './client/ndjson-reader.ts'
 export * from './client/pinned-certificate.ts'
-export type { OrderOptions, Vm, VmFilter, VmStatus, Vms } from './client/vms.ts'
+export type {
+  Hypervisor, OrderOptions, VmDefinition, VmFilter, VmLogOptions, VmMetadata, VmOptions, VmSnapshot, VmStatus
+} from './client/vm-types.ts'
+export type { Vm, Vms } from './client/vms.ts'
 export * from './errors.ts'
 export * from './event.ts'
 export * from './limits.ts'

@@ -2,58 +2,57 @@
 import { HivemindError } from '@hivemind/base'
 import { errorIn } from './response-errors.ts'
 import type { RoleReply, RoleRequest } from './role-answers.ts'
+import type {
+  Hypervisor, OrderOptions, VmDefinition, VmFilter, VmLogOptions, VmMetadata, VmOptions, VmSnapshot, VmStatus
+} from './vm-types.ts'
 
 const ROLE = 'placement'
 const WAIT_MS = 600_000
 
-/** What the cluster knows of a guest. */
-export interface VmStatus {
-  readonly name: string
-  /**
-   * `running`, `stopped`, or what happens to it, such as `starting` or `migrating`. `unknown`: its node is unreachable,
-   * and the guest may run. `placing`: no node is found yet. `invalid`: its definition cannot be used.
-   */
-  readonly state: string
-  /** Name of its node; empty for none. */
-  readonly node: string
-  /** Its addresses, with spaces between them; empty for none. */
-  readonly address: string
-  /** Why it is not as it was ordered; empty if it is. */
-  readonly problem: string
-}
-
-export interface VmFilter {
-  /** A name, in which * stands for any characters. */
-  readonly name?: string
-  readonly state?: string
-  /** Name or id of a node. */
-  readonly node?: string
-  /** A selector, such as `service=web`. */
-  readonly tags?: string
-}
-
-export interface OrderOptions {
-  /** Maximum time to wait until the guest is as ordered; 10 minutes by default. The order stays after that. */
-  readonly waitMs?: number
-  /** Stop waiting. The order stays. */
-  readonly signal?: AbortSignal
-}
+/** Fields of `vm show` that are no part of a definition. */
+const OBSERVED = ['state', 'node', 'address', 'problem', 'since', 'changed', 'health', 'usage', 'exit']
+const IDENTITY = ['id', 'name', 'nodeId', 'tags']
 
 export interface Vms {
   /** @throws {HivemindError} HIVE_ROLE_DECLINED when there is none of that name or id */
   get (name: string): Promise<Vm>
   /** All guests, or some, by name. */
   list (filter?: VmFilter): Promise<readonly VmStatus[]>
+  /** Define a guest, or change its definition. That does not start it. */
+  define (name: string, options?: VmOptions): Promise<Vm>
+  /** The nodes that run guests, by name. */
+  hypervisors (): Promise<readonly Hypervisor[]>
 }
 
 type Ask = (request: RoleRequest) => Promise<RoleReply>
 
-export const vmsOf = (ask: Ask): Vms => ({
-  get: async name => new Vm(ask, await query(ask, 'vm-show', { name }) as ShownVm),
-  list: async (filter = {}) => await query(ask, 'vm-list', filter) as readonly VmStatus[]
-})
+export function vmsOf (ask: Ask): Vms {
+  const get = async (name: string): Promise<Vm> => new Vm(ask, await query(ask, 'vm-show', { name }) as ShownVm)
+  return {
+    get,
+    list: async (filter = {}) => await query(ask, 'vm-list', filter) as readonly VmStatus[],
+    async define (name, options = {}) {
+      await ask({ role: ROLE, ask: 'vm-define', input: { ...inputOf(options), name } })
+      return await get(name)
+    },
+    hypervisors: async () => await query(ask, 'vm-nodes', {}) as readonly Hypervisor[]
+  }
+}
 
-interface ShownVm extends VmStatus { readonly id: string }
+/** As the command line sends them. What is undefined is left out. */
+function inputOf ({ environment, tags, userData, nodeTags, whenLost, ...rest }: VmOptions): object {
+  const words = (pairs: VmOptions['tags']) => pairs && Object.entries(pairs).map(pair => pair.join('='))
+  return {
+    environment: words(environment), tags: words(tags), 'user-data': userData, 'node-tags': nodeTags,
+    'when-lost': whenLost, ...rest
+  }
+}
+
+interface ShownVm extends VmStatus {
+  readonly id: string
+  readonly nodeId?: string
+  readonly tags: Readonly<Record<string, string>>
+}
 
 /**
  * A guest. Its fields are as of the last call. Each order resolves when the guest is as ordered, and throws
@@ -74,6 +73,18 @@ export class Vm implements VmStatus {
   get node (): string { return this.#shown.node }
   get address (): string { return this.#shown.address }
   get problem (): string { return this.#shown.problem }
+  get tags (): Readonly<Record<string, string>> { return this.#shown.tags }
+  /** Its node; null for none. */
+  get parent (): { readonly id: string, readonly name: string } | null {
+    const { nodeId: id = '', node: name } = this.#shown
+    return id === '' && name === '' ? null : { id, name }
+  }
+
+  get definition (): VmDefinition {
+    return this.#select(name => !OBSERVED.includes(name) && !IDENTITY.includes(name)) as VmDefinition
+  }
+
+  get metadata (): VmMetadata { return this.#select(name => OBSERVED.includes(name)) as VmMetadata }
   /** Its definition and everything else that is known. */
   get details (): Readonly<Record<string, unknown>> { return { ...this.#shown } }
 
@@ -89,6 +100,34 @@ export class Vm implements VmStatus {
     await this.#order('vm-migrate', to === undefined ? {} : { to }, options)
   }
 
+  /** Take a snapshot of all its disks, also while it runs. */
+  async snapshot (name: string): Promise<void> { await this.#changeSnapshot('snapshot', name) }
+  /** Make the disks of a stopped guest as they were in a snapshot. */
+  async restore (name: string): Promise<void> { await this.#changeSnapshot('restore', name) }
+  async removeSnapshot (name: string): Promise<void> { await this.#changeSnapshot('snapshot-remove', name) }
+  async snapshots (): Promise<readonly VmSnapshot[]> {
+    const request = await this.#locate('vm-snapshots', { guest: this.id })
+    return answerIn(await this.#ask({ ...request, ask: 'snapshots', reads: true })) as readonly VmSnapshot[]
+  }
+
+  /** The lines that it has printed on its node. */
+  async * logs ({ signal, ...options }: VmLogOptions = {}): AsyncGenerator<string, void, void> {
+    const request = await this.#locate('vm-logs', { name: this.id, ...options })
+    const reply = await this.#ask({ ...request, ask: 'logs', reads: true, ...signal && { signal } })
+    for await (const line of valuesIn(reply)) yield (line as { readonly text: string }).text
+  }
+
+  /** For `JSON.stringify`. */
+  toJSON (): Readonly<Record<string, unknown>> { return this.details }
+
+  /** For `console.log`, which shows neither private fields nor getters. */
+  [Symbol.for('nodejs.util.inspect.custom')] (
+    _depth: number, options: object, inspect: (value: unknown, options: object) => string
+  ): string {
+    const { name, state, node, address, problem } = this
+    return `Vm ${inspect({ name, state, node, address, problem }, options)}`
+  }
+
   /** Read its state again. */
   async refresh (): Promise<void> { this.#shown = await query(this.#ask, 'vm-show', { name: this.id }) as ShownVm }
 
@@ -98,8 +137,7 @@ export class Vm implements VmStatus {
       role: ROLE, ask, input: { ...input, names: [this.id], wait }, ...signal === undefined ? {} : { signal }
     })
     try {
-      if (reply.type === 'stream')
-        for await (const { problem } of reply.rows) if (problem !== undefined) throw new HivemindError(errorIn(problem))
+      await drain(reply)
       signal?.throwIfAborted()
     } catch (error) {
       await this.refresh().catch(() => {}) // The first error says more.
@@ -107,10 +145,40 @@ export class Vm implements VmStatus {
     }
     await this.refresh()
   }
+
+  #select (isWanted: (name: string) => boolean): object {
+    return Object.fromEntries(Object.entries(this.#shown).filter(([name]) => isWanted(name)))
+  }
+
+  /** `placement` says what to ask the role `hypervisor`, and on which node. */
+  async #locate (ask: string, given: object): Promise<Pick<RoleRequest, 'role' | 'on' | 'input'>> {
+    const { on, ...input } = await query(this.#ask, ask, given) as { readonly on: string }
+    return { role: 'hypervisor', on, input }
+  }
+
+  async #changeSnapshot (ask: string, snapshot: string): Promise<void> {
+    const request = await this.#locate('vm-snapshot', { guest: this.id, snapshot })
+    await drain(await this.#ask({ ...request, ask }))
+  }
 }
 
-async function query (ask: Ask, name: string, input: object): Promise<unknown> {
-  const reply = await ask({ role: ROLE, ask: name, input, reads: true })
+const query = async (ask: Ask, name: string, input: object): Promise<unknown> =>
+  answerIn(await ask({ role: ROLE, ask: name, input, reads: true }))
+
+function answerIn (reply: RoleReply): unknown {
   if (reply.type === 'reply') return reply.reply.item.answer
-  throw new TypeError(`${name} answered with a stream`)
+  throw new TypeError('a query was answered with a stream')
+}
+
+/** A voter of 0.1.1 that passes a stream on makes a list of it. */
+async function * valuesIn (reply: RoleReply): AsyncGenerator<unknown, void, void> {
+  if (reply.type === 'reply') return yield * [reply.reply.item.answer].flat()
+  for await (const { value, problem } of reply.rows) {
+    if (problem !== undefined) throw new HivemindError(errorIn(problem))
+    yield value
+  }
+}
+
+async function drain (reply: RoleReply): Promise<void> {
+  for await (const _step of valuesIn(reply)) { /* Only its end matters. */ }
 }
