@@ -147,10 +147,11 @@ async function faults ({ fleet: { directory } }: PoolCluster): Promise<void> {
   const { code, stdout, stderr } =
     await run(['lab', 'fleet', '--faults', '--for', '150s', '--dir', `${directory}/lab`, '-o', 'json'])
   if (stdout === '') return report(false, stderr)
-  const { clients: { arrived, refused, cut, mostOnOneMachine: most }, machines } = JSON.parse(stdout).item
+  const { clients, machines } = JSON.parse(stdout).item
+  const { arrived, refused, cut, mostOnOneMachine: most, problems } = clients
   report(code === 0 && most <= LOAD_MAX, `the first size is sold out, and every third call fails: of ${arrived} ` +
     `clients, ${refused} are refused and ${cut} cut; at most ${most} on a machine for ${CAPACITY}; ` +
-    `${machines.created} machines, ${machines.orphans} orphans`)
+    `${machines.created} machines, ${[`${machines.orphans} orphans`, ...problems].join('; ')}`)
 }
 
 const trials = [spare, balancer, refresh, burst, idle, faults].filter(({ name }) => name === (values.only ?? name))
