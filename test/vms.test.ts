@@ -5,8 +5,9 @@
 import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup } from './faults/cleanup.ts'
+import { Cleanup, runSystem } from './faults/cleanup.ts'
 import { guestsUnavailable, HOSTS, VmHosts } from './faults/vm-hosts.ts'
+import { until } from './fleet.ts'
 
 const skip = guestsUnavailable()
 if (skip !== false) {
@@ -97,6 +98,46 @@ t.test('a container starts, answers, moves and ends', async t => {
   t.equal((await cluster.guest('box')).state, 'stopped')
   await cluster.hivemind('vm', 'undefine', 'box')
   t.same(cluster.processes(), [])
+})
+
+t.test('containers of an encrypted network find each other, and a route and a port follow them', async t => {
+  const hivemind = cluster.hivemind.bind(cluster)
+  await hivemind('network', 'add', 'shop', '10.21.0.0/24', '--encrypted', '--dns', '198.18.0.53')
+  await hivemind('role', 'enable', 'nginx', '--on', 'c', '--set', 'port=8088')
+  await hivemind('role', 'enable', 'dns', '--on', 'c', '--set', 'listen=0.0.0.0:53')
+  await hivemind('route', 'add', '*', '--to', 'service:shop', '--https', 'off')
+  const box = ['--driver', 'container', '--image', 'box', '--memory', '64M', '--network', 'shop']
+  for (const name of ['shop-1', 'shop-2'])
+    await hivemind('vm', 'define', name, ...box, '--hint', 'a', '--alias', 'pool', '--service', 'shop:80')
+  const relay = 'until /bin/busybox wget -O /srv/index.html http://pool/; do /bin/busybox sleep 0.2; done; ' +
+    'exec /bin/busybox httpd -f -h /srv'
+  const command = JSON.stringify(['/bin/busybox', 'sh', '-c', relay])
+  await hivemind('vm', 'define', 'shop-relay', ...box, '--hint', 'c', '--publish', '8080:80', '--command', command)
+  await hivemind('vm', 'start', 'shop-*')
+  t.match(await cluster.answer('b', `${network.ip('c')}:8080`, /hello/), /hello from a container/)
+
+  const balancer = `${network.ip('c')}:8088`
+  const instances = async (...nodes: readonly string[]) => await until(`instances on ${nodes}`, async () => {
+    const { item } = JSON.parse((await fleet.run('c', ['route', 'test', 'http://shop.test/', '-o', 'json'])).stdout)
+    return (item.instances ?? []).map(({ node }: { node: string }) => node).sort().join() === nodes.join()
+  })
+  await instances('a', 'a')
+  await cluster.answer('b', balancer, /hello/)
+  await hivemind('vm', 'stop', 'shop-1')
+  await hivemind('vm', 'migrate', 'shop-2', '--to', 'b')
+  await instances('b')
+  await cluster.answer('a', balancer, /hello/)
+  const { address } = await cluster.guest('shop-2')
+  await until(
+    'the role dns to name only the guest that runs',
+    async () =>
+      runSystem(...network.prefix('b'), 'kdig', `@${network.ip('c')}`, '+short', 'pool.guest.hive.internal').trim() ===
+      address
+  )
+
+  await hivemind('vm', 'stop', 'shop-*')
+  await hivemind('vm', 'undefine', 'shop-*')
+  await hivemind('network', 'remove', 'shop')
 })
 
 t.test('settings of both roles change one at a time, as the manual shows', async t => {

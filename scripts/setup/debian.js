@@ -11,6 +11,7 @@ const PACKAGES = `
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
   openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
   ovmf systemd-container unbound xfsprogs zsh
+  tcpdump wireguard-go wireguard-tools
 `.trim().split(/\s+/)
 
 /** Guests boot any kernel in /boot. Containers have none. */

@@ -20,7 +20,8 @@ export const HOSTS = ['a', 'b', 'c'] as const
 const ANSWER_MS = 300_000
 
 export const guestsUnavailable = (): string | false =>
-  unavailable('ip', 'nft', 'nsenter', 'busybox', 'curl', 'runc', 'conmon', 'genisoimage', 'ping') || lacksForGuests()
+  unavailable('ip', 'nft', 'nsenter', 'busybox', 'curl', 'runc', 'conmon', 'genisoimage', 'ping', 'dnsmasq') ||
+  lacksForGuests()
 
 /** A row of `hivemind vm list`. */
 export interface Guest {
@@ -45,6 +46,7 @@ export class VmHosts {
     this.network = new Network(cleanup, [...HOSTS], own)
     this.fleet = new Fleet({}, name =>
       ({ address: this.network.address(name), prefix: this.network.prefix(name), ...placeOf(name) }))
+    cleanup.add(() => this.network.killProcesses()) // Resolvers and tunnels outlive their agents too.
     cleanup.add(() => this.#endGuests())
   }
 
@@ -52,7 +54,9 @@ export class VmHosts {
   async start (): Promise<void> {
     await this.fleet.voters(HOSTS.length)
     await this.hivemind('role', 'enable', 'hypervisor', '--on', HOSTS.join(), '--config', '{"reservedMiB":0}')
-    await until('the role placement', async () => await this.hivemind('network', 'add', 'lan', '10.20.0.0/24'))
+    // With a name server that does not exist, instead of those of this machine.
+    const lan = ['network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53']
+    await until('the role placement', async () => await this.hivemind(...lan))
     await this.hivemind('image', 'import', 'demo', '--demo')
     const image = join(this.fleet.directory, 'box.tar')
     writeFileSync(image, dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [[

@@ -4,7 +4,7 @@
  * It follows the changes of the state, so each costs what it touches. `apply` only collects them; the zones change in
  * `commit`, all at once.
  */
-import { CERTIFICATE, MACHINE } from '@hivemind/contracts'
+import { CERTIFICATE, GUEST_NETWORKS, MACHINE, type NamedGuest } from '@hivemind/contracts'
 import {
   addressesOf, type MemberRow, publishedServices, type ResourceRow, type RoleState, type RowChanges, SERVICES,
   type StateChanges, type StateTracker
@@ -37,6 +37,7 @@ export class Directory implements StateTracker<View> {
   readonly #members = new Map<string, MemberRow>()
   readonly #services = new Map<string, ReturnType<typeof publishedServices> & Pick<Host, 'seq'>>()
   readonly #servers = new Map<string, Host['server']>()
+  readonly #guests = new Map<string, readonly NamedGuest[]>()
   readonly #hosts = new Map<string, Host>()
   readonly #machines = new Machines()
   readonly #availability = new ServiceAvailability()
@@ -113,12 +114,15 @@ export class Directory implements StateTracker<View> {
     for (const { topic, origin } of drop) {
       if (topic === SERVICES) this.#services.delete(origin)
       else if (topic === SERVERS) this.#servers.delete(origin)
+      else if (topic === GUEST_NETWORKS.name) this.#guests.delete(origin)
       this.#changedHosts.add(origin)
     }
     for (const row of put) {
       const { topic, origin, boot, seq, at } = row
       if (topic === SERVICES) this.#services.set(origin, { ...publishedServices(row), seq: { boot, seq, at } })
       else if (topic === SERVERS) this.#servers.set(origin, serverOf(row))
+      else if (topic === GUEST_NETWORKS.name)
+        this.#guests.set(origin, GUEST_NETWORKS.schema.safeParse(row.facts).data?.guests ?? [])
       this.#changedHosts.add(origin)
     }
   }
@@ -153,7 +157,7 @@ export class Directory implements StateTracker<View> {
     const { name } = member
     const host: Host = {
       id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
-      server: this.#servers.get(id) ?? null,
+      server: this.#servers.get(id) ?? null, guests: this.#guests.get(id) ?? [],
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
     this.#hosts.set(id, host)

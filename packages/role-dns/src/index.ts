@@ -2,7 +2,7 @@
  * The role `dns`: an authoritative name server for service discovery. It answers for nodes, for services whose health
  * check passes, and for static records. See README.md.
  */
-import { CERTIFICATE, DNS_RECORD, MACHINE } from '@hivemind/contracts'
+import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
 import { asksOf } from './commands.ts'
 import { config, initialConfig } from './config.ts'
@@ -34,7 +34,11 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // `_age` tells clients how old the records are.
   performs: ['dns.records/1'],
-  watches: { members: true, resources: [DNS_RECORD.name, CERTIFICATE.name, MACHINE.name], feeds: [SERVICES, SERVERS] },
+  watches: {
+    members: true,
+    resources: [DNS_RECORD.name, CERTIFICATE.name, MACHINE.name],
+    feeds: [SERVICES, SERVERS, GUEST_NETWORKS.name]
+  },
   protects: { reserved: ['dns-record'] },
   publishes: [SERVERS],
   config,

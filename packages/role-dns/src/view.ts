@@ -4,7 +4,7 @@
  * Facts come from other nodes, so they are validated; invalid ones are left out and reported as problems. The SDK reads
  * the services.
  */
-import { DNS_RECORD, NAME_SERVERS, readDefinition } from '@hivemind/contracts'
+import { DNS_RECORD, NAME_SERVERS, type NamedGuest, readDefinition } from '@hivemind/contracts'
 import { type FeedRow, ipFamily, type PublishedService, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 
@@ -22,6 +22,8 @@ export interface Host {
   /** Version of its services that is known here; null when it published none. */
   readonly seq: { readonly boot: number, readonly seq: number, readonly at: number } | null
   readonly services: readonly PublishedService[]
+  /** Of a hypervisor. */
+  readonly guests?: readonly NamedGuest[]
   /** Address of its name server; null when it has none. */
   readonly server: { readonly host: string, readonly port: number } | null
 }

@@ -238,3 +238,19 @@ t.test('the explanation of a name does not publish what a check printed', async 
   t.same(texts.map(text => /failing.*(?=")/.exec(text)?.[0]),
     ['failing: it exited with 1', 'failing: HTTP 503', 'failing'])
 })
+
+t.test('guests that run have names, and a node can have several instances of a service', async t => {
+  const guest = (at: number, isConfirmed = true) =>
+    ({ id: `V${at}`, names: [`web-${at}`, 'pool'], addresses: [`10.20.0.${at}`], isConfirmed })
+  const hosts = (...numbers: number[]) => [host('a', {
+    addresses: ['10.0.0.1'], guests: [...numbers.map(at => guest(at)), guest(9, false)],
+    services: numbers.map(at => service('shop', { instance: `v${at}`, address: `10.20.0.${at}` }))
+  })]
+  const zones = new Zones({ hosts: hosts(1, 2), records: [] })
+  const values = (question: string) =>
+    ask(responder({}, zones), question).answers.map(answer => answer.split(' ').at(-1)).sort()
+  for (const name of ['pool.guest', 'shop.service']) t.same(values(`${name}.hive.test A`), ['10.20.0.1', '10.20.0.2'])
+  t.same(values('shop.service.hive.test SRV'), ['v1.a.shop.service.hive.test.', 'v2.a.shop.service.hive.test.'])
+  zones.follow({ hosts: hosts(2), records: [] })
+  t.same([values('pool.guest.hive.test A'), values('web-1.guest.hive.test A')], [['10.20.0.2'], []])
+})

@@ -1,10 +1,16 @@
 /** Starts hosts with network namespaces of their own. See network-host.ts. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readlinkSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { processIds, sendSignal } from '@hivemind/system'
 import type { HostCalls } from './network-host.ts'
 
 interface Answer { readonly id: number, readonly result?: unknown, readonly error?: string }
+
+function namespaceOf (pid: number): string | null {
+  try { return readlinkSync(`/proc/${pid}/ns/net`) } catch { return null }
+}
 
 export class Host {
   readonly #process: ChildProcess
@@ -13,7 +19,7 @@ export class Host {
 
   constructor () {
     const program = fileURLToPath(import.meta.resolve('./network-host.ts'))
-    this.#process = spawn('unshare', ['--net', process.execPath, ...process.execArgv, program], {
+    this.#process = spawn('unshare', ['--net', '--mount', process.execPath, ...process.execArgv, program], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc']
     })
     this.#process.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer))
@@ -38,8 +44,16 @@ export class Host {
     return result as Awaited<ReturnType<HostCalls[Name]>>
   }
 
+  /** Those that were started on this host. */
+  get processes (): readonly number[] {
+    const own = namespaceOf(this.pid)
+    if (own === null || own === namespaceOf(process.pid)) return []
+    return processIds().filter(pid => pid !== this.pid && namespaceOf(pid) === own)
+  }
+
   async stop (): Promise<void> {
     if (this.#process.exitCode !== null) return
+    for (const pid of this.processes) sendSignal(pid, 'SIGKILL')
     const end = once(this.#process, 'exit')
     this.#process.kill('SIGKILL')
     await end

@@ -4,11 +4,11 @@
  */
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
-import type { NetworkState } from '../src/hypervisor/networks/node-networks.ts'
 import type { NetworkNode } from '../src/hypervisor/view.ts'
 import { type Network, readNetwork } from '../src/shared/network.ts'
 import { readVm, type Vm } from '../src/shared/vm.ts'
 import { Host } from './hosts.ts'
+import type { HostState } from './network-host.ts'
 
 const NAMES = ['a', 'b', 'c'] as const
 const hostOf = (name: string): string => `198.18.0.${name.charCodeAt(0)}`
@@ -25,7 +25,7 @@ const guest = (id: string, at: number): Vm => readVm({
 }) as Vm
 
 const missing =
-  spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root and nftables'
+  spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0 ? false : 'needs root and nftables'
 
 t.test('guests of three nodes', { skip: missing }, async t => {
   const all: Host[] = []
@@ -45,7 +45,7 @@ t.test('guests of three nodes', { skip: missing }, async t => {
     await ground.call('ip', `link set to-${name} master br0 up`)
     await host.call('ip', `address add ${hostOf(name)}/24 dev eth0\nlink set eth0 up`)
   }
-  const state = (self: string): NetworkState => ({ cluster: 'C', self, networks: [network], networkNodes })
+  const state = (self: string): HostState => ({ cluster: 'C', self, networks: [network], networkNodes })
   const nodes = { a, b, c }
   await Promise.all(NAMES.map(async name => await nodes[name].call('update', state(name))))
 

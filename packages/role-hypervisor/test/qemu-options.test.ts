@@ -42,10 +42,10 @@ t.test('names and paths never become options', async t => {
 
 t.test('a kernel gets the address of the first network', async t => {
   t.same(valuesOf(optionsOf('web.example org:x', kernel), '-append'), [
-    'console=ttyS0 ip=10.20.0.5::10.20.0.1:255.255.240.0:web-example-org-x:eth0:off quiet init=/x'
+    'console=ttyS0 ip=10.20.0.5::10.20.0.1:255.255.240.0:web-example-org-x:eth0:off:10.20.0.1 quiet init=/x'
   ])
   t.same(valuesOf(optionsOf('web', { ...kernel, parameters: 'console=hvc0' }), '-append'), [
-    'ip=10.20.0.5::10.20.0.1:255.255.240.0:web:eth0:off console=hvc0'
+    'ip=10.20.0.5::10.20.0.1:255.255.240.0:web:eth0:off:10.20.0.1 console=hvc0'
   ])
 })
 

@@ -6,8 +6,8 @@ export const hypervisor: ShippedRole = {
   about: "Runs virtual machines and containers. They go on when the agent or the role stops.",
   module: "@hivemind/role-hypervisor",
   holders: "every",
-  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables"],
-  topics: ["guests","hypervisors","guest-moves"],
+  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools"],
+  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services"],
   secrets: ["placement.transfer","registry-credentials"],
   settings: [
     {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},
@@ -19,6 +19,7 @@ export const hypervisor: ShippedRole = {
     {"name":"registries","type":"object","about":"Registries without a public certificate, by `HOST` or `HOST:PORT`.","required":false},
     {"name":"imageMaxMiB","type":"whole number, from 1","about":"Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.","required":false},
     {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get.","required":false,"default":"1024"},
+    {"name":"lowPorts","type":"list of whole number, 1 to 1023","about":"Ports below 1024 that guests may publish, such as 80 and 443; by default none.","required":false},
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
   ],
   kinds: [],

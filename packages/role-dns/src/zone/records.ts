@@ -1,8 +1,9 @@
 /**
  * Service discovery: the records of one host with its services, and of one static record.
  *
- * `NODE.node.ZONE` has the addresses of a node, `SERVICE.service.ZONE` those of a service. Only reachable nodes, and
- * instances that get traffic, have records. `_why.NAME` explains the records of a name.
+ * `NODE.node.ZONE` has the addresses of a node, `SERVICE.service.ZONE` those of a service, and `NAME.guest.ZONE` those
+ * of guests. Only reachable nodes, instances that get traffic and guests that run have records.
+ * `_why.NAME` explains the records of a name.
  */
 import { isIPv4 } from 'node:net'
 import { availabilityOf, type PublishedService, serviceAddresses } from '@hivemind/role'
@@ -22,6 +23,7 @@ export interface Apexes { readonly main: Name, readonly all: readonly Name[] }
 
 const NODE = label('node')
 const SERVICE = label('service')
+const GUEST = label('guest')
 const WHY = label('_why')
 
 /** Whether a service has instances that are no standbys. */
@@ -37,7 +39,11 @@ export function hostRecords (
     ...host.server !== null && host.reachable
       ? all.map(apex => recordSet(apex, TYPE.NS, ttlSeconds.node, [name]))
       : [],
-    ...nodeSets(host, name, ttlSeconds.node), ...serviceSets(host, main, ttlSeconds.service, availability)
+    ...nodeSets(host, name, ttlSeconds.node),
+    ...merged([
+      ...serviceSets(host, main, ttlSeconds.service, availability),
+      ...guestSets(host, main, ttlSeconds.service)
+    ])
   ]
   for (const set of candidates) {
     const problem = setProblem(set)
@@ -46,6 +52,15 @@ export function hostRecords (
   }
   return { sets, problems }
 }
+
+/** A host contributes one set for a name and type, also if it has several instances of a service. */
+const merged = (sets: readonly RecordSet[]): readonly RecordSet[] =>
+  [...Map.groupBy(sets, ({ type, name }) => `${type} ${name}`).values()].map(same =>
+    ({ ...same[0] as RecordSet, rdatas: [...new Set(same.flatMap(({ rdatas }) => rdatas))] }))
+
+const guestSets = ({ reachable, guests = [] }: Host, main: Name, ttl: number): readonly RecordSet[] =>
+  guests.filter(({ isConfirmed }) => reachable && isConfirmed).flatMap(({ names, addresses }) =>
+    names.flatMap(name => [...addressSets(joined(label(name) + GUEST, main), addresses, ttl)]))
 
 /** A name that breaks a rule of DNS is left out, so that it affects no other. */
 function setProblem ({ name, type, rdatas: [rdata = ''] }: RecordSet): string | null {
@@ -96,14 +111,14 @@ function * serviceSets (
   host: Host, main: Name, ttl: number, availability: Availability
 ): Generator<RecordSet> {
   for (const service of host.services) {
-    const { name, protocol, port } = service
+    const { name, instance, protocol, port } = service
     const at = joined(label(name) + SERVICE, main)
     const addresses = serviceAddresses(host, service)
     const available = availabilityOf(host, service)
     const isSpare = available === 'standby' && availability.hasActive(name)
     yield explanation(at, reasonOf(host, service, addresses, isSpare), ttl)
     if (available === null || isSpare) continue
-    const place = joined(label(host.name), at)
+    const place = joined((instance === undefined ? '' : label(instance)) + label(host.name), at)
     const srv = [srvRdata(0, 0, port, place)]
     yield * addressSets(at, addresses, ttl)
     yield * addressSets(place, addresses, ttl)

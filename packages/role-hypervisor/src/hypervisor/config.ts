@@ -32,6 +32,8 @@ export const config = z.strictObject({
   imageMaxMiB: z.int().min(1).optional()
     .describe('Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.'),
   reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
+  lowPorts: z.array(z.int().min(1).max(1_023)).max(64).optional()
+    .describe('Ports below 1024 that guests may publish, such as 80 and 443; by default none.'),
   port: z.int().min(0).max(65_535).default(7_456)
     .describe('TCP port at which other hypervisors fetch images and disks; 0 for any free one.')
 })

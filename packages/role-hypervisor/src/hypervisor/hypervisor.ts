@@ -16,7 +16,7 @@ import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { GuestLookup } from './lookup.ts'
 import { guestMetrics } from './metrics.ts'
-import { NodeNetworks } from './networks/node-networks.ts'
+import { GuestNetworks } from './networks/guest-networks.ts'
 import { hypervisorProblems } from './problems.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
@@ -57,10 +57,7 @@ export class Hypervisor {
     log: (level, message) => this.#now.log(level, message),
     changed: () => this.#tell()
   })
-  readonly #networks = new NodeNetworks(() => {
-    const { cluster, self, view: { networks, networkNodes } } = this.#now
-    return { cluster: cluster.id, self: self.id, networks, networkNodes }
-  })
+  readonly #networks = new GuestNetworks({ context: () => this.#now, guests: () => this.#guests })
   readonly lookup: GuestLookup = new GuestLookup({
     context: () => this.#now,
     guests: () => this.#guests,
@@ -84,7 +81,8 @@ export class Hypervisor {
     const guests = this.#guests === null || isNew ? await this.#begin(view, context) : this.#guests
     this.#serveFiles(context)
     guests.update(view, context.before)
-    await this.#updateNetworks(isNew)
+    if (view.net.isUpgraded !== context.before?.net.isUpgraded) this.publishOffer(context)
+    await this.#networks.update(isNew)
     this.#tell()
   }
 
@@ -137,12 +135,13 @@ export class Hypervisor {
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
       storages,
       drivers: [...this.#drivers.working],
-      features: [LAYERS_FEATURE, RUN_OPTIONS, ...this.#drivers.features],
+      features: [LAYERS_FEATURE, RUN_OPTIONS, ...this.#drivers.features, ...this.#networks.features],
       problems: {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
       },
       keepRemovedDays: config.keepRemovedDays,
+      ports: this.#networks.ports,
       images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
     }
     publish(HYPERVISORS, { node: offer })
@@ -152,7 +151,7 @@ export class Hypervisor {
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
       ({ name, failure, shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
-    return hypervisorProblems(guests, this.#storageProblems, self.name)
+    return [...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#networks.problems()]
   }
 
   measure (): void { this.#guests?.measure() }
@@ -163,27 +162,18 @@ export class Hypervisor {
     this.publishOffer(context)
     this.#serveFiles(context)
     await this.#transfer.refreshKey()
-    await this.#updateNetworks(true)
+    await this.#networks.update(true)
+    this.#tell()
   }
 
   /** This node hosts no more guests. Those that run go on, with their networks. */
   async leave (context: HypervisorContext): Promise<void> {
     this.#context = context
-    await this.#networks.leave()
+    await this.#networks.node.leave()
   }
 
   #serveFiles ({ view: { addresses: [address] }, config }: HypervisorContext): void {
     if (address !== undefined) void this.#transfer.serve(address, config.port)
-  }
-
-  /** Guests that need no network do not depend on it. Others say what is wrong. */
-  async #updateNetworks (isRepair: boolean): Promise<void> {
-    try {
-      if (isRepair) await this.#networks.keepOnly(() => [...this.#guests?.all ?? []].map(({ id }) => id))
-      await this.#networks.update(isRepair)
-    } catch (error) {
-      if (this.#now.view.networks.length > 0) this.#now.log('warn', (error as Error).message)
-    }
   }
 
   get #now (): HypervisorContext {
@@ -211,7 +201,7 @@ export class Hypervisor {
   #services (): NodeServices {
     return {
       self: this.#now.self.id,
-      images: this.images, networks: this.#networks, transfer: this.#transfer,
+      images: this.images, networks: this.#networks.node, transfer: this.#transfer,
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
       volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
@@ -239,6 +229,7 @@ export class Hypervisor {
         })
         publish(GUESTS, this.#guests.facts())
         observe(this.#guests.observations())
+        this.#networks.publish()
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
     }, TELL_MS)
   }

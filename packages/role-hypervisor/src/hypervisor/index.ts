@@ -1,6 +1,7 @@
 /** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
 
-import { defineRole } from '@hivemind/role'
+import { GUEST_NETWORKS } from '@hivemind/contracts'
+import { defineRole, SERVICES } from '@hivemind/role'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND } from '../shared/image.ts'
@@ -31,10 +32,14 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue',
   watches: {
-    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND], feeds: [MOVES]
+    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND],
+    feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]
   },
   observes: [VM_KIND],
-  publishes: { [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 } },
+  publishes: {
+    [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
+    [SERVICES]: { kiB: 256 }
+  },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET],
   config,
   systemPackages: SYSTEM_PACKAGES,

@@ -17,6 +17,7 @@ import {
 } from '../shared/network.ts'
 import { validRows } from '../shared/valid-rows.ts'
 import { readVm, VM_KIND } from '../shared/vm.ts'
+import { NetworkTracker, type NetworkView, NO_NETWORK_VIEW } from './networks/network-view.ts'
 
 /** Another node with the role. */
 export interface OtherNode {
@@ -44,6 +45,7 @@ export interface View {
   readonly here: ReadonlyMap<string, ResourceRow>
   readonly networks: readonly Network[]
   readonly networkNodes: readonly NetworkNode[]
+  readonly net: NetworkView
   readonly images: readonly Image[]
   readonly others: readonly OtherNode[]
   /** Whether others take this node for switched off: its guests may have other nodes by now. */
@@ -59,18 +61,21 @@ class ViewTracker implements StateTracker<View> {
   readonly #members = new Map<string, MemberRow>()
   readonly #facts = new Map<string, Readonly<Record<string, unknown>>>()
   readonly #changed = new Set<string>()
+  readonly #net = new NetworkTracker()
   #isStale = true
   #view: View = {
     addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
-    isFenced: false
+    net: NO_NETWORK_VIEW, isFenced: false
   }
 
   apply ({ members, resources, feeds }: StateChanges): void {
+    this.#net.apply({ members, resources, feeds })
     for (const row of members.put) this.#members.set(row.id, row)
     for (const id of members.drop) this.#members.delete(id)
     for (const { topic, origin, facts } of feeds.put) if (topic === MOVES) this.#facts.set(origin, facts)
     for (const { topic, origin } of feeds.drop) if (topic === MOVES) this.#facts.delete(origin)
-    this.#isStale ||= [members, feeds].some(({ put, drop }) => put.length + drop.length > 0)
+    this.#isStale ||= members.put.length + members.drop.length > 0 ||
+      [...feeds.put, ...feeds.drop].some(({ topic }) => topic === MOVES)
     for (const row of resources.put) {
       if (row.kind === VM_KIND) {
         this.#vms.set(row.id, row)
@@ -88,6 +93,8 @@ class ViewTracker implements StateTracker<View> {
 
   view ({ self }: { readonly self: { readonly id: string } }): View {
     const here = this.#updateHere(self.id)
+    const net = this.#net.view(this.#members, self.id)
+    if (net !== this.#view.net) this.#view = { ...this.#view, net }
     if (here === this.#view.here && !this.#isStale) return this.#view
     this.#isStale = false
     const rest = [...this.#rest.values()].sort((one, other) => one.name < other.name ? -1 : 1)
@@ -96,6 +103,7 @@ class ViewTracker implements StateTracker<View> {
       addresses: own === undefined ? [] : addressesOf(own),
       vms: this.#vms,
       here,
+      net,
       networks: validRows(rest, NETWORK_KIND, readNetwork),
       networkNodes: validRows(rest, NODE_ADDRESS_KIND, readNodeAddress)
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),

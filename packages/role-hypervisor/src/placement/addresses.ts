@@ -6,9 +6,11 @@
  * know its former MAC.
  */
 import { createHash } from 'node:crypto'
+import { NETWORKS_FEATURE } from '../shared/exposure.ts'
 import type { Network, NodeAddress } from '../shared/network.ts'
 import { addressOf, numberOf } from '../shared/subnet.ts'
 import type { NetworkCard, Vm } from '../shared/vm.ts'
+import { hasFeature } from './checks/exposure.ts'
 import type { PlacementView } from './view.ts'
 
 /** As it is in the log, where an empty address would be a unique key. */
@@ -89,7 +91,10 @@ function missingNodes (
   for (const vm of vms.values()) for (const { network } of vm.networks) inUse.add(network)
   const present = new Set(nodeAddresses.map(({ network, node }) => `${network} ${node}`))
   return networks.filter(({ name, bridge }) => bridge === '' && inUse.has(name)).flatMap(network =>
-    [...hosts.keys()].filter(node => !present.has(`${network.id} ${node}`)).map(node => ({ network, node })))
+    [...hosts]
+      // One of release 0.1.1 would join an encrypted network in clear text.
+      .filter(([, host]) => network.encrypted !== true || hasFeature(host, NETWORKS_FEATURE))
+      .filter(([node]) => !present.has(`${network.id} ${node}`)).map(([node]) => ({ network, node })))
 }
 
 /** What guests, nodes and gateways have. */

@@ -2,6 +2,7 @@
 import type { Problem } from '@hivemind/role'
 import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
+import { clearNetworkProblems } from './checks/clear-networks.ts'
 import { guestState } from './guest-state.ts'
 import { WAITS_TO_LEAVE } from './revise.ts'
 import type { PlacementView } from './view.ts'
@@ -12,6 +13,7 @@ const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping
 
 export const placementProblems = (view: PlacementView, now: number): readonly Problem[] => [
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
+  ...clearNetworkProblems(view),
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
     remedy: `Correct it: hivemind resource change vm/${name} -d JSON`

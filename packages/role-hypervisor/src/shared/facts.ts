@@ -1,5 +1,6 @@
 /** What hypervisors tell `placement` and each other, without the log. Pure. */
 import * as z from 'zod'
+import { nodePorts } from './exposure.ts'
 import { programFacts, usageFact } from './run-options.ts'
 
 /** Topic with a fact for each guest that a node has, by `factName`. */
@@ -63,6 +64,8 @@ export const hypervisorFact = z.object({
   problems: z.record(z.string(), z.string()).default({}),
   /** How long it keeps the disks of removed guests. */
   keepRemovedDays: z.number().default(0),
+  /** Which ports guests can publish there. */
+  ports: nodePorts.optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
 })

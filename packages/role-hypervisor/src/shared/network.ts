@@ -5,6 +5,7 @@
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { addressOf, numberOf, parseSubnet, type Subnet } from './subnet.ts'
+import type { NetworkCard, Vm } from './vm.ts'
 
 export const NETWORK_KIND = 'network'
 
@@ -22,7 +23,12 @@ const fields = z.object({
     .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
   gateway: address.or(z.literal('')).default('')
     .describe('Address of its gateway; empty for none. In a VXLAN, each hypervisor has it, for its own guests.'),
-  nameServers: z.array(address).max(4).default([]).describe('Name servers of its guests.'),
+  nameServers: z
+    .array(address)
+    .max(4)
+    .default([])
+    .describe('Name servers for names outside of it; by default those of each node.'),
+  encrypted: z.boolean().optional().describe('Whether its VXLAN goes through WireGuard.'),
   range: z.string().default('')
     .describe('Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all.')
 })
@@ -42,7 +48,8 @@ export const networkSchema = {
   properties: {
     subnet: { type: 'string', maxLength: 18 }, vxlan: { type: 'integer', minimum: 1, maximum: 16_777_215 },
     bridge: { type: 'string', maxLength: 15 }, gateway: { type: 'string', key: 'ip' },
-    nameServers: { type: 'array', maxItems: 4, items: { type: 'string' } }, range: { type: 'string', maxLength: 31 }
+    nameServers: { type: 'array', maxItems: 4, items: { type: 'string' } }, range: { type: 'string', maxLength: 31 },
+    encrypted: { type: 'boolean' }
   }
 }
 
@@ -58,6 +65,7 @@ export function readNetwork ({
     return `${issue?.path.join('.') ?? 'definition'}: ${issue?.message ?? 'invalid'}`
   }
   const { subnet, gateway } = data
+  if (data.encrypted === true && data.bridge !== '') return 'encrypted: only a VXLAN can be, not a bridge of the nodes'
   if (gateway !== '' && !isUsable(subnet, numberOf(gateway))) return `gateway: ${gateway} ${outside(subnet)}`
   const [first = '', last = ''] = data.range.split('-')
   const range =
@@ -66,6 +74,28 @@ export function readNetwork ({
     return `range: expected two addresses in the subnet, such as ${addressOf(subnet.first + 1)}-${addressOf(subnet.last - 1)}`
   return { ...data, id, name, range: [range[0], range[1]] }
 }
+
+export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
+
+export function contains ({ subnet: { first, last } }: Pick<Network, 'subnet'>, address: string): boolean {
+  const number = numberOf(address)
+  return number !== null && number >= first && number <= last
+}
+
+/**
+ * Where the guests of a VXLAN ask for names. Each node has that address, so it stays when they move. Without a gateway
+ * it is that of the network itself, which nobody else can have.
+ */
+export const resolverAddress = ({ gateway, subnet }: Network): string => gateway || addressOf(subnet.first)
+
+/** The card through which a guest answers the outside, if that goes through its node: the first with a gateway. */
+export function routedCard ({ networks: cards }: Vm, networks: readonly Network[]): NetworkCard | undefined {
+  const networkOf = (card: NetworkCard): Network | undefined => networks.find(({ name }) => name === card.network)
+  const card = cards.find(one => (networkOf(one)?.gateway ?? '') !== '')
+  return card !== undefined && networkOf(card)?.bridge === '' ? card : undefined
+}
+
+export const NO_ROUTED_CARD = 'it needs a network whose gateway is on its node: one without --bridge or --gateway none'
 
 /** Whether a guest or node can have it. */
 const isUsable = ({ first, last }: Subnet, number: number | null): number is number =>

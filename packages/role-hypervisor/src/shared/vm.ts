@@ -1,6 +1,7 @@
 /** The resource kind `vm`: a virtual machine or container, as operators order it and `placement` assigns it. Pure. */
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { exposureFields, exposureProperties } from './exposure.ts'
 import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
 import { volumeMount } from './volume.ts'
 
@@ -38,6 +39,7 @@ const fields = z.object({
   firmware: z.enum(['bios', 'uefi']).optional().describe('What boots a virtual machine on x86; by default `bios`.'),
   disks: z.array(disk).max(16).default([{ name: 'root', sizeMiB: 0 }]).describe('Its disks.'),
   networks: z.array(networkCard).max(8).default([]).describe('Its network cards.'),
+  ...exposureFields,
   userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
   command: z.array(argument).max(256).default([])
     .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
@@ -112,6 +114,7 @@ export const vmSchema = {
     processor: text,
     commonProcessor: text,
     firmware: { type: 'string', enum: ['bios', 'uefi'] },
+    ...exposureProperties,
     userData: text,
     command: { type: 'array', maxItems: 256, items: text },
     environment: { type: 'object' },

@@ -72,7 +72,8 @@ export function serviceReports (
     })).sort((one, other) => slowness(other) - slowness(one)).slice(0, ROUTES_MAX)
     return [name, {
       perSecond: Math.round(perSecond * 10) / 10, routes: reports,
-      open: Object.fromEntries(instances.map(({ id, node }) => [node, open[id] ?? 0]))
+      open: Object.fromEntries([...Map.groupBy(instances, ({ node }) => node)]
+        .map(([node, own]) => [node, own.reduce((sum, { id }) => sum + (open[id] ?? 0), 0)]))
     }]
   }))
 }

@@ -1,7 +1,8 @@
 /**
  * Services in the state of a role: which instances get traffic now. The name server answers with the same ones.
  *
- * Each node publishes its instances as facts on the topic `services`. Facts come from other nodes, so they are checked.
+ * Each node publishes its instances as facts on the topic `services`: `service/NAME`, or `service/NAME/INSTANCE` if it
+ * may have several. Facts come from other nodes, so they are checked.
  */
 import { ipFamily, NAMES, parseHostPort } from '@hivemind/base'
 import * as z from 'zod'
@@ -26,6 +27,8 @@ const serviceFact = z.object({
 /** A service as one node publishes it. */
 export interface PublishedService extends Omit<z.output<typeof serviceFact>, 'address'> {
   readonly name: string
+  /** Tells apart several instances on one node, such as guests. It is a label of DNS. */
+  readonly instance?: string
   /** Null for the addresses of the node. */
   readonly address: string | null
 }
@@ -37,9 +40,10 @@ export function publishedServices (
   const services: PublishedService[] = []
   const invalidKeys: string[] = []
   for (const [key, value] of Object.entries(facts)) {
-    const [, name = ''] = /^service\/(.*)$/.exec(key) ?? []
+    const [, name = '', instance] = /^service\/([^/]*)(?:\/(.*))?$/.exec(key) ?? []
     const { data: read } = serviceFact.safeParse(value)
-    if (read !== undefined && SERVICE_NAME.test(name)) services.push({ ...read, name, address: read.address ?? null })
+    if (read !== undefined && SERVICE_NAME.test(name) && SERVICE_NAME.test(instance ?? name))
+      services.push({ ...read, name, ...instance === undefined ? {} : { instance }, address: read.address ?? null })
     else invalidKeys.push(key.slice(0, 80))
   }
   return { services, invalidKeys }

@@ -7,6 +7,7 @@
 
 import { addressOf } from '../../shared/subnet.ts'
 import type { GuestLink } from '../drivers/driver.ts'
+import { isolationRules } from './isolation.ts'
 import type { Links } from './links.ts'
 import { clusterPrefix } from './names.ts'
 import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
@@ -42,7 +43,8 @@ export function networkRules (cluster: string, networks: readonly LocalNetwork[]
     `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
     ...routed.map(({ network: { subnet: { first, prefix } } }) =>
       `add rule ip ${table} leaving ip saddr ${addressOf(first)}/${prefix} ` +
-      `oifname != "${clusterPrefix(cluster)}*" masquerade`)
+      `oifname != "${clusterPrefix(cluster)}*" masquerade`),
+    ...isolationRules(table, cluster, networks)
   ]
 }
 

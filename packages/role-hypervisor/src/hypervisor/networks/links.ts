@@ -9,7 +9,9 @@ const linkList = z.array(z.looseObject({
   flags: z.array(z.string()).default([]), ifalias: z.string().optional(),
   linkinfo: z.looseObject({
     info_kind: z.string().optional(),
-    info_data: z.looseObject({ id: z.int().optional(), local: z.string().optional() }).optional()
+    info_data: z.looseObject({
+      id: z.int().optional(), local: z.string().optional(), local6: z.string().optional(), link: z.unknown().optional()
+    }).optional()
   }).optional(),
   addr_info: z.array(z.looseObject({ local: z.string().default(''), prefixlen: z.int() })).default([])
 }))
@@ -57,14 +59,21 @@ export async function changeFilter (script: readonly string[]): Promise<void> {
 const forwardingList = z.array(z.looseObject({ mac: z.string(), dst: z.string().optional() }))
 const ANY_MAC = '00:00:00:00:00:00'
 
-/** Send frames for everybody, and for unknown MACs, from a VXLAN to exactly these nodes. */
-export async function setFlooding (vxlan: string, hosts: ReadonlySet<string>): Promise<void> {
+/**
+ * Send frames for everybody, and for unknown MACs, from a VXLAN to exactly these nodes.
+ *
+ * @param tunnel - the device that it goes through; empty for none
+ */
+export async function setFlooding (vxlan: string, hosts: ReadonlySet<string>, tunnel: string): Promise<void> {
   const rows = forwardingList.parse(JSON.parse(await run('bridge', ['-json', 'fdb', 'show', 'dev', vxlan])))
   const present = new Set(rows.flatMap(({ mac, dst }) => (mac === ANY_MAC && dst !== undefined ? [dst] : [])))
-  const command = (verb: string, host: string): string => `fdb ${verb} ${ANY_MAC} dev ${vxlan} dst ${host}`
+  const command = (verb: string, mac: string, host: string): string =>
+    `fdb ${verb} ${mac} dev ${vxlan} dst ${host}${tunnel === '' ? '' : ` via ${tunnel}`}`
   const commands = [
-    ...[...hosts].filter(host => !present.has(host)).map(host => command('append', host)),
-    ...[...present].filter(host => !hosts.has(host)).map(host => command('delete', host))
+    ...[...hosts].filter(host => !present.has(host)).map(host => command('append', ANY_MAC, host)),
+    // In a tunnel, a node with a new key has a new address, so what was learned about it is wrong as well.
+    ...rows.flatMap(({ mac, dst }) =>
+      dst === undefined || hosts.has(dst) || (mac !== ANY_MAC && tunnel === '') ? [] : [command('delete', mac, dst)])
   ]
   if (commands.length > 0) await run('bridge', ['-batch', '-'], `${commands.join('\n')}\n`)
 }
@@ -82,5 +91,13 @@ export const setIpv4 = async (name: string, value: number): Promise<void> =>
 export async function disableIpv6 (device: string): Promise<void> {
   await writeFile(`/proc/sys/net/ipv6/conf/${device}/disable_ipv6`, '1').catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw error
+  })
+}
+
+export async function enableIpv6 (device: string): Promise<void> {
+  await writeFile(`/proc/sys/net/ipv6/conf/${device}/disable_ipv6`, '0').catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'ENOENT'
+      ? new Error('encryption needs a kernel that was not started with ipv6.disable=1')
+      : error
   })
 }

@@ -17,7 +17,7 @@ export const nodePrefix = (node: string): string => `hg${hash(node, 4)}`
 export interface NetworkDevices {
   readonly bridge: string
   readonly vxlan: string
-  /** The gateway: the node's end of a veth pair, and the port of the bridge. */
+  /** The gateway and resolver: the node's end of a veth pair, and the port of the bridge. */
   readonly gateway: string
   readonly gatewayPort: string
 }
@@ -27,10 +27,19 @@ export function networkDevices (cluster: string, network: string): NetworkDevice
   return { bridge: name('b'), vxlan: name('x'), gateway: name('g'), gatewayPort: name('p') }
 }
 
+/** The WireGuard device. wireguard-go needs a name that no other network namespace of the machine has. */
+export const tunnelDevice = (cluster: string, namespace: string): string =>
+  `${clusterPrefix(cluster)}w${hash(namespace, 7)}`
+
+export const isTunnel = (device: string): boolean => /^hn.{4}w/.test(device)
+
 /** The part that all devices of a network have in common. */
 export const networkPart = (device: string): string => device.slice(7)
 
 const guestHash = (vm: string): string => hash(vm, 7)
+
+/** The part that all ports of a guest have in common. */
+export const guestPart = (port: string): string => port.slice(7, 14)
 
 export interface CardDevices {
   /** In the bridge: a tap device, or the node's end of a veth pair. */
@@ -52,5 +61,5 @@ export const portsOf = (devices: Iterable<string>, node: string, vm: string): re
 /** The ports of all guests of this node but these. */
 export function otherPorts (devices: Iterable<string>, node: string, vms: Iterable<string>): readonly string[] {
   const known = new Set([...vms].map(guestHash))
-  return [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p`) && !known.has(name.slice(7, 14)))
+  return [...devices].filter(name => name.startsWith(`${nodePrefix(node)}p`) && !known.has(guestPart(name)))
 }

@@ -3,34 +3,39 @@
  * bridges of all nodes (RFC 7348), in which frames for everybody are sent to each node.
  */
 
-import type { Network } from '../../shared/network.ts'
+import { type Network, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../drivers/driver.ts'
 import type { Networks } from '../guests/services.ts'
 import type { NetworkNode } from '../view.ts'
 import { announcement, sendFrames } from './announcement.ts'
+import { ATTEMPTS_MAX, changeDevices, configure, planCard } from './devices.ts'
 import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
 } from './filter.ts'
+import { changeFilter, changeLinks, type Links, listLinks, setPortOf } from './links.ts'
+import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
+import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
 import {
-  changeFilter, changeLinks, disableIpv6, type Links, listLinks, setFlooding, setIpv4, setPortOf
-} from './links.ts'
-import { type CardDevices, cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
-import { GATEWAY_MAC, type LocalNetwork, localNetworks, overlapProblem, planNetwork, planRemoval } from './plan.ts'
+  type ConnectedTunnel, type LocalNetwork, localNetworks, overlapProblem, planNetwork, planRemoval, underlayOf
+} from './plan.ts'
+import type { Forward } from './ports/forwards.ts'
+import { Resolvers } from './resolver/resolvers.ts'
+import { hostsFile, type NameRecord, type Scope, scopesOf } from './resolver/scopes.ts'
+import { connectPeers, openTunnel } from './tunnel.ts'
 
 /** What it has to know of the cluster. */
 export interface NetworkState {
   readonly cluster: string
   readonly self: string
   readonly networks: readonly Network[]
-  readonly networkNodes: readonly NetworkNode[]
+  /** With their keys for WireGuard, as far as these are known. */
+  readonly networkNodes: ReadonlyArray<NetworkNode & { readonly publicKey?: string | undefined }>
+  /** False while a guest may move to a node of a release without them. */
+  readonly hasResolvers: boolean
+  readonly names: () => readonly NameRecord[]
+  readonly forwards: readonly Forward[]
 }
-
-/**
- * Another node in the same network namespace may change the same devices at the same time, and those of a container
- * vanish some moments after its end.
- */
-const ATTEMPTS_MAX = 3
 
 export class NodeNetworks implements Networks {
   readonly #state: () => NetworkState
@@ -38,9 +43,26 @@ export class NodeNetworks implements Networks {
   #last: Promise<unknown> = Promise.resolve()
   /** What was applied last, as text. */
   #applied = ''
+  #appliedRules = ''
+  readonly #resolvers = new Resolvers()
+  #tunnel: ConnectedTunnel | null = null
+  /** Why there is none although a network needs it. */
+  #tunnelFailure: string | null = null
 
   /** @param state - the present one */
   constructor (state: () => NetworkState) { this.#state = state }
+
+  /** Of its tunnel, if it has one. */
+  get publicKey (): string | undefined { return this.#tunnel?.publicKey }
+
+  /** What does not work, by the name of the network. */
+  get failures (): ReadonlyMap<string, string> {
+    const why = this.#tunnelFailure
+    return new Map([
+      ...[...this.#resolvers.failures].map(([{ networks }, failure]) => [networks[0].name, failure] as const),
+      ...why === null ? [] : this.#state().networks.filter(one => one.encrypted).map(({ name }) => [name, why] as const)
+    ])
+  }
 
   /**
    * Join the networks that this node has an address in, and leave those that are gone.
@@ -49,13 +71,14 @@ export class NodeNetworks implements Networks {
    */
   async update (isRepair = false): Promise<void> {
     if (isRepair) this.#applied = ''
-    if (this.#applied === this.#text) return
     await this.#inTurn(async () => {
+      if (!isRepair && this.#applied === this.#text) return this.#resolvers.updateHosts(this.#hostsFiles())
       const { links, local } = await this.#join()
       const { cluster } = this.#state()
       const ports = guestPorts(cluster, links)
       // Who restarts a firewall often removes all rules first, also those of guests that run.
       if (isRepair && local.length + ports.length > 0) await changeFilter(onlyGuestRules(cluster, ports))
+      await this.#serve(local, links, isRepair)
     })
   }
 
@@ -78,14 +101,24 @@ export class NodeNetworks implements Networks {
           network: name, mac: card.mac, address: card.address, prefix, gateway, nameServers,
           device: device === 'tap' ? devices.port : devices.end, mtu
         }
-        return { link, devices, bridge }
+        return { link, devices, bridge, network }
       })
       await changeDevices(present => cards.flatMap(({ link, devices, bridge }) => [
         ...planCard(device, devices, bridge, link, present),
         `link set ${devices.port} alias ${aliasOf(cluster, link)}`
       ]))
       await changeFilter(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
-      return cards.map(({ link }) => link)
+      await this.#serve(local, await listLinks())
+      return this.#withResolvers(cards)
+    })
+  }
+
+  /** A guest that has name servers in a network of the nodes keeps them: ours may not reach them. */
+  #withResolvers (cards: ReadonlyArray<{ readonly link: GuestLink, readonly network: Network }>): GuestLink[] {
+    const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
+    return cards.map(({ link, network }) => {
+      const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address))
+      return isServed && !hasOwn && network.bridge === '' ? { ...link, nameServers: [resolverAddress(network)] } : link
     })
   }
 
@@ -119,8 +152,8 @@ export class NodeNetworks implements Networks {
   }
 
   get #text (): string {
-    const { networks, networkNodes } = this.#state()
-    return JSON.stringify([networks, networkNodes])
+    const { networks, networkNodes, hasResolvers, forwards } = this.#state()
+    return JSON.stringify([networks, networkNodes, hasResolvers, forwards])
   }
 
   async #inTurn<Result> (change: () => Promise<Result>): Promise<Result> {
@@ -134,9 +167,10 @@ export class NodeNetworks implements Networks {
     const { cluster, self, networks, networkNodes } = this.#state()
     const text = this.#text
     for (let attempt = 1; ; attempt++) {
+      const needsTunnel = !isLeaving && await this.#connectTunnel()
       const links = await listLinks()
-      const local = isLeaving ? [] : localNetworks({ cluster, self }, networks, networkNodes, links)
-      const removal = planRemoval(cluster, local, links)
+      const local = isLeaving ? [] : localNetworks({ cluster, self }, networks, networkNodes, links, this.#tunnel)
+      const removal = planRemoval(cluster, local, links, needsTunnel)
       const commands = [...removal, ...local.flatMap(network => planNetwork(network, links))]
       if (commands.length === 0 && text === this.#applied) return { links, local }
       try {
@@ -146,10 +180,58 @@ export class NodeNetworks implements Networks {
         continue
       }
       if (local.length > 0) await changeFilter(networkRules(cluster, local))
-      else if (removal.length > 0 && ![...links.keys()].some(isGuestPort)) await changeFilter(withoutRules(cluster))
+      else if (removal.length > 0 && ![...links.keys()].some(isGuestPort))
+        await changeFilter([...withoutRules(cluster), ...withoutNodeRules(ownerName(cluster, self))])
       for (const network of local) await configure(network)
       this.#applied = text
       if (commands.length === 0) return { links, local }
+    }
+  }
+
+  /** If that fails, only the encrypted networks do. @returns whether this node has an address in one */
+  async #connectTunnel (): Promise<boolean> {
+    const { cluster, self, networks, networkNodes } = this.#state()
+    const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
+    const own = members.find(({ node }) => node === self)
+    try {
+      if (own === undefined) this.#tunnel = null
+      else {
+        const links = await listLinks()
+        const { mtu, hostsOf } = underlayOf(own, links)
+        const tunnel = await openTunnel(cluster, mtu, links)
+        const peers = members.flatMap(one => hostsOf(one).map(host => ({ host, publicKey: one.publicKey })))
+        this.#tunnel = { ...tunnel, peers: await connectPeers(tunnel, peers) }
+      }
+      this.#tunnelFailure = null
+    } catch (error) {
+      this.#tunnel = null
+      this.#tunnelFailure = `it cannot be encrypted: ${(error as Error).message}`
+    }
+    return own !== undefined
+  }
+
+  /**
+   * Run the resolvers of the guests that are connected, and lead their queries and published ports to the right place.
+   */
+  async #serve (local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
+    const { cluster, self, hasResolvers, forwards } = this.#state()
+    const owner = ownerName(cluster, self)
+    const scopes = hasResolvers ? scopesOf(self, guestPorts(cluster, links), local.map(({ network }) => network)) : []
+    await this.#resolvers.keep(owner, scopes, this.#hostsFiles())
+    // A node that never had a network needs neither root nor nft.
+    if (local.length === 0 && this.#appliedRules === '') return
+    const rules = nodeRules(owner, { networks: local, resolvers: this.#resolvers.running, forwards })
+    if (isRepair || rules.join() !== this.#appliedRules) await changeFilter(rules)
+    this.#appliedRules = rules.join()
+  }
+
+  /** The names of the cluster are collected once, and only if a scope needs them. */
+  #hostsFiles (): (scope: Scope) => string {
+    const { names, networks } = this.#state()
+    let records: readonly NameRecord[] | undefined
+    return scope => {
+      records ??= names()
+      return hostsFile(scope, records, networks)
     }
   }
 
@@ -167,9 +249,9 @@ export class NodeNetworks implements Networks {
       throw new Error(`network ${name}: this node has no bridge "${network.bridge}"; make it, as on the other nodes`)
     }
     const found = local.find(one => one.network.id === network.id)
-    if (found === undefined)
-      throw new Error(overlapProblem(network, links) ?? `this node has no address in the network ${name} yet`)
-    return { network, bridge: found.devices.bridge, mtu: found.mtu }
+    if (found !== undefined) return { network, bridge: found.devices.bridge, mtu: found.mtu }
+    if (network.encrypted && this.#tunnelFailure !== null) throw new Error(`network ${name}: ${this.#tunnelFailure}`)
+    throw new Error(overlapProblem(network, links) ?? `this node has no address in the network ${name} yet`)
   }
 
   async #remove (choose: (devices: Iterable<string>) => readonly string[]): Promise<void> {
@@ -178,47 +260,8 @@ export class NodeNetworks implements Networks {
       if (ports.length === 0) return
       await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
       await changeFilter(ports.flatMap(port => withoutGuestRules(this.#state().cluster, port)))
-      await this.#join() // Their network may be gone already.
+      const { links, local } = await this.#join() // Their network may be gone already.
+      await this.#serve(local, links)
     })
   }
-}
-
-async function changeDevices (plan: (links: Links) => readonly string[]): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
-    const commands = plan(await listLinks())
-    try { return await changeLinks(commands) } catch (error) { if (attempt === ATTEMPTS_MAX) throw error }
-  }
-}
-
-/** What ip(8) does not set. */
-async function configure ({ network, devices, hosts }: LocalNetwork): Promise<void> {
-  const { bridge, vxlan, gateway, gatewayPort } = devices
-  await setFlooding(vxlan, hosts)
-  await disableIpv6(bridge) // This node would believe a guest that says it is a router.
-  // Each address answers with the MAC of its own device: the gateway's is the same on all nodes, and the node's is not.
-  await setIpv4(`conf/${bridge}/arp_ignore`, 1)
-  await setIpv4(`conf/${bridge}/arp_announce`, 2)
-  if (network.gateway === '') return
-  await setPortOf(GATEWAY_MAC, gatewayPort, 'static')
-  await setIpv4(`conf/${gateway}/arp_ignore`, 1)
-  // What guests send arrives at the gateway's device, and what they get leaves from the bridge.
-  await setIpv4(`conf/${gateway}/rp_filter`, 2)
-  await setIpv4('ip_forward', 1)
-}
-
-/** Commands of ip(8) that connect a card to its bridge. */
-function planCard (
-  device: Driver['device'], { port, end }: CardDevices, bridge: string, { mac, mtu }: GuestLink, links: Links
-): readonly string[] {
-  const isThere = device === 'tap'
-    ? links.get(port)?.linkinfo?.info_kind === 'tun'
-    : links.get(port)?.linkinfo?.info_kind === 'veth' && links.has(end)
-  return [
-    ...(links.has(port) && !isThere ? [`link delete ${port}`] : []),
-    ...(isThere
-      ? []
-      : [device === 'tap' ? `tuntap add dev ${port} mode tap` : `link add ${port} type veth peer name ${end}`]),
-    ...(device === 'tap' ? [] : [`link set ${end} address ${mac} mtu ${mtu}`]),
-    `link set ${port} master ${bridge} mtu ${mtu} up`
-  ]
 }

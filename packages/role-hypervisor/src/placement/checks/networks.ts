@@ -1,14 +1,13 @@
 /** Why a network, or a guest's card in one, cannot be as a user wants it. Pure. */
 import { addressesOf, type ResourceRow } from '@hivemind/role'
-import { addressProblem, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
-import { addressOf, numberOf, overlaps } from '../../shared/subnet.ts'
+import { addressProblem, NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
+import { numberOf, overlaps } from '../../shared/subnet.ts'
 import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
+import { exposureProblem, upgradeProblem } from './exposure.ts'
 
 type Checked = Pick<ResourceRow, 'id' | 'kind' | 'name' | 'definition'>
-type NetworkView = Pick<PlacementView, 'vms' | 'members' | 'networks' | 'nodeAddresses'>
-
-export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
+type NetworkView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' | 'nodeAddresses'>
 
 /** Guests with a card in a network. */
 export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[] =>
@@ -33,11 +32,14 @@ export function checkNetwork (row: Omit<Checked, 'kind'>, view: NetworkView): st
   const inside = network.bridge === '' ? memberIn(network, view) : null
   if (inside !== null) return `subnet: ${subnetText(network)} contains ${inside}; guests need a network of their own`
   const before = view.networks.find(({ id }) => id === network.id)
-  if (before === undefined) return null
+  const isEncrypted = network.encrypted === true
+  const pending = isEncrypted && before?.encrypted !== true ? upgradeProblem('encrypted', view) : null
+  if (before === undefined || pending !== null) return pending
   const { length } = guestsIn(before, view)
-  const isMoved = before.name !== network.name || subnetText(before) !== subnetText(network) || !isSame(before)
+  const isMoved = before.name !== network.name || subnetText(before) !== subnetText(network) || !isSame(before) ||
+    isEncrypted !== (before.encrypted === true)
   return length > 0 && isMoved
-    ? `${length} guests use the network ${before.name}, so its name, subnet, vxlan and bridge cannot be changed`
+    ? `${length} guests use the network ${before.name}, so its name, subnet, vxlan, bridge and encryption cannot be changed`
     : null
 }
 
@@ -54,7 +56,8 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
 }
 
 /** Cards that the guest has already are not checked again. */
-function checkCards (row: ResourceRow, { vms, networks, nodeAddresses }: NetworkView): string | null {
+function checkCards (row: ResourceRow, view: NetworkView): string | null {
+  const { vms, networks, nodeAddresses } = view
   const vm = readVm(row)
   if (typeof vm === 'string') return vm
   const before = vms.get(vm.id)?.networks ?? []
@@ -71,5 +74,5 @@ function checkCards (row: ResourceRow, { vms, networks, nodeAddresses }: Network
       other.id !== vm.id && address !== '' && other.networks.some(card => card.address === address))
     if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
   }
-  return null
+  return exposureProblem(vm, view)
 }

@@ -3,6 +3,7 @@ import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
 import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
+import { exposureLists, exposureOptions, readExposure } from './exposure-options.ts'
 import { dataDisks, machineOptions } from './machine-options.ts'
 
 const MIB = 1_048_576
@@ -27,6 +28,7 @@ export const definitionOptions = {
     .describe('Volumes of a container, as NAME:PATH or NAME:PATH:ro. They replace all that it has; "" for none.'),
   network: z.array(z.string().min(1).max(80)).max(8).optional()
     .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
+  ...exposureOptions,
   'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
   command: z.array(z.string().max(4_096)).max(256).optional()
     .describe('Program and arguments of a container, as JSON, instead of those of its image.'),
@@ -70,6 +72,7 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
   const all = {
     processor: options.processor, firmware: options.firmware,
     image, cpus, command, driver, storage, hint, userData, whenLost, nodeTags,
+    ...readExposure(options),
     environment: environment && pairsOf(environment),
     volumes: options.volume?.filter(text => text !== '').map(parseMount),
     memoryMiB: memory === undefined ? undefined : parseMiB(memory),
@@ -92,10 +95,10 @@ function readCard (text: string, present: Vm['networks']): NonNullable<VmDefinit
 
 /** What a guest loses, because an option replaces its whole list. */
 export function describeRemoved (before: Vm, after: Vm): string[] {
-  const lists = ({ environment, tags, networks, volumes = [] }: Vm) => Object.entries({
+  const lists = ({ environment, tags, networks, volumes = [], ...others }: Vm) => Object.entries({
     'environment variable': Object.keys(environment), tag: Object.keys(tags),
     'mount of the volume': volumes.map(({ name }) => name),
-    network: networks.map(({ network }) => network)
+    network: networks.map(({ network }) => network), ...exposureLists(others)
   })
   const kept = new Map(lists(after))
   return lists(before).flatMap(([what, names]) =>

@@ -16,6 +16,7 @@ import {
   readOptions,
   tagsOf
 } from './definition-options.ts'
+import { appliesAtOnce } from './exposure-options.ts'
 import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
 import { createMissingVolumes } from './volumes.ts'
 
@@ -69,7 +70,8 @@ export const definitionAsks: Asks = {
     const notes = options.volume === undefined ? [] : await createMissingVolumes(expectVm(row), context)
     if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
-    const note = [...notes, noteOf(before, options.image, context.view)].filter(text => text !== '').join('; ')
+    const later = appliesAtOnce(options) ? '' : noteOf(before, options.image, context.view)
+    const note = [...notes, later].filter(text => text !== '').join('; ')
     return { name, state: 'changed', note, removed }
   }, {
     ...WRITE_ONE,

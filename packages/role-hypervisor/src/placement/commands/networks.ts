@@ -2,9 +2,9 @@
 
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
+import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
 import { addressOf, numberOf, parseSubnet } from '../../shared/subnet.ts'
-import { checkNetwork, guestsIn, subnetText } from '../checks/networks.ts'
+import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementView } from '../view.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
 
@@ -30,10 +30,10 @@ function countFree ({ id, gateway, range: [first, last] }: Network, { vms, nodeA
 }
 
 function describe (network: Network, view: PlacementView) {
-  const { name, vxlan, bridge, gateway, nameServers } = network
+  const { name, vxlan, bridge, gateway, nameServers, encrypted = false } = network
   return {
     name, subnet: subnetText(network), gateway, dns: nameServers, vxlan: bridge === '' ? vxlan : null, bridge,
-    guests: guestsIn(network, view).length, free: countFree(network, view)
+    encrypted, guests: guestsIn(network, view).length, free: countFree(network, view)
   }
 }
 
@@ -46,63 +46,108 @@ function freeVxlan ({ networks }: PlacementView): number {
 }
 
 export const networkAsks: Asks = {
-  'network-add': defineAsk(z.strictObject({
-    name,
-    subnet: z.string().max(18).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
-    gateway: z.string().max(15).optional().describe('Way to the outside: by default the first address, on each node; "none" for no way out. With --bridge: your router, by default none.'),
-    dns: z.array(z.string().max(15)).max(4).optional().describe('Name servers of the guests.'),
-    range: z.string().max(31).optional().describe('Addresses that guests get by themselves: FIRST-LAST. By default all.'),
-    bridge: z.string().max(15).optional().describe('Existing bridge of each node that is used instead of a VXLAN.'),
-    vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
-  }), async ({ name, subnet, gateway, dns, range, bridge, vxlan }, context) => {
-    await context.refresh()
-    const parsed = parseSubnet(subnet)
-    const byDefault = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
-    const way = gateway ?? byDefault
-    const definition = {
-      subnet, ...way === 'none' ? {} : { gateway: way }, ...dns === undefined ? {} : { nameServers: dns },
-      ...range === undefined ? {} : { range },
-      ...bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view) } : { bridge }
-    }
-    const present = context.view.networks.find(one => one.name === name)
-    if (present !== undefined) throw new Error(`there is a network ${name} already: ${subnetText(present)}. Nothing was changed`)
-    const problem = checkNetwork({ id: '', name, definition }, context.view)
-    if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
-    const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
-    if (typeof network === 'string') throw new Error(network)
-    return describe(network, context.view)
-  }, WRITE_ONE),
-  'network-list': defineAsk(z.strictObject({}), (_, context) => {
-    const { view } = context
-    return view.networks.map(network => describe(network, view)).sort((one, other) => one.name < other.name ? -1 : 1)
-  }, { fromLog: true }),
-  'network-show': defineAsk(z.strictObject({ name }), ({ name }, context) => {
-    const { view } = context
-    const network = find(name, context)
-    const nodes = view.nodeAddresses.filter(one => one.network === network.id)
-      .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
-    const cards = guestsIn(network, view).flatMap(vm => vm.networks.filter(card => card.network === name)
-      .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac })))
-    return [...nodes.sort(byName), ...cards.sort(byName)]
-  }, { fromLog: true }),
-  'network-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
-    await context.refresh()
-    const network = find(name, context)
-    const guests = guestsIn(network, context.view)
-    if (guests.length > 0) {
-      const some = guests.slice(0, 5).map(vm => vm.name).join(', ') + (guests.length > 5 ? ' and others' : '')
-      throw new Error(`${guests.length} guests use the network ${name}: ${some}. Nothing was changed`)
-    }
-    const row = context.view.rows.get(network.id)
-    if (row !== undefined) await context.resources.remove(row)
-    return { name, state: 'removed' }
-  }, WRITE_ONE)
+  'network-add': defineAsk(
+    z.strictObject({
+      name,
+      subnet: z.string().max(18).describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
+      gateway: z
+        .string()
+        .max(15)
+        .optional()
+        .describe(
+          'Way to the outside: by default the first address, on each node; "none" for no way out. With --bridge: your router, by default none.'
+        ),
+      dns: z
+        .array(z.string().max(15))
+        .max(4)
+        .optional()
+        .describe('Name servers for outside names; by default those of each node.'),
+      encrypted: z.boolean().optional().describe('Encrypt what goes between the nodes, with WireGuard.'),
+      range: z
+        .string()
+        .max(31)
+        .optional()
+        .describe('Addresses that guests get by themselves: FIRST-LAST. By default all.'),
+      bridge: z.string().max(15).optional().describe('Existing bridge of each node that is used instead of a VXLAN.'),
+      vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
+    }),
+    async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
+      await context.refresh()
+      const parsed = parseSubnet(subnet)
+      const byDefault = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
+      const way = gateway ?? byDefault
+      const definition = {
+        subnet,
+        ...(way === 'none' ? {} : { gateway: way }),
+        ...(dns === undefined ? {} : { nameServers: dns }),
+        ...(range === undefined ? {} : { range }),
+        ...(encrypted === true ? { encrypted } : {}),
+        ...(bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view) } : { bridge })
+      }
+      const present = context.view.networks.find(one => one.name === name)
+      if (present !== undefined)
+        throw new Error(`there is a network ${name} already: ${subnetText(present)}. Nothing was changed`)
+      const problem = checkNetwork({ id: '', name, definition }, context.view)
+      if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+      const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
+      if (typeof network === 'string') throw new Error(network)
+      return describe(network, context.view)
+    },
+    WRITE_ONE
+  ),
+  'network-list': defineAsk(
+    z.strictObject({}),
+    (_, context) => {
+      const { view } = context
+      return view.networks
+        .map(network => describe(network, view))
+        .sort((one, other) => (one.name < other.name ? -1 : 1))
+    },
+    { fromLog: true }
+  ),
+  'network-show': defineAsk(
+    z.strictObject({ name }),
+    ({ name }, context) => {
+      const { view } = context
+      const network = find(name, context)
+      const nodes = view.nodeAddresses
+        .filter(one => one.network === network.id)
+        .map(({ node, address }) => ({ address, type: 'node', name: view.members.get(node)?.name ?? node, mac: '' }))
+      const cards = guestsIn(network, view).flatMap(vm =>
+        vm.networks
+          .filter(card => card.network === name)
+          .map(({ address, mac }) => ({ address, type: 'guest', name: vm.name, mac }))
+      )
+      return [...nodes.sort(byName), ...cards.sort(byName)]
+    },
+    { fromLog: true }
+  ),
+  'network-remove': defineAsk(
+    z.strictObject({ name }),
+    async ({ name }, context) => {
+      await context.refresh()
+      const network = find(name, context)
+      const guests = guestsIn(network, context.view)
+      if (guests.length > 0) {
+        const some =
+          guests
+            .slice(0, 5)
+            .map(vm => vm.name)
+            .join(', ') + (guests.length > 5 ? ' and others' : '')
+        throw new Error(`${guests.length} guests use the network ${name}: ${some}. Nothing was changed`)
+      }
+      const row = context.view.rows.get(network.id)
+      if (row !== undefined) await context.resources.remove(row)
+      return { name, state: 'removed' }
+    },
+    WRITE_ONE
+  )
 }
 
 const byName = (one: { readonly name: string }, other: { readonly name: string }): number =>
   one.name < other.name ? -1 : 1
 
-const NETWORK_COLUMNS = ['name', 'subnet', 'gateway', 'vxlan', 'bridge', 'guests', 'free']
+const NETWORK_COLUMNS = ['name', 'subnet', 'gateway', 'vxlan', 'bridge', 'encrypted', 'guests', 'free']
 
 export const networkCommands: Commands = {
   'network add': {
@@ -110,6 +155,7 @@ export const networkCommands: Commands = {
     columns: NETWORK_COLUMNS,
     examples: [
       'hivemind network add lan 10.20.0.0/16',
+      'hivemind network add shop 10.21.0.0/24 --encrypted',
       'hivemind network add office 192.168.1.0/24 --bridge br0 --gateway 192.168.1.1 --range 192.168.1.200-192.168.1.250'
     ]
   },

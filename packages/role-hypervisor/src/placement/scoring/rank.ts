@@ -2,6 +2,7 @@
 import { factName } from '../../shared/facts.ts'
 import type { Image } from '../../shared/image.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { networkRefusals } from '../checks/exposure.ts'
 import { canUse } from '../checks/images.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { groupRefusals } from '../volumes/refusals.ts'
@@ -24,9 +25,11 @@ interface Used {
   leaving: number
   readonly reservedMiB: Map<string, number>
   readonly tags: Map<string, number>
+  /** Guests with published ports. */
+  readonly publishing: Vm[]
 }
 
-type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images'>>
+type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks'>>
 
 /** What guests use of each node. Made with one look at all guests, so that thousands are placed one after the other. */
 export class ClusterCapacity {
@@ -36,11 +39,13 @@ export class ClusterCapacity {
   readonly #images: ReadonlyMap<string, Image>
   readonly #hosts: PlacementView['hosts']
   readonly #vms: PlacementView['vms']
+  readonly #networks: PlacementView['networks']
   readonly #score: Scorer
 
-  constructor ({ hosts, vms, images = [] }: View, score: Scorer = scoreNode) {
+  constructor ({ hosts, vms, images = [], networks = [] }: View, score: Scorer = scoreNode) {
     this.#hosts = hosts
     this.#vms = vms
+    this.#networks = networks
     this.#score = score
     this.#images = new Map(images.map(image => [image.name, image]))
     for (const vm of vms.values()) {
@@ -55,7 +60,7 @@ export class ClusterCapacity {
     const known = this.#used.get(node)
     if (known !== undefined) return known
     const used = {
-      memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map()
+      memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: []
     }
     this.#used.set(node, used)
     return used
@@ -66,6 +71,7 @@ export class ClusterCapacity {
     if (node === '') return
     const used = this.#of(node)
     used.guests++
+    if (vm.ports !== undefined) used.publishing.push(vm)
     for (const [key, value] of Object.entries(vm.tags)) {
       const tag = `${key}=${value}`
       used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
@@ -123,8 +129,11 @@ export class ClusterCapacity {
   #rankHost (vm: Vm, host: Host): RankedNode {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
-    const own = refusalsOf(vm, capacity)
-    const refusals = own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts })
+    const byNetwork = (one: Vm): readonly string[] =>
+      networkRefusals(one, host, this.#of(id).publishing, this.#networks)
+    const own = [...refusalsOf(vm, capacity), ...byNetwork(vm)]
+    const refusals =
+      own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byNetwork)
     if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
     if (!canUse(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }

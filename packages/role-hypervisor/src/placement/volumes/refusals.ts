@@ -5,8 +5,9 @@ import { diskMiB, type NodeCapacity, refusalsOf } from '../scoring/scoring.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf, isLost, isPlaced, leaderOf } from './groups.ts'
 
+/** @param more - what else keeps one of the others from the node */
 export function groupRefusals (
-  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>
+  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>, more: (other: Vm) => readonly string[]
 ): readonly string[] {
   const { id: node, offer } = capacity.host
   const needsFileSystem = vm.driver === 'container' && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
@@ -23,7 +24,10 @@ export function groupRefusals (
   let left = without(capacity, vm)
   for (const other of others) {
     if (other.parent === node || other.moveTo === node || !(isPlaced(other) || isVolume(other))) continue
-    const refusals = refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left)
+    const refusals = [
+      ...refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left),
+      ...more(other)
+    ]
     if (refusals.length > 0) return refusals.map(refusal => `for ${other.name}, ${refusal}`)
     left = without(left, other)
   }

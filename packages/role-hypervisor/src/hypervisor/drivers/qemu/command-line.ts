@@ -162,7 +162,8 @@ function kernelOptions (
 ): readonly string[] {
   const address = link === undefined
     ? ''
-    : `ip=${link.address}::${link.gateway}:${netmask(link.prefix)}:${hostName(name)}:eth0:off`
+    : `ip=${link.address}::${link.gateway}:${netmask(link.prefix)}:${hostName(name)}:eth0:off` +
+      link.nameServers.slice(0, 2).map(server => `:${server}`).join('')
   const all = [parameters.includes('console=') ? '' : `console=${console}`, address, parameters]
   return [
     '-kernel', join(path, 'kernel'), '-initrd', join(path, 'initrd'),

@@ -1,0 +1,109 @@
+/** Connects the networks of this node with the role: what they need to know, and what others learn about them. */
+import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
+import { type Context, type Problem, SERVICES } from '@hivemind/role'
+import { findProgram } from '@hivemind/system'
+import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
+import { readVm } from '../../shared/vm.ts'
+import type { Config } from '../config.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { View } from '../view.ts'
+import { type NetworkState, NodeNetworks } from './node-networks.ts'
+import { type Forwards, planForwards } from './ports/forwards.ts'
+import { offeredPorts, readNodePorts } from './ports/node-ports.ts'
+import { namedGuests, type PresentGuest, presentGuests, serviceFacts } from './presence.ts'
+import { nameRecords } from './resolver/records.ts'
+
+export interface NetworkSources {
+  readonly context: () => Context<Config, View>
+  /** Null until the role has started. */
+  readonly guests: () => Guests | null
+}
+
+const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
+
+export class GuestNetworks {
+  readonly node = new NodeNetworks(() => this.#state)
+  readonly #sources: NetworkSources
+  #forwards = NO_FORWARDS
+
+  constructor (sources: NetworkSources) { this.#sources = sources }
+
+  get #state (): NetworkState {
+    const { cluster, self, view } = this.#sources.context()
+    const { networks, networkNodes, net } = view
+    return {
+      cluster: cluster.id, self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
+      networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
+      names: () => nameRecords(view, self)
+    }
+  }
+
+  get #present (): readonly PresentGuest[] {
+    const { self, view } = this.#sources.context()
+    return presentGuests([...this.#sources.guests()?.all ?? []].flatMap(({ id, fact, move, startedWith }) => {
+      const row = view.vms.get(id)
+      const vm = row === undefined ? 'removed' : readVm(row)
+      return typeof vm === 'string' ? [] : [{ vm, fact, move, startedWith }]
+    }), self.id)
+  }
+
+  /** For the offer of this node. */
+  get features (): readonly string[] {
+    if (!this.#sources.context().view.net.isUpgraded) return []
+    return [NETWORKS_FEATURE, ...findProgram('wg') === undefined ? [] : [WIREGUARD_FEATURE]]
+  }
+
+  get ports (): NodePorts { return offeredPorts(readNodePorts(this.#sources.context().config.lowPorts ?? [])) }
+
+  /**
+   * Guests that need no network do not depend on it. Others say what is wrong.
+   *
+   * @param isRepair - also when nothing has changed in the cluster
+   */
+  async update (isRepair: boolean): Promise<void> {
+    const { view, config, log } = this.#sources.context()
+    try {
+      const publishing = this.#present.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
+      this.#forwards = publishing.length === 0
+        ? NO_FORWARDS
+        : planForwards(publishing, view.networks, readNodePorts(config.lowPorts ?? []))
+      if (isRepair) await this.node.keepOnly(() => [...this.#sources.guests()?.all ?? []].map(({ id }) => id))
+      await this.node.update(isRepair)
+    } catch (error) {
+      if (view.networks.length > 0) log('warn', (error as Error).message)
+    }
+  }
+
+  /** This node watches its own report, so a guest that starts or ends also leads to `update`. */
+  publish (): void {
+    const context = this.#sources.context()
+    if (!context.view.net.isUpgraded) return
+    const guests = this.#present
+    publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey: this.node.publicKey })
+    context.publish(SERVICES, serviceFacts(guests))
+  }
+
+  problems (): readonly Problem[] {
+    const { name: node } = this.#sources.context().self
+    return [
+      ...[...this.node.failures].map(
+        ([name, why]): Problem => ({
+          type: 'network-fails',
+          object: `network/${name}`,
+          severity: 'warning',
+          cause: `network ${name} on ${node}: ${why}`,
+          remedy: 'Correct that on the node. It tries again every 30 seconds.'
+        })
+      ),
+      ...[...this.#forwards.refused].map(
+        ([name, why]): Problem => ({
+          type: 'port-refused',
+          object: `vm/${name}`,
+          severity: 'warning',
+          cause: `a port of guest ${name} is not published on ${node}: ${why}`,
+          remedy: `Choose another one (hivemind vm define ${name} --publish PORT:PORT), or move it: hivemind vm migrate ${name}`
+        })
+      )
+    ]
+  }
+}

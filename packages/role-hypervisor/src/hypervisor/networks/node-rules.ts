@@ -1,0 +1,46 @@
+/**
+ * Rules for nft(8) that lead to what only this node has: its resolvers, and the published ports of its guests. Nodes
+ * that share a network namespace have a table each. Pure.
+ */
+import { resolverAddress, subnetText } from '../../shared/network.ts'
+import { clusterPrefix, nodePrefix } from './names.ts'
+import type { LocalNetwork } from './plan.ts'
+import { type Forward, forwardRule } from './ports/forwards.ts'
+import type { Resolver } from './resolver/resolvers.ts'
+import { RESOLVER_PORTS, redirection } from './resolver/scopes.ts'
+
+export interface NodeTargets {
+  readonly networks: readonly LocalNetwork[]
+  readonly resolvers: readonly Resolver[]
+  readonly forwards: readonly Forward[]
+}
+
+export const ownerName = (cluster: string, self: string): string => `${clusterPrefix(cluster)}-${nodePrefix(self)}`
+
+export const withoutNodeRules = (owner: string): readonly string[] =>
+  [`add table ip hivemind-${owner}`, `delete table ip hivemind-${owner}`]
+
+/** They replace the whole table, at once. */
+export function nodeRules (owner: string, { networks, resolvers, forwards }: NodeTargets): readonly string[] {
+  const table = `ip hivemind-${owner}`
+  const removal = withoutNodeRules(owner)
+  if (resolvers.length + forwards.length === 0) return removal
+  const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
+    `add chain ${table} ${name} { ${hook}; policy accept; }`, ...rules.map(rule => `add rule ${table} ${name} ${rule}`)
+  ]
+  const published = forwards.map(forwardRule)
+  return [
+    ...removal, `add table ${table}`,
+    ...chain('arriving', 'type nat hook prerouting priority dstnat', [
+      ...resolvers.map(({ scope, port }) => `iifname "hn*" ${redirection(scope, port)}`), ...published
+    ]),
+    ...chain('own', 'type nat hook output priority -100', published),
+    // A guest would answer a neighbour directly, which expects the answer from the node.
+    ...chain('returning', 'type nat hook postrouting priority srcnat', networks.map(({ network, devices }) =>
+      `ct status dnat ip saddr ${subnetText(network)} oifname "${devices.bridge}" masquerade`)),
+    // The resolver of another scope knows names of other networks.
+    ...chain('local', 'type filter hook input priority filter', networks.map(({ network }) =>
+      `ip daddr ${resolverAddress(network)} meta l4proto { tcp, udp } th dport ${RESOLVER_PORTS.join('-')} ` +
+      'ct status ! dnat drop'))
+  ]
+}

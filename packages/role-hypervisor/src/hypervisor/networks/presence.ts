@@ -1,0 +1,55 @@
+/** What this node tells others about the guests that run on it: their names, and the services that they offer. Pure. */
+import type { NamedGuest } from '@hivemind/contracts'
+import { labelOf } from '../../shared/exposure.ts'
+import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import { type Vm, withDefinition } from '../../shared/vm.ts'
+import { namesOf } from './resolver/records.ts'
+
+/** What the health check of a guest means for its services. */
+const BY_CHECK = { starting: 'unknown', healthy: 'passing', unhealthy: 'failing' } as const
+
+/** A guest of this node, as its worker knows it. */
+export interface KnownGuest {
+  readonly vm: Vm
+  readonly fact: Pick<GuestFact, 'state' | 'health'> | null
+  readonly move: MoveFact | null
+  readonly startedWith: Readonly<Record<string, unknown>>
+}
+
+/** A guest that runs, or may. It has the addresses that it was started with, and the names and ports of the log. */
+export interface PresentGuest {
+  readonly vm: Vm
+  /** `unknown` keeps the traffic that it has, and gets no other. `failing` still has its names and ports. */
+  readonly health: 'passing' | 'failing' | 'unknown'
+  readonly isConfirmed: boolean
+}
+
+export function presentGuests (guests: readonly KnownGuest[], self: string): readonly PresentGuest[] {
+  return guests.flatMap(({ vm: logged, fact, move, startedWith }): readonly PresentGuest[] => {
+    if (logged.parent !== self) return []
+    const vm = withDefinition(logged, { networks: startedWith['networks'] })
+    const state = fact?.state ?? 'unknown'
+    if (state === 'running' || (state === 'migrating' && move?.source === 'running'))
+      return [
+        { vm, health: vm.wanted === 'running' ? BY_CHECK[fact?.health ?? 'healthy'] : 'failing', isConfirmed: true }
+      ]
+    // It finishes the requests that it has.
+    if (state === 'stopping' || state === 'restarting') return [{ vm, health: 'failing', isConfirmed: false }]
+    const hasArrived = state === 'migrating' && vm.moveTo === ''
+    return vm.wanted === 'running' && (state === 'unknown' || hasArrived)
+      ? [{ vm, health: 'unknown', isConfirmed: false }]
+      : []
+  })
+}
+
+const addressesOf = ({ networks }: Vm): string[] => networks.map(({ address }) => address).filter(one => one !== '')
+
+export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGuest[] => guests
+  .map(({ vm, isConfirmed }) => ({ id: vm.id, names: namesOf(vm), addresses: addressesOf(vm), isConfirmed }))
+  .filter(({ addresses }) => addresses.length > 0)
+
+/** Facts for the topic `services`. A guest offers them at its first address. */
+export const serviceFacts = (guests: readonly PresentGuest[]): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(guests.flatMap(({ vm, health }) => addressesOf(vm).slice(0, 1).flatMap(address =>
+    (vm.services ?? []).map(({ name, port }) =>
+      [`service/${name}/${labelOf(vm.id)}`, { port, protocol: 'tcp', tags: [], address, health }]))))

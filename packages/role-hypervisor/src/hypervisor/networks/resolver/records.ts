@@ -1,0 +1,35 @@
+/** The names of the cluster that guests may look up: other guests, and services. Pure. */
+import type { NamedGuest } from '@hivemind/contracts'
+import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
+import { labelOf } from '../../../shared/exposure.ts'
+import { readVm, type Vm } from '../../../shared/vm.ts'
+import type { View } from '../../view.ts'
+import type { NameRecord } from './scopes.ts'
+
+export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
+
+/**
+ * The log says which guests should run, where, and with which names, so no node can claim others. Their nodes say
+ * whether they do. Guests outlive the agent: while a node says nothing, they are answered unless others have the name.
+ */
+export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: RoleState['self']): readonly NameRecord[] {
+  const reachable = new Set(net.members.filter(one => one.reachable || one.id === self.id).map(({ id }) => id))
+  const reported = new Map([...net.reports].map(([node, { guests }]) =>
+    [node, new Map<string, NamedGuest>(guests.map(guest => [guest.id, guest]))]))
+  const guests = [...vms.values()].flatMap(row => {
+    const vm = readVm(row)
+    if (typeof vm === 'string' || vm.parent === '') return []
+    const report = reported.get(vm.parent)
+    const guest = report?.get(vm.id)
+    if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
+    const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
+    const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
+    return namesOf(vm).flatMap(name =>
+      addresses.map((address): NameRecord => ({ type: 'guest', name, address, isConfirmed })))
+  })
+  const services = [...instancesByService({ members: net.members, feeds: net.services, self })]
+    .flatMap(([name, instances]) => instances.flatMap(({ addresses }) => addresses)
+      .filter(address => ipFamily(address) === 4 && !address.startsWith('127.'))
+      .map((address): NameRecord => ({ type: 'service', name, address, isConfirmed: true })))
+  return [...guests, ...services]
+}

@@ -1,0 +1,101 @@
+/**
+ * Runs a dnsmasq for each scope of this node. Like guests, they go on when the role or the agent ends, and are found
+ * again by their files.
+ */
+import { createHash } from 'node:crypto'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
+import { RESOLVER_PORTS, resolverOptions, type Scope } from './scopes.ts'
+
+/** dnsmasq gives up its rights, and could not read the data directory. */
+const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
+const START_MS = 10_000
+/** Its exit code when it cannot listen. */
+const NETWORK_FAILURE = 2
+
+export interface Resolver { readonly scope: Scope, readonly directory: string, readonly port: number }
+
+const readText = (file: string): string => existsSync(file) ? readFileSync(file, 'utf8') : ''
+const pidOption = (directory: string): string => `--pid-file=${join(directory, 'pid')}`
+
+/** The resolver with this directory; null if it does not run. */
+function findProcess (directory: string): { readonly pid: number, readonly port: number } | null {
+  const pid = Number(readText(join(directory, 'pid')))
+  const words = commandLineOf(pid)
+  const port = words.find(word => word.startsWith('--port='))?.slice('--port='.length)
+  return words.includes(pidOption(directory)) ? { pid, port: Number(port) } : null
+}
+
+export class Resolvers {
+  #running: readonly Resolver[] = []
+  #failures: ReadonlyMap<Scope, string> = new Map()
+
+  get running (): readonly Resolver[] { return this.#running }
+  /** Why the others do not run. */
+  get failures (): ReadonlyMap<Scope, string> { return this.#failures }
+
+  /**
+   * Run those of exactly these scopes.
+   *
+   * @param owner - tells the nodes of one machine apart
+   */
+  async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
+    const wanted = new Map(scopes.map(scope => {
+      const text = JSON.stringify([scope.networks.map(({ id }) => id), resolverOptions(scope)])
+      return [`${owner}-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`, scope]
+    }))
+    const present = existsSync(RESOLVERS_DIRECTORY) ? readdirSync(RESOLVERS_DIRECTORY) : []
+    for (const name of present) if (name.startsWith(`${owner}-`) && !wanted.has(name)) stop(name)
+    const running: Resolver[] = []
+    const failures = new Map<Scope, string>()
+    for (const [name, scope] of wanted) {
+      const directory = join(RESOLVERS_DIRECTORY, name)
+      try {
+        writeHosts(directory, hostsOf(scope))
+        running.push({ scope, directory, port: findProcess(directory)?.port ?? await start(directory, scope) })
+      } catch (error) { failures.set(scope, `its guests have no resolver: ${explain(error as ProgramError)}`) }
+    }
+    this.#running = running
+    this.#failures = failures
+  }
+
+  /** Names have changed. */
+  updateHosts (hostsOf: (scope: Scope) => string): void {
+    for (const { scope, directory } of this.#running) writeHosts(directory, hostsOf(scope))
+  }
+}
+
+const explain = ({ code, message }: ProgramError): string =>
+  code === 'ENOENT' ? 'this node lacks the program dnsmasq: apt install dnsmasq-base' : message
+
+function writeHosts (directory: string, text: string): void {
+  const file = join(directory, 'hosts')
+  if (existsSync(file) && readText(file) === text) return
+  mkdirSync(directory, { recursive: true })
+  for (const path of [RESOLVERS_DIRECTORY, directory]) chmodSync(path, 0o755)
+  replaceFileSync(file, text, { durable: false, mode: 0o644 })
+  const found = findProcess(directory)
+  if (found !== null) sendSignal(found.pid, 'SIGHUP')
+}
+
+/** It goes into the background when it listens. @returns the first port that was free */
+async function start (directory: string, scope: Scope): Promise<number> {
+  const options = [...resolverOptions(scope), pidOption(directory), `--addn-hosts=${join(directory, 'hosts')}`]
+  const [first, last] = RESOLVER_PORTS
+  for (let port: number = first; ; port++) {
+    try {
+      await run('dnsmasq', [...options, `--port=${port}`], { timeoutMs: START_MS })
+      return port
+    } catch (error) {
+      if ((error as ProgramError).exitCode !== NETWORK_FAILURE || port === last) throw error
+    }
+  }
+}
+
+function stop (name: string): void {
+  const directory = join(RESOLVERS_DIRECTORY, name)
+  const found = findProcess(directory)
+  if (found !== null) sendSignal(found.pid, 'SIGTERM')
+  rmSync(directory, { recursive: true, force: true })
+}

@@ -1,0 +1,85 @@
+/**
+ * Which names a guest may look up: those of its networks. A client believes the first server that does not know a name,
+ * so guests with several networks need one resolver for all of them. Each set of networks is a scope with its own.
+ * Pure.
+ */
+import { contains, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
+import type { GuestPort } from '../filter.ts'
+import { guestPart, nodePrefix } from '../names.ts'
+
+export const ZONE = 'hive.internal'
+/** Each resolver listens on one of them, since another program may have port 53 of all addresses. */
+export const RESOLVER_PORTS = [7_460, 7_499] as const
+
+export interface Scope {
+  /** By name. The resolver listens in the first. */
+  readonly networks: readonly [Network, ...Network[]]
+  /** Addresses of the guests on this node that have exactly these networks. */
+  readonly clients: readonly string[]
+}
+
+/** A name with an address. One that is not confirmed is answered only while the name has no other. */
+export interface NameRecord {
+  readonly type: 'guest' | 'service'
+  readonly name: string
+  readonly address: string
+  readonly isConfirmed: boolean
+}
+
+/** @param networks - those that this node is in */
+export function scopesOf (self: string, ports: readonly GuestPort[], networks: readonly Network[]): readonly Scope[] {
+  const own = ports.filter(({ port }) => port.startsWith(nodePrefix(self)))
+  const scopes = new Map<string, Scope>()
+  for (const cards of Map.groupBy(own, ({ port }) => guestPart(port)).values()) {
+    const [first, ...rest] = networks.filter(network => cards.some(({ address }) => contains(network, address)))
+    if (first === undefined) continue
+    const key = [first, ...rest].map(({ id }) => id).join()
+    const clients = [...scopes.get(key)?.clients ?? [], ...cards.map(({ address }) => address)]
+    scopes.set(key, { networks: [first, ...rest], clients })
+  }
+  return [...scopes.values()]
+}
+
+const hasWayOut = ({ networks }: Scope): boolean => networks.some(({ gateway }) => gateway !== '')
+
+/**
+ * The names of a scope in the format of hosts(5).
+ *
+ * @param all - the networks of the cluster
+ */
+export function hostsFile (scope: Scope, records: readonly NameRecord[], all: readonly Network[]): string {
+  const isIn = (networks: readonly Network[], address: string): boolean => networks.some(one => contains(one, address))
+  const spanning = all.filter(({ bridge }) => bridge === '')
+  const visible = records.filter(({ type, address }) => isIn(scope.networks, address) ||
+    (type === 'service' && hasWayOut(scope) && !isIn(spanning, address)))
+  const lines = [...Map.groupBy(visible, ({ type, name }) => `${name}.${type}.${ZONE}`)].flatMap(([full, found]) => {
+    const confirmed = found.filter(({ isConfirmed }) => isConfirmed)
+    return (confirmed.length > 0 ? confirmed : found)
+      .map(({ type, name, address }) => `${address} ${full}${type === 'guest' ? ` ${name}` : ''}\n`)
+  })
+  return [...new Set(lines)].sort().join('')
+}
+
+/** The options of dnsmasq(8) that follow from a scope. */
+export function resolverOptions (scope: Scope): readonly string[] {
+  const { networks } = scope
+  // Without a way out, even the names that a guest asks for must not leave.
+  const servers = networks.flatMap(network =>
+    network.nameServers.filter(server => network.gateway !== '' || contains(network, server)))
+  const usesNode = servers.length === 0 && hasWayOut(scope)
+  return [
+    '--conf-file=/dev/null', '--no-hosts', '--bind-interfaces',
+    `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/guest.${ZONE}/`,
+    ...usesNode ? [] : ['--no-resolv'],
+    // Servers that an admin has named may know more about these names, as the role `dns` does.
+    ...servers.length > 0 ? [...new Set(servers)].map(server => `--server=${server}`) : [
+      usesNode ? '--domain-needed' : '--local=/#/', `--local=/service.${ZONE}/`,
+      ...networks.map(network => `--rev-server=${subnetText(network)}`)
+    ]
+  ]
+}
+
+/** What nft(8) matches for the queries of a scope, and where they go. */
+export const redirection = ({ networks, clients }: Scope, port: number): string =>
+  `ip saddr { ${clients.join(', ')} } ip daddr { ${networks.map(resolverAddress).join(', ')} } ` +
+  `meta l4proto { tcp, udp } th dport 53 dnat to ${resolverAddress(networks[0])}:${port}`

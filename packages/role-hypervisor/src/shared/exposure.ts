@@ -1,0 +1,82 @@
+/** How others find and reach a guest: its names, the services that it offers, and its published ports. Pure. */
+import { NAMES } from '@hivemind/role'
+import * as z from 'zod'
+
+/** What a hypervisor offers once all nodes understand these fields, and encrypted networks. */
+export const NETWORKS_FEATURE = 'guest-networks'
+/** What one offers that has the program wg(8). */
+export const WIREGUARD_FEATURE = 'wireguard'
+
+/** IANA's port for VXLAN (RFC 7348). */
+export const VXLAN_PORT = 4_789
+
+const label = z.string().regex(NAMES.label.pattern, `expected ${NAMES.label.expected}`)
+const port = z.int().min(1).max(65_535)
+
+const publishedPort = z.object({
+  address: z.ipv4().refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines reach')
+    .optional().describe('Address of the node; by default all of them.'),
+  port: port.describe('Port of the node.'),
+  target: port.describe('Port of the guest.'),
+  protocol: z.enum(['tcp', 'udp']).describe('Its protocol.')
+})
+export type PublishedPort = z.output<typeof publishedPort>
+
+export const exposureFields = {
+  aliases: z.array(label).max(16).optional().describe('More names in its networks. Several guests can share one.'),
+  services: z
+    .array(z.object({ name: label.describe('Name of the service.'), port: port.describe('Port of the guest.') }))
+    .max(8)
+    .optional()
+    .describe('Services of which it is an instance while it runs.'),
+  ports: z.array(publishedPort).max(32).optional().describe('Ports of its node that lead to it.')
+}
+
+/** For the schema in the log. */
+export const exposureProperties = {
+  aliases: { type: 'array', maxItems: 16, items: { type: 'string' } },
+  services: { type: 'array', maxItems: 8, items: { type: 'object' } },
+  ports: { type: 'array', maxItems: 32, items: { type: 'object' } }
+}
+
+/** The name of a guest may contain what a label of DNS cannot. */
+export const labelOf = (name: string): string =>
+  name.toLowerCase().replace(/[^a-z0-9-]+/g, '-').slice(0, 63).replace(/^-+|-+$/g, '') || 'guest'
+
+/** A port of a node; without an address, at all of them. */
+export type NodePort = Omit<PublishedPort, 'target'>
+
+export const portText = ({ address, port, protocol }: NodePort): string =>
+  `${address === undefined ? '' : `${address}:`}${port}/${protocol}`
+
+export const collides = (one: NodePort, other: NodePort): boolean =>
+  one.port === other.port && one.protocol === other.protocol &&
+  (one.address === undefined || other.address === undefined || one.address === other.address)
+
+/** What decides which ports of a node guests can get. */
+export const nodePorts = z.object({
+  /** Those on which its own programs listen. */
+  taken: z.array(publishedPort.omit({ target: true })),
+  /** Those below 1024 that an admin has permitted. */
+  permitted: z.array(port),
+  addresses: z.array(z.string())
+})
+export type NodePorts = z.output<typeof nodePorts>
+
+/** Of VXLAN, the agent and its roles, and live migrations. Nobody may listen there at the moment. */
+const RESERVED = [[VXLAN_PORT, VXLAN_PORT], [7_400, 7_499], [49_152, 49_215]] as const
+const FIRST_UNPRIVILEGED_PORT = 1_024
+
+/** Why no node gives a port to a guest; null if one may. */
+export function reservedProblem (wanted: NodePort, permitted: readonly number[]): string | null {
+  const { port } = wanted
+  if (RESERVED.some(([first, last]) => port >= first && port <= last)) return `port ${port} is reserved for hivemind`
+  return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(port)
+    ? null
+    : `port ${port} is below ${FIRST_UNPRIVILEGED_PORT}: an admin must add it to the setting "lowPorts" of the role hypervisor`
+}
+
+/** Why a node does not give a port to a guest, whatever other guests have; null if it does. */
+export const portProblem = (wanted: NodePort, { taken, permitted }: NodePorts): string | null =>
+  reservedProblem(wanted, permitted) ??
+  (taken.some(one => collides(one, wanted)) ? `a program of the node has the port ${portText(wanted)}` : null)

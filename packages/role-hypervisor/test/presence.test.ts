@@ -1,0 +1,74 @@
+/** Which guests have names, and which are instances of their services. */
+import { GUEST_NETWORKS } from '@hivemind/contracts'
+import { instancesOf, type ResourceRow, SERVICES } from '@hivemind/role'
+import t from 'tap'
+import { type KnownGuest, namedGuests, presentGuests, serviceFacts } from '../src/hypervisor/networks/presence.ts'
+import { nameRecords } from '../src/hypervisor/networks/resolver/records.ts'
+import { hostsFile } from '../src/hypervisor/networks/resolver/scopes.ts'
+import { trackView } from '../src/hypervisor/view.ts'
+import { type Network, readNetwork } from '../src/shared/network.ts'
+import { readVm, type Vm } from '../src/shared/vm.ts'
+
+const self = { id: 'a', name: 'a' }
+const row = (number: number, parent: string, more: object = {}): ResourceRow => ({
+  id: `V${number}`, kind: 'vm', name: `Web_${number}`, tags: {}, parent, keys: [], version: 1,
+  definition: {
+    wanted: 'running', aliases: ['pool'], services: [{ name: 'shop', port: 80 }],
+    networks: [{ network: 'lan', address: `10.20.0.${number}` }], ...more
+  }
+})
+const known = (of: ResourceRow, fact: KnownGuest['fact'], move: KnownGuest['move'] = null): KnownGuest =>
+  ({ vm: readVm(of) as Vm, fact, move, startedWith: {} })
+const member = (id: string, reachable = true) => ({ id, name: id, addresses: ['10.0.0.1:7400'], reachable })
+const feed = (topic: string, origin: string, facts: Readonly<Record<string, unknown>>) =>
+  ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
+
+t.test('a guest gets traffic while it runs and is healthy, also while it moves live', async t => {
+  const moving = row(1, 'a', { moveTo: 'b' })
+  for (const [guest, health] of [
+    [known(row(1, 'a'), { state: 'running' }), 'passing'],
+    [known(row(1, 'a'), { state: 'running', health: 'unhealthy' }), 'failing'],
+    [known(row(1, 'a'), { state: 'running', health: 'starting' }), 'unknown'],
+    [known(row(1, 'a'), { state: 'starting' }), undefined], [known(row(1, 'a'), { state: 'stopped' }), undefined],
+    [known(row(1, 'a', { wanted: 'stopped' }), { state: 'running' }), 'failing'],
+    [known(row(1, 'a'), null), 'unknown'], [known(row(1, 'b'), { state: 'running' }), undefined],
+    [known(moving, { state: 'migrating' }, { move: 1, source: 'running' }), 'passing'],
+    [known(moving, { state: 'migrating' }, { move: 1, source: 'files' }), undefined]
+  ] as const) t.equal(presentGuests([guest], 'a')[0]?.health, health, JSON.stringify([guest.fact?.state, guest.move]))
+})
+
+t.test('a node has several instances of one service', async t => {
+  const guests = presentGuests([1, 2].map(number => known(row(number, 'a'), { state: 'running' })), 'a')
+  const state = { self, members: [member('a')], feeds: [feed(SERVICES, 'a', serviceFacts(guests))] }
+  t.same(
+    instancesOf(state, 'shop').map(({ addresses, port }) => `${addresses}:${port}`),
+    ['10.20.0.1:80', '10.20.0.2:80']
+  )
+})
+
+/** The names that a guest of node a gets. @param reports - the guests that each node says it runs */
+function names (rows: readonly ResourceRow[], reports: Readonly<Record<string, readonly ResourceRow[]>>): string[] {
+  const tracker = trackView()
+  const feeds = Object.entries(reports).map(([node, running]) => feed(GUEST_NETWORKS.name, node, GUEST_NETWORKS.encode({
+    guests: namedGuests(presentGuests(running.map(one => known({ ...one, parent: node }, { state: 'running' })), node))
+  })))
+  tracker.apply({
+    members: { put: [member('a'), member('b'), member('lost', false)], drop: [] },
+    resources: { put: rows, drop: [] }, feeds: { put: feeds, drop: [] }
+  })
+  const lan = readNetwork({ id: 'N', name: 'lan', definition: { subnet: '10.20.0.0/24' } }) as Network
+  const records = nameRecords(tracker.view({ self, degraded: false }), self)
+  return hostsFile({ networks: [lan], clients: [] }, records, [lan]).split('\n').filter(line => line !== '')
+    .map(line => line.replace(/ \S+/, ''))
+}
+
+t.test('only guests that run have names, and only their own node can say so', async t => {
+  const [one, two] = [row(1, 'a'), row(2, 'b')]
+  t.same(names([one, two], { a: [one, two], b: [] }), ['10.20.0.1 pool', '10.20.0.1 web-1'])
+})
+
+t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {
+  const [one, two, three] = [row(1, 'a'), row(2, 'b'), row(3, 'lost')]
+  t.same(names([one, two, three], { a: [one], lost: [three] }),
+    ['10.20.0.1 pool', '10.20.0.1 web-1', '10.20.0.2 web-2', '10.20.0.3 web-3'])
+})
