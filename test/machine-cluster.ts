@@ -30,7 +30,7 @@ export const role = defineRole({
   } } }
 })`
 
-export interface MachineRow { readonly name: string, readonly state: string, readonly instance: string }
+export type MachineRow = Readonly<Record<'name' | 'state' | 'instance' | 'reason', string>>
 
 export class MachineCluster {
   readonly fleet = new Fleet()

@@ -26,7 +26,8 @@ const RANKS = ['viewer', 'operator', 'admin', 'root']
 
 /** For each ask with `stricter`: inputs that need more, and come to nothing or to nothing much. */
 const STRICTER: Readonly<Record<string, readonly object[]>> = {
-  'fleet pool-change': [{ name: 'none', image: 'own' }, { name: 'none', provider: 'local' }],
+  'fleet pool-change': [{ image: 'own' }, { provider: 'local' }, { sshKeys: ['1'] }, { firewall: '' }, { network: '1' }]
+    .map(change => ({ name: 'none', ...change })),
   'host register': [{ name: 'x', port: 1, check: { type: 'script', argv: ['/bin/true'] } }],
   'hypervisor image-import': [{ name: 'x', file: join(fleet.directory, 'none') }, { name: 'x', initrd: '/dev/null' }],
   'hypervisor image-upload': [{ name: 'x', content: 'any', tag: 'one' }],

@@ -58,5 +58,5 @@ function strings (value: unknown): string[] {
 
 function started (paths: readonly string[], packageJson: string): string[] {
   const scripts = [...packageJson.matchAll(/[\w./-]+\.[cm]?[jt]s\b/g)].map(([path]) => path)
-  return [...scripts, ...paths.filter(path => /^(examples|bench)\/[^/]+\.ts$/.test(path))]
+  return [...scripts, ...paths.filter(path => /^(examples|examples\/providers|bench)\/[^/]+\.ts$/.test(path))]
 }

@@ -1,5 +1,5 @@
 /** Settings of the role. They are stored in the log, so they have no secrets: keys are files on each node. */
-import { type HostPort, ipFamily, parseHostPort } from '@hivemind/role'
+import { type HostPort, ipFamily, parseHostPort, type RolePort } from '@hivemind/role'
 import * as z from 'zod'
 import { LOCAL } from './queries/clients.ts'
 import { isAnyAddress } from './serving/libc.ts'
@@ -80,4 +80,11 @@ export const initialConfig = ({ listen, clients }: Config): Partial<Config> => {
 export function listenAddressOf ({ listen }: Config, node: string): HostPort | null {
   const text = typeof listen === 'string' ? listen : listen[node] ?? listen['*']
   return text === undefined ? null : parseHostPort(text)
+}
+
+/** The ports of a node that the settings do not name, unless it listens at one address only. */
+export function portsOf (config: Config): readonly RolePort[] {
+  const listen = listenAddressOf(config, '*')
+  if (listen === null || !isAnyAddress(listen.host)) return []
+  return [{ port: listen.port, from: 'nodes' }, { port: listen.port, protocol: 'udp' }]
 }

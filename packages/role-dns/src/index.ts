@@ -5,7 +5,7 @@
 import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
 import { asksOf } from './commands.ts'
-import { config, initialConfig } from './config.ts'
+import { config, initialConfig, portsOf } from './config.ts'
 import { checkConfig } from './config-check.ts'
 import { Directory } from './directory.ts'
 import { ServerHolder } from './holder.ts'
@@ -43,6 +43,7 @@ export const role = defineRole({
   publishes: [SERVERS],
   config,
   checkConfig, initialConfig,
+  ports: portsOf,
   track: config => new Directory(config),
   checkResource: (row, { directory }) =>
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,

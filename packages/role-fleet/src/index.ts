@@ -2,7 +2,7 @@
  * The role `fleet`: provisioning and scaling. It creates machines at a provider when free connections run low, and
  * deletes them when nobody needs them. See docs/fleet.md.
  */
-import { CONNECTIONS, KEPT_DISKS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
+import { BOOT_REPORTS, CONNECTIONS, KEPT_DISKS, logSchemas, PACKAGE, SERVED_PACKAGE, WAITS } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { announceAsks, announceCommands } from './commands/announce.ts'
 import { fleetAsks, fleetCommands } from './commands/fleet.ts'
@@ -26,7 +26,7 @@ export const fleetRole = (holder: FleetHolder) => defineRole({
   degraded: 'stop', // No machine may be created that the log does not contain.
   watches: {
     members: true, resources: [POOLS.name, MACHINES.name, SPENDING_KIND, PACKAGE.name],
-    feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name, KEPT_DISKS.name]
+    feeds: [CONNECTIONS.name, WAITS.name, SERVED_PACKAGE.name, KEPT_DISKS.name, BOOT_REPORTS.name]
   },
   proposes: {
     resources: [MACHINES.name, POOLS.name, SPENDING_KIND], events: [DECISION_EVENT, 'token-created', 'member-removed']

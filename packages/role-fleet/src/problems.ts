@@ -71,11 +71,11 @@ function lateMachines ({ name, machines, startFailure }: PoolSituation, now: num
   const isNeeded = machines.some(({ state }) => STARTING.has(state))
   const what = late?.state === 'booting' ? 'has not joined' : 'has joined, and is not ready'
   const cause = late === undefined ? isNeeded ? startFailure : null
-    : `machine ${late.name} ${what} after ${LATE_MINUTES} minutes`
+    : `machine ${late.name} ${what} after ${LATE_MINUTES} minutes: ${late.reason}`
   return cause === null ? [] : [{
     type: 'machine-not-joined', object: `pool/${name}`, severity: 'warning', cause,
-    remedy: 'Read /var/log/cloud-init-output.log on the machine. It must reach the voters and the package, and run ' +
-      'a role that reports its connections.'
+    remedy: 'Read /var/log/cloud-init-output.log on the machine. It must reach the voters and the package, its ' +
+      'firewalls must let the voters reach its ports, and it must run a role that reports its connections.'
   }]
 }
 

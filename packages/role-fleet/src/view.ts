@@ -1,5 +1,7 @@
 /** What the fleet sees of the cluster: pools, machines, nodes, and the connections that the nodes report. */
 import {
+  BOOT_REPORTS,
+  type BootReport,
   CONNECTIONS,
   KEPT_DISKS,
   PACKAGE,
@@ -46,6 +48,8 @@ export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable'> {
   readonly hasConnections: boolean
   /** The data of users that it holds, in words; empty for none. */
   readonly contents: string
+  /** The IP addresses that it announces. */
+  readonly addresses?: readonly string[]
 }
 
 export interface InvalidPool { readonly name: string, readonly problem: string }
@@ -63,6 +67,8 @@ export interface FleetView {
   readonly packages: readonly string[]
   /** SHA-256 of the package that somebody added; null for none. */
   readonly packageHash: string | null
+  /** What machines have reported on their first boot, the latest first. */
+  readonly bootReports: ReadonlyArray<BootReport & { readonly machine: string }>
   /** Names of all pools, also of those that cannot be used. */
   readonly poolNames: readonly string[]
   /** Pools that cannot be used, and why. */
@@ -87,6 +93,7 @@ export function selectView ({ members, resources, feeds }: RoleState): FleetView
     machines: readRows(MACHINES, resources).map(({ row, definition }) => ({ ...definition, name: row.name, row })),
     nodes: nodesIn({ members, feeds }),
     balancers: balancersIn({ members, feeds }),
+    bootReports: bootReportsIn({ members, feeds }),
     packages: members.filter(({ reachable }) => reachable).flatMap(member => {
       const facts = served.get(member.id)?.facts
       return facts === undefined ? [] : packageUrls(facts, addressesOf(member))
@@ -108,7 +115,8 @@ function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): rea
   return members.map(member => {
     const { id, name, reachable, publishes = [] } = member
     const contents = dataOn(member, disks.get(id)?.facts.node.keptDisks)
-    return { id, name, reachable, hasConnections: publishes.includes(CONNECTIONS.name), contents }
+    const hasConnections = publishes.includes(CONNECTIONS.name)
+    return { id, name, reachable, hasConnections, contents, addresses: addressesOf(member) }
   })
 }
 
@@ -129,6 +137,12 @@ function balancersIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>):
     const { services = {}, cpuPercent } = report?.facts ?? {}
     return { node, reachable, version, services, ...cpuPercent === undefined ? {} : { cpuPercent } }
   })
+}
+
+function bootReportsIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): FleetView['bootReports'] {
+  const reports = readFacts(BOOT_REPORTS, feeds)
+  return publishersOf(BOOT_REPORTS, members).flatMap(({ id }) => Object.entries(reports.get(id)?.facts ?? {}))
+    .map(([machine, report]) => ({ ...report, machine })).sort((one, other) => other.at - one.at)
 }
 
 function readPool ({ id, name, definition, changedIndex }: ResourceRow): PoolRow | InvalidPool {

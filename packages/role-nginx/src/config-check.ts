@@ -1,6 +1,6 @@
 /** Checks settings beyond their schema on a node that runs the role: nginx with its modules, and the ports. */
 import { existsSync } from 'node:fs'
-import type { ConfigCheck } from '@hivemind/role'
+import type { ConfigCheck, RolePort } from '@hivemind/role'
 import { addressOf, type Config, portOf } from './config.ts'
 import { hostsOf, isWildcard, Ports } from './listeners/ports.ts'
 import { type ListeningSocket, listeningSockets } from './listeners/sockets.ts'
@@ -13,6 +13,12 @@ const REQUIRED = {
 }
 /** The others are for HTTPS, to clients and to servers. */
 export const systemPackages = { ...REQUIRED, openssl: 'openssl', 'ca-certificates': CERTIFICATES }
+
+/** HTTPS waits for a certificate, and gRPC for a route. */
+export const rolePorts = (config: Config): readonly RolePort[] => [
+  { port: portOf(config), onDemand: config.address !== undefined }, { port: httpsPortOf(config), onDemand: true },
+  ...config.grpcPort === undefined ? [] : [{ port: config.grpcPort, onDemand: true }]
+]
 
 export async function checkConfig (
   config: Config, { self, runsHere, present }: ConfigCheck<Config>

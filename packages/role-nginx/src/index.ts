@@ -21,7 +21,7 @@ import { purgeTopics } from './cache/purge.ts'
 import { admissionAsks } from './commands/admission.ts'
 import { commands, routeAsks } from './commands/routes.ts'
 import { config } from './config.ts'
-import { checkConfig, systemPackages } from './config-check.ts'
+import { checkConfig, rolePorts, systemPackages } from './config-check.ts'
 import { ADMITTED, reportAdmitted } from './limits/shared-limits.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
@@ -59,6 +59,7 @@ export const role = defineRole({
   config,
   checkConfig,
   systemPackages,
+  ports: rolePorts,
   select: selectView,
   checkResource (row, _view, config) {
     if (row.kind !== ROUTE.name) return null

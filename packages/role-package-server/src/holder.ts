@@ -1,8 +1,9 @@
 /** Makes this node serve the package that the log names: fetches it, and replaces the server when it changes. */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { publishFacts, SERVED_PACKAGE } from '@hivemind/contracts'
+import { BOOT_REPORTS, publishFacts, SERVED_PACKAGE } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
+import { BootReports } from './boot-reports.ts'
 import type { Config } from './config.ts'
 import { PackageServer } from './server.ts'
 import { PackageStore, readPackage } from './store.ts'
@@ -18,6 +19,7 @@ type PackageContext = Context<Config, PackageView>
 interface Serving { readonly server: PackageServer, readonly version: string, readonly sha256: string }
 
 export class PackageHolder {
+  readonly #reports = new BootReports()
   #serving: Serving | null = null
 
   /** SHA-256 of the package that it serves; empty for none. */
@@ -28,6 +30,7 @@ export class PackageHolder {
   async reconcile (view: PackageView, context: PackageContext): Promise<void> {
     const { config, report, again } = context
     again(Date.now() + CHECK_MS)
+    this.#reports.expect(view.bootKeys)
     const path = config.file ?? await this.#findAdded(view, context)
     if (path === null) {
       this.close()
@@ -41,13 +44,18 @@ export class PackageHolder {
     this.close()
     const { port, address, downloads, megabytesPerSecond } = config
     const server = new PackageServer({
-      file, port, address, downloads, bytesPerSecond: megabytesPerSecond * MEGABYTE,
+      file, port, address, downloads, bytesPerSecond: megabytesPerSecond * MEGABYTE, reports: this.#reports,
       ...config.file === undefined && { findOlder: sha256 => this.store.find(sha256) }
     })
     await server.listen()
     this.#serving = { server, version, sha256: file.sha256 }
     publishFacts(context, SERVED_PACKAGE, { sha256: file.sha256, port, ...address === undefined ? {} : { address } })
     report(`serves ${path}, SHA-256 ${file.sha256}`)
+  }
+
+  publishReports (context: PackageContext): void {
+    const reports = this.#reports.takeChanged()
+    if (reports !== null) publishFacts(context, BOOT_REPORTS, reports)
   }
 
   close (): void {

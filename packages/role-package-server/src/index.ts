@@ -1,8 +1,8 @@
 /**
  * The role `package-server`: nodes offer the package that hivemind is installed from, so that new machines of the role
- * `fleet` need no other source. One node gets it, and the others fetch it from there. See docs/fleet.md.
+ * `fleet` need no other source. One node gets it, and the others fetch it from there. See docs/providers.md.
  */
-import { logSchemas, PACKAGE, SERVED_PACKAGE } from '@hivemind/contracts'
+import { BOOT_REPORTS, logSchemas, MACHINE, PACKAGE, SERVED_PACKAGE } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { asksOf, commands } from './commands.ts'
 import { config } from './config.ts'
@@ -19,14 +19,17 @@ export const role = defineRole({
   about: 'Serves the package of hivemind to new machines.',
   holders: 'every',
   degraded: 'continue',
-  watches: { members: true, resources: [PACKAGE.name], feeds: [SERVED_PACKAGE.name] },
+  watches: { members: true, resources: [PACKAGE.name, MACHINE.name], feeds: [SERVED_PACKAGE.name] },
   proposes: { resources: [PACKAGE.name] },
   protects: { admin: ['package'] },
-  publishes: [SERVED_PACKAGE.name],
+  publishes: { [SERVED_PACKAGE.name]: {}, [BOOT_REPORTS.name]: { kiB: 256 } },
   kinds: logSchemas(PACKAGE),
   config,
+  ports: ({ port }) => [{ port, from: 'nodes', onDemand: true }],
   select: selectView,
   reconcile: async (view, context) => await holder.reconcile(view, context),
+  // However often machines report, other nodes hear of it only so often.
+  every: { reports: { ms: 2_000, run: context => holder.publishReports(context) } },
   release: () => holder.close(),
   // With the setting "file", each node serves its own.
   problems: ({ view, config }) => config.file === undefined ? packageProblems(view, holder.served) : [],

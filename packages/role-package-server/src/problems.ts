@@ -3,7 +3,10 @@ import type { Problem } from '@hivemind/role'
 import type { PackageView } from './view.ts'
 
 /** @param served - SHA-256 of the package that this node serves; empty for none */
-export function packageProblems ({ wanted, others }: PackageView, served: string): readonly Problem[] {
+export function packageProblems (
+  { wanted, others }: Pick<PackageView, 'wanted' | 'others'>,
+  served: string
+): readonly Problem[] {
   if (wanted === null || [served, ...others.map(({ sha256 }) => sha256)].includes(wanted.sha256)) return []
   return [{
     type: 'package-missing', object: `package/${wanted.sha256.slice(0, 12)}`, severity: 'warning',

@@ -1,12 +1,14 @@
 /**
  * An HTTP server that has a package, under its SHA-256. New machines know the hash from their user data, so the answer
- * needs no encryption, and strangers learn nothing but a public package.
+ * needs no encryption, and strangers learn nothing but a public package. It also takes their reports on the first boot.
  */
 import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { BootReports } from './boot-reports.ts'
 
 export interface PackageFile { readonly path: string, readonly sha256: string, readonly bytes: number }
 
@@ -14,6 +16,7 @@ export interface PackageServerOptions {
   readonly file: PackageFile
   /** Finds a package that it served before, which machines that are just being created still want. */
   readonly findOlder?: (sha256: string) => PackageFile | null
+  readonly reports?: Pick<BootReports, 'admits' | 'add'>
   readonly port: number
   readonly address: string | undefined
   /** Downloads at a time; others are told to come back. */
@@ -27,6 +30,7 @@ const HEADER_MS = 10_000
 /** A client that reads nothing for this time is disconnected. */
 const IDLE_MS = 30_000
 const CONNECTIONS_MAX = 200
+const REPORT_BYTES_MAX = 1_024
 
 export class PackageServer {
   readonly #options: PackageServerOptions
@@ -36,7 +40,11 @@ export class PackageServer {
   constructor (options: PackageServerOptions) {
     this.#options = options
     this.#server = createServer({ maxHeaderSize: 4_096, headersTimeout: HEADER_MS, requestTimeout: HEADER_MS },
-      (request, response) => { void this.#answer(request, response) })
+      (request, response) => {
+        response.setHeader('connection', 'close')
+        if (request.method === 'POST') this.#takeReport(request, response)
+        else void this.#answer(request, response)
+      })
     this.#server.maxConnections = CONNECTIONS_MAX
     this.#server.setTimeout(IDLE_MS)
   }
@@ -58,7 +66,6 @@ export class PackageServer {
 
   async #answer ({ method, url, headers: { range } }: IncomingMessage, response: ServerResponse): Promise<void> {
     const { downloads, bytesPerSecond } = this.#options
-    response.setHeader('connection', 'close')
     const file = method === 'GET' ? this.#find(url) : null
     if (file === null) return void response.writeHead(404).end()
     const { path, bytes } = file
@@ -79,6 +86,20 @@ export class PackageServer {
     } catch {
       response.destroy() // The client has gone, or the file cannot be read any more.
     } finally { this.#downloads-- }
+  }
+
+  /** Nothing is read from a stranger, who also does not learn which machines there are. */
+  #takeReport (request: IncomingMessage, response: ServerResponse): void {
+    const { reports } = this.#options
+    const { url = '', headers: { authorization = '', 'content-length': length } } = request
+    const [, machine = ''] = /^\/boot\/([\w-]+)$/.exec(url) ?? []
+    if (reports?.admits(machine, authorization.replace(/^Bearer /, '')) !== true)
+      return void response.writeHead(404).end()
+    if (!(Number(length) <= REPORT_BYTES_MAX)) return void response.writeHead(413).end()
+    readText(request).then(text => {
+      reports.add(machine, text)
+      response.writeHead(204).end()
+    }, () => response.destroy())
   }
 
   #find (url = ''): PackageFile | null {

@@ -5,9 +5,11 @@
  */
 import {
   type DefinitionOf,
+  MACHINE,
   PACKAGE,
   PACKAGE_NAME,
   packageUrls,
+  pickFields,
   readFacts,
   readRows,
   SERVED_PACKAGE
@@ -23,7 +25,11 @@ export interface PackageView {
   readonly wanted: WantedPackage | null
   /** Reachable nodes, without this one. */
   readonly others: readonly ServingNode[]
+  /** SHA-256 of the key of each machine that has not joined yet, by its name. */
+  readonly bootKeys: Readonly<Record<string, string>>
 }
+
+const MACHINE_KEY = pickFields(MACHINE, 'state', 'bootKey')
 
 export function selectView ({ self, members, resources, feeds }: RoleState): PackageView {
   const served = readFacts(SERVED_PACKAGE, feeds)
@@ -32,7 +38,10 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Pac
     if (facts === undefined) return []
     return [{ node: member.name, sha256: facts.sha256, urls: packageUrls(facts, addressesOf(member)) }]
   })
+  const keys = readRows(MACHINE_KEY, resources).flatMap(({ row, definition: { state, bootKey } }) =>
+    bootKey !== undefined && (state === 'requested' || state === 'booting') ? [[row.name, bootKey] as const] : [])
   return {
+    bootKeys: Object.fromEntries(keys.sort()),
     wanted: readRows(PACKAGE, resources).find(({ row }) => row.name === PACKAGE_NAME)?.definition ?? null,
     others: others.toSorted((a, b) => a.node < b.node ? -1 : 1)
   }

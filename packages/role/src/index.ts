@@ -30,6 +30,7 @@ export {
 } from './definition/definition.ts'
 export type { Manifest } from './definition/manifest.ts'
 export { counter, type Distribution, gauge, histogram, type Labels, type Metric } from './definition/metrics.ts'
+export type { NeedsOfRoles, RolePort } from './definition/node-needs.ts'
 export { type AskPermission, type AskRight, permissionOf } from './definition/permissions.ts'
 export { portProblem } from './definition/port-problem.ts'
 export type { Problem, Severity } from './definition/problems.ts'

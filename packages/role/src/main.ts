@@ -7,6 +7,7 @@ import { Socket } from 'node:net'
 import type { ErrorDetails, } from '@hivemind/base'
 import { receivedTopics } from './context/broadcasts.ts'
 import type { Role } from './definition/definition.ts'
+import { needsOf } from './definition/node-needs.ts'
 import { missingPackages, type SystemPackages } from './definition/system-packages.ts'
 import { refusalError } from './errors.ts'
 import { AGENT_LINE_MAX, type FromAgent, type FromRole, type Origin, PROTOCOL, readFromAgent } from './protocol.ts'
@@ -100,6 +101,8 @@ class RoleMain {
     const chosen = await chooseSettings(role, begin)
     if ('refusal' in chosen) return this.#unfit(chosen.refusal)
     const { config, unusable } = chosen
+    const needs = begin.proposed === undefined ? undefined : needsOf(role, config)
+    if (needs !== undefined && 'code' in needs) return this.#unfit(needs)
     this.#runner = this.#makeRunner(role, config)
     this.#asks = new AskServer(this.#runner)
     const { manifest, limits } = role
@@ -109,7 +112,7 @@ class RoleMain {
     const reason = unusable === null ? {} : { unusable: { code: unusable.code, message: unusable.message } }
     this.#awaited = role.systemPackages ?? {}
     const needed = {
-      releaseMs, limits, receives, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages()
+      releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages()
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))

@@ -7,6 +7,7 @@
 import * as z from 'zod'
 import { BATCH_MAX } from './context/batch-writes.ts'
 import { manifest } from './definition/manifest.ts'
+import { nodeNeeds } from './definition/node-needs.ts'
 import { PERMISSIONS } from './definition/permissions.ts'
 import { processLimits } from './definition/process-limits.ts'
 import { releaseReason } from './definition/release.ts'
@@ -151,6 +152,8 @@ export const fromRole = z.discriminatedUnion('type', [
     undeclared: z.array(text).optional(),
     /** Memory and priority that its process needs. */
     limits: processLimits.optional(),
+    /** What any node needs for it; only with proposed settings. */
+    needs: nodeNeeds.optional(),
     /** System packages that it needs and this node lacks; also in each `pong`. */
     missingPackages: packages.optional()
   }),
@@ -208,7 +211,9 @@ export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './con
 export { receiveAsk } from './context/broadcasts.ts'
 export { type ClusterProblem, type ClusterProblems, PROBLEMS_REQUEST } from './context/cluster-problems.ts'
 export { EVENTS_REQUEST, eventsRequest, type RoleEvent } from './context/event-history.ts'
-export { MEMBERSHIP_REQUEST, membershipRequest, type NewJoinToken, type RoleOnNode } from './context/membership.ts'
+export {
+  MEMBERSHIP_REQUEST, membershipRequest, NEEDS_REQUEST, type NewJoinToken, needsRequest, type RoleOnNode
+} from './context/membership.ts'
 export { ADDRESSES_REQUEST } from './context/own-addresses.ts'
 export { REFRESH_REQUEST } from './context/refresh.ts'
 export type { ResourceQuery } from './context/resources.ts'
@@ -218,6 +223,7 @@ export { ADMISSION, type Admission, type AdmissionInput } from './definition/adm
 export type { CommandField, RoleCommand } from './definition/commands.ts'
 export { holdersCount, isCompatible, isCompatible as fits, type Manifest } from './definition/manifest.ts'
 export { type Metric, parseMetrics, type RoleMetrics } from './definition/metrics.ts'
+export type { NeedsOfRoles, NodeNeeds } from './definition/node-needs.ts'
 export { type Asker, demandsRoot, missingRight, PERMISSIONS } from './definition/permissions.ts'
 export { oneLine, parseNodeProblems, parseProblems } from './definition/problems.ts'
 export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './definition/process-limits.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { type Control, everyoneRuns, protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
-  DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, protocolProblem, roleErrorOf
+  DEFAULT_LIMITS, type FromRole, holdersCount, isCompatible, type NodeNeeds, protocolProblem, roleErrorOf
 } from '@hivemind/role/protocol'
 import type { RoleSources } from './code/role-sources.ts'
 import type { Launch, Sourced } from './launch-preparation.ts'
@@ -101,6 +101,11 @@ export class RoleInspection {
     const found = descriptionOf(hello)
     const fits = found.name === role.id && isCompatible(found.version, role.version)
     return { ...found, fits, undeclared: hello.undeclared ?? [] }
+  }
+
+  /** What a node needs for an enabled role. @throws {HivemindError} as `describe` */
+  async needsOf ({ source, config, user }: Role): Promise<NodeNeeds> {
+    return (await this.#load(source, config, user, false)).needs ?? { packages: [], ports: [] }
   }
 
   async #prepare (role: Sourced): Promise<Launch & { readonly directory: string }> {

@@ -19,6 +19,7 @@ import { RoleReports } from '../monitoring/role-reports.ts'
 import type { AdmissionNeeds } from './admission.ts'
 import { originOfTask } from './authors.ts'
 import { broadcastRequests } from './broadcast-delivery.ts'
+import { needsRequests } from './code/node-needs.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources } from './code/role-sources.ts'
 import type { RoleSupervisorNeeds } from './desired-state.ts'
@@ -131,7 +132,7 @@ export class Roles {
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
-      [CHECK_REQUEST]: checkWrites(needs)
+      ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(needs)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()

@@ -7,7 +7,7 @@ export const packageServer: ShippedRole = {
   module: "@hivemind/role-package-server",
   holders: "every",
   systemPackages: [],
-  topics: ["hivemind-package"],
+  topics: ["hivemind-package","hivemind-boot"],
   secrets: [],
   settings: [
     {"name":"file","type":"text","about":"Path of the package on each node, instead of the one that was added.","required":false},

@@ -1,26 +1,58 @@
-/** Machines of the role `fleet` whose services are standbys: spares, and those that are being drained. */
-import { isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
-import type { PublishedService, ResourceRow } from '@hivemind/role'
+/**
+ * What machines of the role `fleet` change about the services of their nodes. Those of spares, and of machines that are
+ * being drained, are standbys. A new machine has none until it was reached, and then offers some at its public address.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import { includesPort, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
+import { ipFamily, type PublishedService, type ResourceRow } from '@hivemind/role'
 
-const STATE = pickFields(MACHINE, 'state', 'spare')
+const STATE = pickFields(MACHINE, 'state', 'spare', 'reached', 'publicAddress', 'publicPorts')
+
+interface Effects {
+  readonly isStandby: boolean
+  readonly isUnreached: boolean
+  readonly publicAddress: string
+  readonly publicPorts: readonly string[]
+}
 
 export class Machines {
-  /** Names of such machines, which are those of their nodes, by resource. */
-  readonly #standbys = new Map<string, string>()
+  /** Names of the machines, which are those of their nodes, by resource. */
+  readonly #names = new Map<string, string>()
+  readonly #effects = new Map<string, Effects>()
 
   /** @param row - null for one that is gone @returns the name of the node whose services change, or null */
   set (id: string, row: ResourceRow | null): string | null {
-    const [read] = readRows(STATE, row === null ? [] : [row])
-    const before = this.#standbys.get(id)
-    if (read !== undefined && (read.definition.spare === true || isLeaving(read.definition)))
-      this.#standbys.set(id, read.row.name)
-    else this.#standbys.delete(id)
-    const after = this.#standbys.get(id)
-    return before === after ? null : before ?? after ?? null
+    const name = row?.name ?? this.#names.get(id)
+    if (name === undefined) return null
+    const before = this.#effects.get(name)
+    const after = row === null ? undefined : effectsOf(row)
+    if (after === undefined) {
+      this.#names.delete(id)
+      this.#effects.delete(name)
+    } else {
+      this.#names.set(id, name)
+      this.#effects.set(name, after)
+    }
+    return isDeepStrictEqual(before, after) ? null : name
   }
 
   servicesOf (node: string, services: readonly PublishedService[]): readonly PublishedService[] {
-    const isStandby = [...this.#standbys.values()].includes(node)
-    return isStandby ? services.map(service => ({ ...service, standby: true })) : services
+    const effects = this.#effects.get(node)
+    if (effects === undefined) return services
+    const { isStandby, isUnreached, publicAddress, publicPorts } = effects
+    return services.map(service => {
+      const isPublic = ipFamily(publicAddress) !== 0 && includesPort(publicPorts, service.port, service.protocol)
+      return {
+        ...service, standby: service.standby || isStandby, health: isUnreached ? 'unknown' : service.health,
+        address: service.address ?? (isPublic ? publicAddress : null)
+      }
+    })
   }
+}
+
+function effectsOf (row: ResourceRow): Effects | undefined {
+  const machine = readRows(STATE, [row])[0]?.definition
+  if (machine === undefined) return undefined
+  const { spare = false, publicAddress = '', publicPorts = [] } = machine
+  return { isStandby: spare || isLeaving(machine), isUnreached: isUnreached(machine), publicAddress, publicPorts }
 }

@@ -7,7 +7,8 @@ import { SPENDING_KIND, SPENDING_NAME } from '../view.ts'
 import type { FleetContext } from './provisioner.ts'
 
 type StateChange = Pick<MachineDefinition, 'state' | 'reason'> &
-  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'spare' | 'price'>>
+  Partial<Pick<MachineDefinition, 'instance' | 'ordered' | 'retired' | 'forced' | 'spare' | 'price'>> &
+  Pick<MachineDefinition, 'bootKey' | 'reached'>
 
 export type Cause = NonNullable<Parameters<FleetContext['resources']['change']>[2]>['cause']
 

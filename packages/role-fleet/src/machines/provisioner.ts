@@ -1,13 +1,14 @@
 /** Provisioning at one provider: brings each of its machines one step further. */
 
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
-import type { MachineState } from '@hivemind/contracts'
+import { isUnreached, type MachineState } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Config } from '../config.ts'
 import { attachmentsOf, type MachineRow, type Offer, offersOf, type PoolRow } from '../pool.ts'
 import type { ReportLog } from '../scaling/report-log.ts'
 import type { FleetView } from '../view.ts'
 import { serviceProblem } from '../waits/service-load.ts'
+import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { bootMsOf, nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
 import type { PriceList } from './price-list.ts'
@@ -38,11 +39,13 @@ export class Provisioner {
   /** Errors that leave open whether a machine was created, by its name, while it is `requested`. */
   readonly #orderErrors = new Map<string, OrderError>()
   readonly #prices: PriceList
+  readonly #firstBoot: FirstBoot
 
   constructor (now: () => number, reports: ReportLog, prices: PriceList) {
     this.#prices = prices
     this.#now = now
     this.#reports = reports
+    this.#firstBoot = new FirstBoot(now)
     this.#access = new ProviderAccess(now)
   }
 
@@ -55,7 +58,9 @@ export class Provisioner {
   async advance (machines: readonly MachineRow[], provider: Provider, context: FleetContext): Promise<void> {
     for (const name of this.#orderErrors.keys())
       if (!machines.some(one => one.name === name && one.state === 'requested')) this.#orderErrors.delete(name)
-    const isBusy = machines.some(({ state }) => NEEDS_LISTING.has(state))
+    this.#firstBoot.keepOnly(machines)
+    // The list also has the public address, for which a machine that has joined may wait.
+    const isBusy = machines.some(one => NEEDS_LISTING.has(one.state) || (one.state === 'joined' && isUnreached(one)))
     const listing = await this.#access.list(provider, context.cluster.id, isBusy).catch((error: unknown) => {
       // It refuses everything, as with a revoked token. Orders need not wait once it lists machines again.
       this.#backoff.forgetRefusals()
@@ -70,17 +75,23 @@ export class Provisioner {
   async #advanceOne (
     machine: MachineRow, listing: Listing, provider: Provider, context: FleetContext
   ): Promise<void> {
+    if (await this.#hasFailedLate(machine, provider, context)) return
     const now = this.#now()
     const seen = this.#observe(machine, listing, context.view)
+    const instance = listing.instances.find(one => one.machine === machine.name)
+    const closed = seen.node === 'reachable' ? await this.#firstBoot.reach(machine, instance, context) : null
+    if (closed === undefined) return
     const isAsked = machine.state === 'joined' && seen.node === 'reachable' && seen.report !== null
-    const unready = isAsked ? await unreadyRoles(machine, context) ?? serviceProblem(machine, context.view) : undefined
+    const unready = !isAsked ? undefined
+      : await unreadyRoles(machine, context) ?? closed ?? serviceProblem(machine, context.view)
     const step = nextStep(machine, { ...seen, ...unready === undefined ? {} : { unready } }, now)
     switch (step.type) {
-      case 'wait': return
+      case 'wait': return await this.#firstBoot.note(machine, unready ?? closed, context)
       case 'enter': {
         const { type: _type, ...change } = step // The definition of a machine has no other fields.
+        if (change.state === 'failed') change.reason = withReport(change.reason, machine)
         await enterState(machine, change, now, context)
-        return this.#learn(machine, step, context)
+        return this.#learn(machine, change, context)
       }
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
@@ -91,6 +102,20 @@ export class Provisioner {
       case 'remove-node': return await removeNode(machine, now, context)
       case 'remove': return await removeMachine(machine, this.#now(), context)
     }
+  }
+
+  /** A provider may find a size sold out only after it has accepted the order. Then the next offer is tried at once. */
+  async #hasFailedLate (machine: MachineRow, provider: Provider, context: FleetContext): Promise<boolean> {
+    const failure = await this.#firstBoot.findFailure(machine, provider, this.#access)
+    if (failure === null) return false
+    const { offer, error } = failure
+    const reason = `the provider could not create it: ${error.slice(0, 200)} (${offer.size} in ${offer.region})`
+    await enterState(machine, { state: 'failed', reason }, this.#now(), context)
+    const pool = context.view.pools.find(({ name }) => name === machine.pool)
+    if (pool === undefined) return true
+    this.#backoff.refusedLate(versionOf(pool), offer, this.#now())
+    this.#startFailures.set(versionOf(pool), `machine ${machine.name} did not start: ${reason}`)
+    return true
   }
 
   #observe ({ name, since, pool, retired }: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
@@ -145,10 +170,12 @@ export class Provisioner {
     const offer = this.#access.isPaused ? null
       : this.#backoff.begin(versionOf(pool), this.#offersOf(pool, context), 2 * bootMsOf(pool), this.#now())
     if (offer === null) return
-    const userData = await userDataOf(machine, context)
+    const bootKey = newBootKey()
+    const userData = await userDataOf(machine, context, bootKey)
     const asked = { state: 'requested', reason: 'the provider is asked for it', ordered: this.#now() } as const
     const price = this.#prices.find(pool, offer) ?? machine.price
-    const row = await enterState(machine, { ...asked, price }, this.#now(), context)
+    const row = await withChecks(bootKey, async checks =>
+      await enterState(machine, { ...asked, ...checks, price }, this.#now(), context))
     await context.confirm()
     const { name, price: highest } = machine
     const order = {
@@ -174,6 +201,8 @@ export class Provisioner {
         return { state: 'wanted', reason: 'the provider takes no requests for now' }
       }
       this.#backoff.accepted(versionOf(pool), order)
+      if (created.action !== undefined)
+        this.#firstBoot.follow(order.machine, created.action, { size: order.size, region: order.region })
       const reason = created.reason ?? `the provider has created it: ${order.size} in ${order.region}`
       return { state: 'booting', reason, instance: created.id }
     } catch (error) {

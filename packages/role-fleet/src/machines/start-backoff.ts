@@ -55,6 +55,12 @@ export class StartBackoff {
     this.#refusals.set(keyOf(pool, offer), { until, failures, failedAt: now })
   }
 
+  /** It takes a while to learn that, so the offer is skipped for long enough to try all others. */
+  refusedLate (pool: string, offer: Offer, now: number): void {
+    this.cancel(pool)
+    this.#refusals.set(keyOf(pool, offer), { until: now + REFUSED_MS_MAX, failures: 1, failedAt: now })
+  }
+
   accepted (pool: string, offer: Offer): void { this.#refusals.delete(keyOf(pool, offer)) }
 
   /**

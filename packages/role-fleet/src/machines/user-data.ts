@@ -3,58 +3,26 @@
  * cluster, with a token for this machine alone.
  */
 
+import { parseHostPort } from '@hivemind/role'
 import { USER_DATA_SECRET } from '../config.ts'
-import type { MachineRow } from '../pool.ts'
+import type { MachineRow, PoolRow } from '../pool.ts'
+import { BOOT_SCRIPT } from './boot-script.ts'
 import { bootMsOf } from './machine-lifecycle.ts'
+import { portText } from './port-checks.ts'
 import type { FleetContext } from './provisioner.ts'
-
-/** Used unless there is a secret `fleet-user-data`. */
-export const DEFAULT_USER_DATA = `#!/bin/sh
-set -eu
-umask 077
-export DEBIAN_FRONTEND=noninteractive
-cd "$(mktemp -d)"
-
-retry() {
-  for attempt in $(seq 120); do
-    "$@" && return
-    sleep 5
-  done
-  echo "hivemind: this step of the first boot has failed: $*" >&2
-  return 1
-}
-
-# A new machine updates itself, and holds the locks of apt meanwhile. Its package lists may be empty or old.
-apt_install() {
-  apt-get -o DPkg::Lock::Timeout=60 install --yes "$@" && return
-  apt-get update
-  return 1
-}
-
-download() {
-  for url in {{package}}; do
-    curl --fail --silent --show-error --location --connect-timeout 10 --output hivemind.deb "$url" &&
-      echo '{{sha256}}  hivemind.deb' | sha256sum --check --quiet && return
-  done
-  return 1
-}
-
-command -v curl > /dev/null || retry apt_install curl ca-certificates
-retry download
-retry apt_install ./hivemind.deb
-if command -v ufw > /dev/null; then
-  for port in {{ports}}; do retry ufw allow "$port"; done
-fi
-echo '{{token}}' > token
-hivemind join {{peers}} --name '{{name}}' --token-file token --wait 10m
-rm token hivemind.deb
-`
 
 /** Where the agent of a new machine listens. */
 const AGENT_PORT = '7400'
 
 /** As ufw writes ports: `8000:8099/tcp`. */
 const ruleOf = (port: string): string => `${port.replace('-', ':')}${port.includes('/') ? '' : '/tcp'}`
+
+/** Debian Policy 5.6.1. With a dash at its end, apt would remove the package. */
+const PACKAGE_NAME = /^[a-z0-9][a-z0-9+.-]*[a-z0-9+]$/
+/** RFC 1918, as the script tests it. */
+const PRIVATE = /^(10\.\d+|172\.(1[6-9]|2\d|3[01])|192\.168)\.\d+\.\d+$/
+/** A machine tries one after the other, and waits for each. */
+const REPORT_URLS_MAX = 3
 
 /** All that the provider `local` reads. It gets no text that is meant for a new machine. */
 const LOCAL_USER_DATA = 'hivemind join {{peers}} --token {{token}}'
@@ -74,9 +42,11 @@ export const fillIn = (template: string, values: Readonly<Record<string, string>
 /**
  * The user data of a machine. If the role crashes before it has ordered the machine, nothing is left but a token that
  * expires.
+ *
+ * @param bootKey - with which it reports on its first boot
  */
 export async function userDataOf (
-  { name, pool, provider, row: { changedIndex: cause } }: MachineRow, context: FleetContext
+  { name, pool, provider, row: { changedIndex: cause } }: MachineRow, context: FleetContext, bootKey: string
 ): Promise<string> {
   const { cluster, config, membership, view } = context
   const template = provider === 'local' ? LOCAL_USER_DATA : await readTemplate(context)
@@ -88,14 +58,34 @@ export async function userDataOf (
     throw new Error('new machines do not know where to get hivemind: add its package on a node with the role ' +
       'package-server (hivemind package add FILE), or set "package" in the settings of the role fleet')
   const settings = view.pools.find(({ name }) => name === pool)
+  const booturls = [...new Set(view.packages.map(url => new URL(`/boot/${name}`, url).href))].slice(0, REPORT_URLS_MAX)
   const values = {
-    name, cluster: cluster.name, ports: [AGENT_PORT, ...settings?.ports ?? []].map(ruleOf).join(' '),
+    name, cluster: cluster.name, bootkey: bootKey, booturls: booturls.join(' '),
+    .../\{\{(ports|rolepackages)\}\}/.test(template) ? await needsOf(pool, settings, context) : {},
     ...sha256 === null ? {} : { package: urls.join(' '), sha256 }
   }
-  if (!/\{\{(token|peers)\}\}/.test(template)) return fillIn(template, values)
+  if (!/\{\{(token|peers|privatepeer)\}\}/.test(template)) return fillIn(template, values)
   // After that time, a machine whose node has not joined is deleted.
   const { token, peers } = await membership.createToken({ ttlMs: bootMsOf(settings), tags: { pool }, cause })
-  return fillIn(template, { ...values, token, peers: peers.join(' ') })
+  const privatepeer = settings?.network
+    ? peers.map(peer => parseHostPort(peer).host).find(host => PRIVATE.test(host))
+    : ''
+  return fillIn(template, { ...values, token, peers: peers.join(' '), privatepeer: privatepeer ?? '' })
+}
+
+/** The words for what the roles of a new machine need. */
+async function needsOf (
+  pool: string, settings: PoolRow | undefined, { membership, log }: FleetContext
+): Promise<Readonly<Record<'ports' | 'rolepackages', string>>> {
+  const { packages, ports, problems } = await membership.needsOf({ pool })
+  const invalid = packages.filter(name => !PACKAGE_NAME.test(name)).map(name => `"${name}" is no name of a package`)
+  for (const problem of [...problems, ...invalid])
+    log('warn', `machines of pool ${pool} may lack something: ${problem}`)
+  const rules = [AGENT_PORT, ...ports.map(portText), ...(settings?.ports ?? [])].map(ruleOf)
+  return {
+    ports: [...new Set(rules)].join(' '),
+    rolepackages: packages.filter(name => PACKAGE_NAME.test(name)).join(' ')
+  }
 }
 
 async function readTemplate ({ secret }: Pick<FleetContext, 'secret'>): Promise<string> {
@@ -103,6 +93,6 @@ async function readTemplate ({ secret }: Pick<FleetContext, 'secret'>): Promise<
     return await secret(USER_DATA_SECRET)
   } catch (error) {
     if ((error as { readonly code?: unknown }).code !== 'HIVE_SECRET_UNKNOWN') throw error
-    return DEFAULT_USER_DATA
+    return BOOT_SCRIPT
   }
 }

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { MachineState } from '@hivemind/contracts'
 import { affordable, budgetsOf } from '../budgets/spending.ts'
 import { type Cause, deletionStateOf, enterState } from '../machines/machine-records.ts'
+import { UNREACHED } from '../machines/port-checks.ts'
 import { type FleetContext, REFUSED } from '../machines/provisioner.ts'
 import { billedOf, MACHINES, type MachineRow, type PoolRow } from '../pool.ts'
 import type { FleetView } from '../view.ts'
@@ -172,7 +173,9 @@ async function stopRefresh (
 
 export function scaledMachine (machine: MachineRow, { nodes, pools }: FleetView): ScaledMachine {
   const { name, pool, state, since, retired, reason, spare, generation, replaces } = machine
-  const refused = state === 'wanted' && reason.startsWith(REFUSED)
+  // Neither is room, and a further machine would fare no better.
+  const refused = (state === 'wanted' && reason.startsWith(REFUSED)) ||
+    (state === 'joined' && reason.startsWith(UNREACHED))
   const bootSeconds = pools.find(({ name }) => name === pool)?.bootSeconds
   const { reachable = false, contents = '' } = nodes.find(node => node.name === name) ?? {}
   const optional = Object.entries({ bootSeconds, spare, generation, replaces, holdsData: contents !== '' || undefined })

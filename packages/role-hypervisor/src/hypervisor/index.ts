@@ -43,6 +43,8 @@ export const role = defineRole({
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET],
   config,
   systemPackages: SYSTEM_PACKAGES,
+  // Not that of the VXLAN, which must be open only between the nodes.
+  ports: ({ port }) => [{ port, from: 'nodes', onDemand: true }],
   track: trackView,
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },

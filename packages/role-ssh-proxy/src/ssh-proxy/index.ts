@@ -38,6 +38,8 @@ export const role = defineRole({
   config,
   checkConfig,
   systemPackages,
+  ports: ({ port, address }) =>
+    [address === 'node' ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }],
   track: trackView,
   checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
   processes: {

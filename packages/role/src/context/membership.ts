@@ -3,6 +3,7 @@ import { HivemindError, NAMES, type Tags } from '@hivemind/base'
 import * as z from 'zod'
 import type { Manifest } from '../definition/manifest.ts'
 import { named } from '../definition/named.ts'
+import type { NeedsOfRoles } from '../definition/node-needs.ts'
 import { errorFrom } from '../errors.ts'
 import type { MemberRow, RoleState } from '../state/state.ts'
 import { causeText, type WriteOptions } from './writes.ts'
@@ -52,10 +53,18 @@ export interface Membership {
   readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: WriteOptions) => Promise<void>
   /** Ask a node how its roles are: a new one is ready when all of them are. */
   readonly rolesOf: (node: Pick<MemberRow, 'id'>) => Promise<readonly RoleOnNode[]>
+  /**
+   * The system packages and ports of the roles that a new node with these tags would get.
+   *
+   * The role must declare the event `token-created` in `proposes`, by its name.
+   */
+  readonly needsOf: (tags: Tags) => Promise<NeedsOfRoles>
 }
 
 /** Name of the request to the agent. */
 export const MEMBERSHIP_REQUEST = 'membership'
+export const NEEDS_REQUEST = 'node-needs'
+export const needsRequest = z.record(z.string(), z.string())
 
 const TTL_MS = 15 * 60_000
 const TTL_MS_MAX = 24 * 3_600_000
@@ -89,7 +98,8 @@ export function makeMembership (
     async removeNode ({ id }, reason, { cause } = {}) {
       await send({ event: 'member-removed', member: id, reason: reason.slice(0, 512), cause: causeText(cause) ?? '' })
     },
-    rolesOf: async ({ id }) => await send({ event: null, member: id }) as readonly RoleOnNode[]
+    rolesOf: async ({ id }) => await send({ event: null, member: id }) as readonly RoleOnNode[],
+    needsOf: async tags => await request(NEEDS_REQUEST, { ...tags }) as NeedsOfRoles
   }
 }
 

@@ -13,6 +13,7 @@ import { type CommandInput, type RoleCommand, readCommands } from './commands.ts
 import { checkDefinition } from './definition-check.ts'
 import { describeIssue, type Manifest, type ManifestInput, readManifest } from './manifest.ts'
 import type { Metric } from './metrics.ts'
+import type { RolePort } from './node-needs.ts'
 import type { Problem } from './problems.ts'
 import { limitsOf, type ProcessLimits } from './process-limits.ts'
 import type { ProcessInput } from './process-template.ts'
@@ -138,6 +139,8 @@ export interface RoleDefinition<
   readonly kinds?: Readonly<Record<string, KindSchema>>
   /** Debian's packages that it needs, each with a program or path that it installs: `{ nginx: '/usr/sbin/nginx' }`. */
   readonly systemPackages?: SystemPackages
+  /** Ports on which it listens. New machines of the role `fleet` open them, and are ready when they answer. */
+  readonly ports?: (config: z.output<Schema>) => readonly RolePort[]
   /** States for `hivemind role test`; by default an empty one. */
   readonly samples?: readonly Sample[]
 }
@@ -184,6 +187,7 @@ export interface Role {
   /** Absent in roles of earlier releases, as is `configSchema`. */
   readonly systemPackages?: SystemPackages
   readonly configSchema?: z.ZodType
+  readonly ports?: ((config: never) => readonly RolePort[]) | undefined
   /** Run an action. @throws {HivemindError} HIVE_ROLE_ACTION for an unknown action or invalid input */
   readonly act: (action: string, input: unknown, context: ActionContext<unknown>) => Promise<unknown>
   readonly samples: readonly Sample[]
@@ -207,7 +211,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ...rest
+    metrics, ports, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -219,7 +223,7 @@ export function defineRole<
   type Config = z.output<Schema>
   type Given = Context<Config, NoInfer<View>>
   return {
-    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics,
+    mark: MARK, manifest, samples, systemPackages, configSchema: schema, problems, metrics, ports,
     commands: readCommands(commands, asks as Role['asks']), ...broadcastsOf(broadcasts, receives, asks as Role['asks']),
     readConfig (raw) {
       const read = schema.safeParse(raw)

@@ -3,6 +3,7 @@
  * each is ready at once.
  */
 import { HivemindError } from '@hivemind/base'
+import { NEEDS_REQUEST } from '../context/membership.ts'
 import { type ServedInstance, serveRequest } from '../context/serve.ts'
 import type { Role } from '../definition/definition.ts'
 import { type ProcessStatus, type ProgramSpec, programRequest } from '../definition/program.ts'
@@ -27,6 +28,7 @@ export class AgentDouble {
   async answer (name: string, input: unknown): Promise<unknown> {
     await null // As with an agent, nothing happens while the role's code runs.
     if (name === 'process') return await this.#control(programRequest.parse(input))
+    if (name === NEEDS_REQUEST) return { packages: [], ports: [], problems: [] } // Its nodes have no roles.
     if (name !== 'serve') throw new HivemindError(errorOf('HIVE_ROLE_ASK', `a harness has no ${name}`))
     const { service, instance } = serveRequest.parse(input)
     if (instance === null) this.served.delete(service)

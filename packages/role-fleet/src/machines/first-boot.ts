@@ -1,0 +1,113 @@
+/** Follows machines from their order until they are ready, and writes to the log what holds them up. */
+import { createHash, randomBytes } from 'node:crypto'
+import type { Instance, Provider } from '@hivemind/clouds'
+import { isUnreached } from '@hivemind/contracts'
+import { MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
+import { PortChecks } from './port-checks.ts'
+import type { ProviderAccess } from './provider-access.ts'
+import type { FleetContext } from './provisioner.ts'
+
+/** How the reason of a machine begins that has reported on its first boot. */
+const REPORTED = 'first boot: '
+/** Between two reasons of a machine in the log, and before the first: a short wait is normal. */
+const NOTE_MS = 15_000
+/** The same, if only numbers differ: counts of seconds and attempts change all the time. */
+const ALIKE_MS = 60_000
+const ACTION_MS = 5_000
+/** Until an upgrade is finished, the log refuses new fields. */
+const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
+
+/** The work that a provider does for an order after it has accepted it. */
+interface Creation { readonly action: number, readonly offer: Offer, askedAt: number }
+type Checks = Pick<MachineDefinition, 'bootKey' | 'reached'>
+
+export const newBootKey = (): string => randomBytes(24).toString('base64url')
+
+/** Write that a machine is ordered, with its key, and that it must be reached, if the log takes that. */
+export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
+  try {
+    return await write({ bootKey: createHash('sha256').update(key).digest('hex'), reached: false })
+  } catch (error) {
+    if (!UNKNOWN_FIELD.includes((error as { readonly code?: string }).code ?? '')) throw error
+    return await write({})
+  }
+}
+
+/** The reason for giving a machine up, with the last that it has reported. */
+export const withReport = (reason: string, { reason: last }: MachineRow): string =>
+  last.startsWith(REPORTED) ? `${reason}; ${last}` : reason
+
+export class FirstBoot {
+  readonly #now: () => number
+  readonly #ports = new PortChecks()
+  readonly #notedAt = new Map<string, number>()
+  readonly #creations = new Map<string, Creation>()
+
+  constructor (now: () => number) { this.#now = now }
+
+  keepOnly (machines: readonly MachineRow[]): void {
+    this.#ports.keepOnly(machines)
+    for (const known of [this.#notedAt, this.#creations])
+      for (const name of known.keys()) if (!machines.some(one => one.name === name)) known.delete(name)
+  }
+
+  follow (machine: string, action: number, offer: Offer): void {
+    this.#creations.set(machine, { action, offer, askedAt: -Infinity })
+  }
+
+  /** The offer of a machine that the provider could not create after all, and why; null if that is not known. */
+  async findFailure (
+    { name, state }: MachineRow, { readAction }: Provider, access: ProviderAccess
+  ): Promise<{ readonly offer: Offer, readonly error: string } | null> {
+    const creation = state === 'booting' ? this.#creations.get(name) : undefined
+    if (creation === undefined || readAction === undefined || this.#now() < creation.askedAt + ACTION_MS) return null
+    creation.askedAt = this.#now()
+    const action = await access.call(async () => await readAction(creation.action)).catch(() => null) // Asked again.
+    if (action === null || action.isRunning) return null
+    if (action.error !== null) return { offer: creation.offer, error: action.error }
+    this.#creations.delete(name)
+    return null
+  }
+
+  /**
+   * Check the ports of a machine whose node is reachable, and write it down when they answer.
+   *
+   * @returns why they do not; null if they need no check; undefined if the next turn will know more
+   */
+  async reach (
+    machine: MachineRow, instance: Instance | undefined, context: FleetContext
+  ): Promise<string | null | undefined> {
+    if (!isUnreached(machine) || !['joined', 'ready', 'draining'].includes(machine.state)) return null
+    const result = await this.#ports.check(machine, instance, context)
+    if (typeof result === 'string') return result
+    const reason = machine.state === 'joined' ? { reason: 'its node has joined, and its ports answer' } : {}
+    if (result === null) context.again(this.#now() + 1_000)
+    else await amend(machine, { ...result, ...reason, reached: true }, context)
+    return undefined
+  }
+
+  /** Make what a machine waits for its reason. @param obstacle - why one that has joined is not ready */
+  async note (machine: MachineRow, obstacle: string | null | undefined, context: FleetContext): Promise<void> {
+    const { name, state, since, reason: before } = machine
+    const report = context.view.bootReports.find(({ machine }) => machine === name)
+    const reason = state === 'joined' ? obstacle : state === 'booting' && report && `${REPORTED}${report.text}`
+    if (typeof reason !== 'string' || reason === before) return
+    const pauseMs = isAlike(reason, before) ? ALIKE_MS : NOTE_MS
+    if (this.#now() < Math.max(since, this.#notedAt.get(name) ?? 0) + pauseMs) return
+    this.#notedAt.set(name, this.#now())
+    await amend(machine, { reason }, context)
+    context.log('info', `machine ${name} is ${state}: ${reason}`)
+  }
+}
+
+const isAlike = (one: string, other: string): boolean => one.replaceAll(/\d+/g, '') === other.replaceAll(/\d+/g, '')
+
+/** Change fields of a machine, which stays in its state. */
+async function amend (
+  { row }: MachineRow,
+  change: Partial<MachineDefinition>,
+  { resources }: FleetContext
+): Promise<void> {
+  const definition = MACHINES.schema.parse({ ...row.definition, ...change })
+  await resources.change(row, { definition }, { cause: row.changedIndex })
+}

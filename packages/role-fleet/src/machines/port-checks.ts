@@ -1,0 +1,94 @@
+/** Connects to the ports of new machines, so that none gets clients who would be stopped by a firewall. */
+import { setTimeout } from 'node:timers/promises'
+import type { Instance } from '@hivemind/clouds'
+import type { NeedsOfRoles } from '@hivemind/role'
+import { runProbe } from '@hivemind/system'
+import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
+import type { FleetContext } from './provisioner.ts'
+
+/** How the reason of a machine begins whose ports do not answer. */
+export const UNREACHED = 'not reached: '
+
+const CONNECT_MS = 3_000
+/** A check that takes longer goes on in the background: other machines must not wait for a firewall. */
+const WAIT_MS = 200
+
+type RolePort = NeedsOfRoles['ports'][number]
+/** What is written about a machine that was reached. */
+export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts'>
+type Machine = Pick<MachineRow, 'name' | 'pool'>
+
+/** A port, and the addresses at one of which it must answer. */
+interface Target { readonly port: number, readonly hosts: readonly string[], readonly mustListen: boolean }
+
+/** As in the `ports` of a pool. */
+export const portText = ({ port, protocol }: RolePort): string => `${port}/${protocol}`
+
+export class PortChecks {
+  readonly #running = new Map<string, Promise<void>>()
+  readonly #results = new Map<string, Reached | string>()
+
+  /** @returns why it is not reached, as text; null while the first check goes on */
+  async check (
+    machine: Machine,
+    instance: Instance | undefined,
+    context: FleetContext
+  ): Promise<Reached | string | null> {
+    const { name } = machine
+    if (!this.#running.has(name) && typeof this.#results.get(name) !== 'object') {
+      const running = reach(machine, instance, context).catch(
+        (error: Error) => `its ports are not known: ${error.message.slice(0, 300)}`
+      )
+      this.#running.set(
+        name,
+        running.then(result => {
+          this.#running.delete(name)
+          this.#results.set(name, result)
+        })
+      )
+    }
+    await Promise.race([this.#running.get(name), setTimeout(WAIT_MS, undefined, { ref: false })])
+    return this.#results.get(name) ?? null
+  }
+
+  keepOnly (machines: readonly Machine[]): void {
+    for (const name of this.#results.keys()) if (!machines.some(one => one.name === name)) this.#results.delete(name)
+  }
+}
+
+async function reach (
+  machine: Machine, instance: Instance | undefined, { view, membership, self, signal }: FleetContext
+): Promise<Reached | string> {
+  const pool = view.pools.find(({ name }) => name === machine.pool)
+  const own = view.nodes.find(({ name }) => name === machine.name)?.addresses ?? []
+  const address = !pool?.network ? undefined : instance === undefined ? null : instance.address
+  if (address === null) return 'the provider lists no public address for it yet'
+  const { ports } = await membership.needsOf({ pool: machine.pool })
+  const targets = pool?.portCheck === 'off' ? [] : targetsOf(ports, pool, own, address === undefined ? own : [address])
+  const closed = (await Promise.all(targets.map(async target => await problemOf(target, signal)))).flat()
+  if (closed.length > 0) return `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
+  const publicPorts = [
+    ...new Set([...ports.filter(({ from }) => from === 'clients').map(portText), ...(pool?.ports ?? [])])
+  ]
+  return address === undefined ? {} : { publicAddress: address, publicPorts }
+}
+
+/** Datagrams need not be answered, and of a range it is not known where something listens. */
+function targetsOf (
+  ports: readonly RolePort[], pool: PoolRow | undefined, own: readonly string[], outer: readonly string[]
+): readonly Target[] {
+  const ofRoles = ports.filter(({ protocol, onDemand }) => protocol === 'tcp' && !onDemand)
+    .map(({ port, from }) => ({ port, hosts: from === 'nodes' ? own : outer, mustListen: true }))
+  const added = (pool?.ports ?? []).filter(text => /^\d+(\/tcp)?$/.test(text))
+    .map(text => ({ port: Number.parseInt(text, 10), hosts: outer, mustListen: false }))
+  return [...ofRoles, ...added.filter(({ port }) => !ofRoles.some(one => one.port === port))]
+    .filter(({ hosts }) => hosts.length > 0)
+}
+
+/** A machine that refuses a connection was reached, whereas a firewall drops it. */
+async function problemOf ({ port, hosts, mustListen }: Target, signal: AbortSignal): Promise<readonly string[]> {
+  const results = await Promise.all(hosts.map(async host =>
+    await runProbe({ type: 'tcp', host, port }, { timeoutMs: CONNECT_MS, signal })))
+  const isReached = results.some(({ ok, reason }) => ok || (!mustListen && reason.includes('ECONNREFUSED')))
+  return isReached ? [] : [`port ${port} of ${hosts[0]} (${results[0]?.reason})`]
+}
