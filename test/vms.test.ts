@@ -69,7 +69,7 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   const vm = await fleet.agent('b').client.vms.get('web')
   await vm.snapshot('two')
   t.match(await vm.snapshots(), [{ name: 'two' }])
-  t.match(await fleet.run('a', ['vm', 'exec', 'web', '--', 'true']), { stderr: /the driver qemu runs no programs/ })
+  t.match(await fleet.run('a', ['vm', 'exec', 'web', 'true']), { stderr: /the driver qemu runs no programs/ })
 
   await cluster.hivemind('vm', 'shutdown', 'web')
   t.equal((await cluster.guest('web')).state, 'stopped')
