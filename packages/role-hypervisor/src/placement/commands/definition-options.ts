@@ -3,8 +3,8 @@ import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
 import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
-import { exposureLists, exposureOptions, readExposure } from './exposure-options.ts'
-import { dataDisks, machineOptions } from './machine-options.ts'
+import { exposureLists, exposureOptions, readExposure } from './options/exposure-options.ts'
+import { dataDisks, machineOptions } from './options/machine-options.ts'
 
 const MIB = 1_048_576
 

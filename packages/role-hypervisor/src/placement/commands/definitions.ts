@@ -16,7 +16,7 @@ import {
   readOptions,
   tagsOf
 } from './definition-options.ts'
-import { appliesAtOnce } from './exposure-options.ts'
+import { appliesAtOnce } from './options/exposure-options.ts'
 import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
 import { createMissingVolumes } from './volumes.ts'
 

@@ -1,7 +1,7 @@
 /** The options of `hivemind vm define` that only virtual machines have. Pure. */
 import * as z from 'zod'
-import { BEST, PROCESSOR_NAMES } from '../../shared/processors.ts'
-import type { Disk, Vm } from '../../shared/vm.ts'
+import { BEST, PROCESSOR_NAMES } from '../../../shared/processors.ts'
+import type { Disk, Vm } from '../../../shared/vm.ts'
 
 export const machineOptions = {
   processor: z.enum([BEST, ...PROCESSOR_NAMES]).optional()

@@ -1,7 +1,7 @@
 /** The options of `hivemind vm define` that say how others find and reach a guest. Pure. */
 import * as z from 'zod'
-import { type PublishedPort, portText } from '../../shared/exposure.ts'
-import type { VmFields } from '../../shared/vm.ts'
+import { type PublishedPort, portText } from '../../../shared/exposure.ts'
+import type { VmFields } from '../../../shared/vm.ts'
 
 export const exposureOptions = {
   alias: z.array(z.string().max(63)).max(16).optional()
