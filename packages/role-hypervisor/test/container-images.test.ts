@@ -6,14 +6,20 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
+import { createDisk } from '../src/hypervisor/drivers/container/files.ts'
 import { readImageConfig } from '../src/hypervisor/drivers/container/images/image-config.ts'
 import { stackLayers } from '../src/hypervisor/drivers/container/images/stack.ts'
 import { UnpackedImages } from '../src/hypervisor/drivers/container/images/unpack.ts'
+import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { chainOf } from '../src/hypervisor/images/layers/manifest.ts'
 import { findImage } from '../src/hypervisor/images/layers/oci.ts'
+import { unpackTree } from '../src/hypervisor/transfer/tree.ts'
+import { LAYERS_MAX } from '../src/shared/image.ts'
 import { dockerArchive, imageFile, type TarEntry, tarArchive } from './tar-archive.ts'
 
 const isRoot = process.getuid?.() === 0
@@ -62,6 +68,33 @@ t.test('a layer without its parent directories keeps their modes and owners', RO
 t.test('a layer may end with the last byte of its file, as umoci insert writes it', ROOT, async t => {
   const layer = tarArchive([{ type: 'file', name: 'a', text: 'abc' }]).subarray(0, 515)
   for (const found of await bothWays([gzipSync(layer)])) t.same(found, ['/a f 755 0'])
+})
+
+t.test('an archive of release 0.1.1 may have layers that are compressed with bzip2', ROOT, async t => {
+  const layer = execFileSync('bzip2', { input: tarArchive([{ type: 'file', name: 'a' }]) })
+  t.same(listing((await unpack(dockerArchive({}, [layer]))).files), ['/a f 755 0'])
+})
+
+t.test('one overlay takes as many layers as an image may have', ROOT, async t => {
+  const place = join(directory, 'unpacked/many')
+  const layers = Array.from({ length: LAYERS_MAX }, (_, at) => ({ path: '', unpacked: join(place, String(at)) }))
+  for (const { unpacked } of layers) mkdirSync(join(unpacked, 'files'), { recursive: true })
+  const disks = join(place, 'disks')
+  await createDisk({
+    image: { sha256: '0'.repeat(64), format: 'rootfs', layers }, vm: { name: 'box' }, signal, disks,
+    directory: join(place, 'guests/box'), log: (_: string, message: string) => t.fail(message)
+  } as unknown as Guest)
+  t.same(readdirSync(join(disks, 'root')).sort(), ['image.json', 'upper', 'work'])
+})
+
+t.test('the files of a container arrive when their stream ends later than their archive', async t => {
+  async function * late (): AsyncGenerator<Buffer> {
+    yield Buffer.concat([tarArchive([{ type: 'file', name: 'a' }])], 10_240)
+    await delay(300) // Time for tar to exit, at which Node would close its input.
+  }
+  const to = t.testdir({})
+  await unpackTree(Readable.from(late()), to, signal)
+  t.same(readdirSync(to), ['a'])
 })
 
 t.test('a device of a layer is left out', ROOT, async t => {

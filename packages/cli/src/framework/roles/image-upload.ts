@@ -1,6 +1,6 @@
 /** Uploads an image of this machine to a hypervisor, which reads only the layers that the cluster lacks. */
 import { createHash } from 'node:crypto'
-import { createReadStream, createWriteStream, rmSync, statSync } from 'node:fs'
+import { createReadStream, createWriteStream, existsSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pipeline as connect } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -30,24 +30,29 @@ const UPLOAD = {
   name: 'image import', ask: 'image-upload', reads: false, fields: [],
   next: { role: 'placement', ask: 'image-add', reads: false }
 } as const
+const SHOW = { name: 'image show', ask: 'image-show', reads: true, fields: [] } as const
 const TAR_HEADER_BYTES = 512
+
+/** This machine cannot hold an archive without its compression, or the archive is damaged. */
+class DecompressionError extends HivemindError {}
+
+const isOnNode = ({ location }: Context): boolean => location.addr.startsWith('unix:')
 
 /** Upload an image, and give it its name in the cluster. @returns the answer of `placement`, as `image show` has it */
 export async function uploadImage (context: Context, image: LocalImage, how: SendOptions): Promise<RoleReply> {
   const { file, initrd = '', sha256 = '', ...rest } = image
   const content = await contentOf(image)
+  // The node may read all that is in it.
+  if (content === 'layout' && !existsSync(join(file, 'oci-layout')))
+    throw usageError('this directory is no OCI layout', 'For the files of a system, import a tar archive of them.')
   if (initrd !== '' && statSync(initrd, { throwIfNoEntry: false })?.isFile() !== true)
     throw usageError(`there is no file ${initrd}`)
   if (sha256 !== '') await checkHash(file, sha256)
   const plain = content === 'archive' ? await decompressed(context, file) : file
   const files = { file: plain, ...(initrd !== '' && { initrd }) }
-  return await sendCommand(
-    context,
-    'hypervisor',
-    UPLOAD,
-    { ...rest, content, hasInitrd: initrd !== '' },
-    { ...how, files }
-  )
+  // Laptops often build for another processor by mistake. On a node, release 0.1.1 took every archive.
+  const input = { ...rest, content, hasInitrd: initrd !== '', anyPlatform: isOnNode(context) }
+  return await sendCommand(context, 'hypervisor', UPLOAD, input, { ...how, files })
 }
 
 /**
@@ -60,19 +65,33 @@ export async function importByUpload (
 ): Promise<RoleReply | null> {
   const { demo, ...image } = input as unknown as LocalImage & { readonly demo?: boolean }
   const { file = '' } = image
-  const isOwnNode = context.location.addr.startsWith('unix:') && how.on === undefined
+  const isOwnNode = isOnNode(context) && how.on === undefined
   if (demo === true || file === '' || /^https?:\/\//i.test(file)) return null
   const found = await contentOf(image).catch((error: Error) => error)
   // It may be on the node, where only root reads it.
-  if (found instanceof Error && context.location.addr.startsWith('unix:')) return null
+  if (found instanceof Error && isOnNode(context)) return null
   if (found instanceof Error) throw usageError(`cannot read ${file}: ${found.message}`)
   if (isOwnNode && found === 'any') return null
+  const canBeWhole = isOnNode(context) && found !== 'layout' && image.tag === undefined
   try { return await uploadImage(context, image, how) } catch (error) {
+    if (!(error instanceof HivemindError) || !canBeWhole) throw error
     // Until an upgrade from 0.1.1 is finished, a node keeps an archive as one file.
-    const isTooNew = error instanceof HivemindError && ['HIVE_UPGRADE_PENDING', 'HIVE_ROLE_ASK'].includes(error.code)
-    if (isTooNew && found !== 'layout' && context.location.addr.startsWith('unix:')) return null
+    if (['HIVE_UPGRADE_PENDING', 'HIVE_ROLE_ASK'].includes(error.code)) return null
+    if (error instanceof DecompressionError) return null
+    if (error.code === 'HIVE_ROLE_DECLINED' && await isUsedWhole(context, image.name)) return null
     throw error
   }
+}
+
+/**
+ * Whether guests use an image of that name that is one file, as release 0.1.1 made them. With layers the same archive
+ * has another hash, and could not replace it.
+ */
+async function isUsedWhole (context: Context, name: string): Promise<boolean> {
+  const reply = await sendCommand(context, 'placement', SHOW, { name }, { on: undefined }).catch(() => null)
+  if (reply?.type !== 'reply') return false
+  const { layers = [], guests = [] } = reply.reply.item.answer as Partial<Record<string, readonly string[]>>
+  return layers.length === 0 && guests.length > 0
 }
 
 async function contentOf ({ file, initrd = '', parameters = '' }: LocalImage): Promise<Content> {
@@ -116,7 +135,9 @@ async function decompressed ({ closing, progress, io }: Context, file: string): 
   progress.step('decompressing it')
   const plain = join(directory, 'image.tar')
   await pipeline(decompress(file), createWriteStream(plain), { signal: io.stop }).catch((error: Error) => {
-    throw usageError(`cannot decompress ${file} into ${directory}: ${error.message}`)
+    rmSync(plain, { force: true }) // It may have filled the disk.
+    const problem = usageError(`cannot decompress ${file} into ${directory}: ${error.message}`)
+    throw io.stop.aborted ? problem : new DecompressionError(problem.details)
   })
   return plain
 }

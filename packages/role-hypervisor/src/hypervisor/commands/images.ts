@@ -40,7 +40,8 @@ const importInput = z.strictObject({
   demo: z.boolean().default(false).describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
 })
 const uploadInput = z.strictObject({
-  name, parameters, tag, content: z.enum(['archive', 'layout', 'any']), hasInitrd: z.boolean().default(false)
+  name, parameters, tag, content: z.enum(['archive', 'layout', 'any']), hasInitrd: z.boolean().default(false),
+  anyPlatform: z.boolean().default(false)
 })
 const pullInput = z.strictObject({
   reference: z.string().max(512).describe('As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.'),
@@ -120,8 +121,8 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
     ...ADD,
     about: 'Import an image for guests from a file, an OCI layout or a URL.',
     details: 'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
-      'OCI), or a Linux kernel, also compressed with gzip, xz or zstd. A file on your machine is uploaded, without ' +
-      'the layers that the cluster has: an operator may upload images for containers, and an admin all others.',
+      'OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, ' +
+      'without the layers that the cluster has: an operator may upload images for containers, and an admin all others.',
     arguments: ['name', 'file'], paths: ['file', 'initrd'],
     examples: [
       'hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2',

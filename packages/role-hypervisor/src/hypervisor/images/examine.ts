@@ -1,6 +1,8 @@
 /** Finds out what a file on this node is. */
 import { open } from 'node:fs/promises'
-import { type Compression, compressionIn, type Found, HEAD_BYTES, recognize, TAIL_BYTES } from './recognize.ts'
+import {
+  type Compression, compressionIn, type Found, HEAD_BYTES, MAGIC_BYTES, recognize, TAIL_BYTES
+} from './recognize.ts'
 
 /** @throws when it is no image, or refers to other files */
 export async function examine (path: string): Promise<Found> {
@@ -18,5 +20,5 @@ export async function examine (path: string): Promise<Found> {
 
 export async function compressionOf (path: string): Promise<Compression | null> {
   const file = await open(path)
-  try { return compressionIn((await file.read(Buffer.alloc(8))).buffer) } finally { await file.close() }
+  try { return compressionIn((await file.read(Buffer.alloc(MAGIC_BYTES))).buffer) } finally { await file.close() }
 }

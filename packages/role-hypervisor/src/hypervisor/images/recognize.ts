@@ -19,10 +19,16 @@ export const HEAD_BYTES = 64 * KIB
 export const TAIL_BYTES = 512
 
 const MAGIC = { gzip: '\x1f\x8b', xz: '\xfd7zXZ\0', zstd: '\x28\xb5\x2f\xfd' } as const
-export type Compression = keyof typeof MAGIC
+/** With its first block, since the name of the first file in an archive can begin with the same letters. */
+const BZIP2 = /^BZh[1-9]1AY&SY/
+export const MAGIC_BYTES = 10
+export type Compression = keyof typeof MAGIC | 'bzip2'
 
-export const compressionIn = (head: Buffer): Compression | null =>
-  (['gzip', 'xz', 'zstd'] as const).find(by => head.toString('latin1', 0, 8).startsWith(MAGIC[by])) ?? null
+export function compressionIn (head: Buffer): Compression | null {
+  const start = head.toString('latin1', 0, MAGIC_BYTES)
+  if (BZIP2.test(start)) return 'bzip2'
+  return (['gzip', 'xz', 'zstd'] as const).find(by => start.startsWith(MAGIC[by])) ?? null
+}
 
 export type Found =
   | { readonly type: 'compressed', readonly by: Compression }
@@ -34,7 +40,7 @@ export type Found =
   | { readonly type: 'disk', readonly format: 'raw' | 'vmdk' | 'vdi' | 'vhdx' | 'vpc' }
 
 const SUPPORTED = 'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux ' +
-  'kernel, also compressed with gzip, xz or zstd'
+  'kernel, also compressed with gzip, bzip2, xz or zstd'
 
 /** @throws when it is unknown, or cannot be used on its own */
 export function recognize ({ head, tail }: Ends): Found {

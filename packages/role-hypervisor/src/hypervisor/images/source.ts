@@ -8,12 +8,13 @@ import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { formatSize } from '@hivemind/system'
 import { type Copied, type Count, copyToFile, readFrom } from './copy-file.ts'
 import { download } from './download.ts'
+import type { Compression } from './recognize.ts'
 import { missingProgram } from './tools.ts'
 
 type Say = (text: string) => void
 
-/** An archive can ask for any amount of memory. */
-const XZ_MEMORY = '--memlimit-decompress=512MiB'
+/** Options of the programs for what Node cannot decompress. A file of xz can ask for any amount of memory. */
+const PROGRAMS = { xz: ['--memlimit-decompress=512MiB'], bzip2: [] } as const
 
 /** Whether it is a path, and not a URL. */
 export const isFile = (source: string): boolean => !/^https?:\/\//i.test(source)
@@ -41,11 +42,9 @@ async function openSource (source: string, signal: AbortSignal): Promise<AsyncIt
   return readFrom(source, signal)
 }
 
-export async function * decompress (
-  by: 'gzip' | 'xz' | 'zstd', path: string, signal: AbortSignal
-): AsyncGenerator<Buffer> {
+export async function * decompress (by: Compression, path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
   try {
-    if (by === 'xz') return yield * decompressXz(path, signal)
+    if (isProgram(by)) return yield * decompressWith(by, path, signal)
     const { size } = await stat(path)
     // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
     for (let start = 0; start < size;) {
@@ -59,13 +58,17 @@ export async function * decompress (
     }
   } catch (error) {
     signal.throwIfAborted()
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw missingProgram('xz')
+    if (isProgram(by) && (error as NodeJS.ErrnoException).code === 'ENOENT') throw missingProgram(by)
     throw new Error(`cannot decompress it: ${(error as Error).message}`)
   }
 }
 
-async function * decompressXz (path: string, signal: AbortSignal): AsyncGenerator<Buffer> {
-  const child = spawn('xz', ['--decompress', '--stdout', XZ_MEMORY, '--', path], {
+const isProgram = (by: Compression): by is keyof typeof PROGRAMS => by in PROGRAMS
+
+async function * decompressWith (
+  program: keyof typeof PROGRAMS, path: string, signal: AbortSignal
+): AsyncGenerator<Buffer> {
+  const child = spawn(program, ['--decompress', '--stdout', ...PROGRAMS[program], '--', path], {
     stdio: ['ignore', 'pipe', 'pipe'], signal
   })
   const ended = once(child, 'close') as Promise<[number | null]>

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 
-const PACKAGES = { 'qemu-img': 'qemu-utils', tar: 'tar', xz: 'xz-utils' } as const
+const PACKAGES = { 'qemu-img': 'qemu-utils', tar: 'tar', xz: 'xz-utils', bzip2: 'bzip2' } as const
 const ERROR_CHARS = 2_000
 
 export interface ToolOptions {

@@ -102,7 +102,9 @@ async function mountOverlay (guest: Guest, lower: readonly string[], changes: st
   // Without redirects and indexes the changes can be copied to another disk.
   const options = `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
     'redirect_dir=off,index=off,metacopy=off'
-  await run('mount', ['-t', 'overlay', '-o', `nodev,${options}`, 'overlay', path], { cwd: bundle })
+  // Since util-linux 2.39, mount prefers a system call that takes 256 bytes for an option: about 30 layers.
+  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' }
+  await run('mount', ['-t', 'overlay', '-o', `nodev,${options}`, 'overlay', path], { cwd: bundle, env })
   return path
 }
 

@@ -84,6 +84,8 @@ async function readLayer (
     const unpacked = limited(decompress(by, received, signal), bytesMax, tooLarge)
     layer = await copyToFile(unpacked, plain, counter('decompressing', null, say))
     await rm(received)
+    // The driver would decompress it once more, beyond the limit.
+    if (await compressionOf(plain) !== null) throw new Error('a layer is compressed twice')
   }
   if (expected !== undefined && layer.sha256 !== expected)
     throw new Error(`a layer is damaged: it has the SHA-256 ${layer.sha256}, expected ${expected}`)

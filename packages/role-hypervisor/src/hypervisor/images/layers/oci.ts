@@ -33,6 +33,17 @@ const INDEXES_MAX = 3
 export const goArchitecture = (architecture: string): string =>
   ({ x64: 'amd64', ia32: '386', ppc64: 'ppc64le' })[architecture] ?? architecture
 
+const platformOf = z.object({ os: text, architecture: text })
+
+/** @throws when the configuration of an image says that it is for other machines than this one */
+export function checkPlatform (config: unknown, architecture: string): void {
+  const [found, wanted] = [platformOf.safeParse(config).data, `linux/${goArchitecture(architecture)}`]
+  const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
+  if (platform === wanted) return
+  throw new Error(`the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
+    `build it with --platform ${wanted}, or choose another node with --on`)
+}
+
 /**
  * @param architecture - as in `process.arch`
  * @param tag - chooses one of several images; empty if there is only one

@@ -7,7 +7,7 @@ import { type Imported, type ImportTools, importImage } from '../import-image.ts
 import { counter } from '../source.ts'
 import { chunksOf, MissingFileError, type ReadPart } from '../uploads.ts'
 import { assemble, type LayerTools, tooLarge } from './assemble.ts'
-import { findImage, JSON_BYTES_MAX } from './oci.ts'
+import { checkPlatform, findImage, JSON_BYTES_MAX } from './oci.ts'
 import { indexTar, normalName } from './tar-index.ts'
 
 /** What the client calls them. The files of a layout are below the first one. */
@@ -18,6 +18,8 @@ export interface UploadRequest {
   readonly content: 'archive' | 'layout' | 'any'
   readonly tag: string
   readonly hasInitrd: boolean
+  /** Whether an image for another processor is accepted. */
+  readonly anyPlatform: boolean
   readonly parameters: string
   /** Of an image for containers. */
   readonly bytesMax: number
@@ -33,7 +35,9 @@ export async function uploadImage (request: UploadRequest, read: ReadPart, tools
   const files = open === null ? null : await findImage(async name => await readJson(open, name), process.arch, tag)
   if (open !== null && files !== null) {
     const layers = files.layers.map(name => () => open(name))
-    return await assemble({ config: await readJson(open, files.config), layers }, bytesMax, tools)
+    const config = await readJson(open, files.config)
+    if (!request.anyPlatform) checkPlatform(config, process.arch)
+    return await assemble({ config, layers }, bytesMax, tools)
   }
   if (content === 'layout')
     throw new Error('this directory is no OCI layout; for the files of a system, import a tar archive of them')

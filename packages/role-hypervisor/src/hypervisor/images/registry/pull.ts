@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import type { Imported } from '../import-image.ts'
 import { assemble, type LayerTools } from '../layers/assemble.ts'
-import { followIndexes, goArchitecture } from '../layers/oci.ts'
+import { checkPlatform, followIndexes } from '../layers/oci.ts'
 import { type RegistryAccess, RegistryClient } from './client.ts'
 import { formatReference, type Reference } from './reference.ts'
 
@@ -26,7 +26,9 @@ export async function pullImage ({ reference, access, bytesMax }: PullRequest, t
   const digest = reference.digest || digestOf(top, 'sha256')
   const files = await followIndexes(checkedJson(top, digest), async name => await read('manifests', name), process.arch)
   const config = await read('blobs', files.config)
-  checkPlatform(config)
+  if (!imageConfig.safeParse(config).success)
+    throw new Error('this is no image for containers, but another thing that registries keep')
+  checkPlatform(config, process.arch)
   // The configuration has their hashes.
   const layers = files.layers.map(name => () => client.stream(`blobs/${digestIn(name)}`))
   const { path, facts } = await assemble({ config, layers }, bytesMax, tools)
@@ -43,13 +45,4 @@ function checkedJson (bytes: Buffer, digest: string): unknown {
   if (digestOf(bytes, digest.replace(/:.*/, '')) !== digest)
     throw new Error(`what the registry has sent for ${digest} has another hash`)
   try { return JSON.parse(bytes.toString()) } catch { return null }
-}
-
-function checkPlatform (config: unknown): void {
-  const found = imageConfig.safeParse(config)
-  if (!found.success) throw new Error('this is no image for containers, but another thing that registries keep')
-  const [{ os, architecture }, wanted] = [found.data, goArchitecture(process.arch)]
-  if (os === 'linux' && architecture === wanted) return
-  throw new Error(`the image is for ${`${os}/${architecture}`.slice(0, 50)}, and this node is linux/${wanted}; ` +
-    'build it for that, or pull it on another node with --on')
 }
