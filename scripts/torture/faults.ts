@@ -18,6 +18,7 @@ import { newLedger } from '../../test/writers.ts'
 import { address } from './address.ts'
 import type { Fault, FaultCluster } from './fault.ts'
 import { guests } from './guests.ts'
+import { history } from './history.ts'
 import { roles } from './roles.ts'
 
 /** Event numbers reserved for one cycle. */
@@ -141,5 +142,5 @@ const full: Fault = {
 export const FAULTS: ReadonlyMap<string, readonly Fault[]> = new Map([
   ['power', [power('ext4'), power('xfs')]], ['cuts', [cuts]], ['fsync', [fsync]], ['full', [full]], ['stop', [stop]],
   ['roles', [roles]], ['address', [address]],
-  ['guests', [guests]]
+  ['guests', [guests]], ['history', [history]]
 ])

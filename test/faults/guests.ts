@@ -84,7 +84,7 @@ export class GuestCluster {
   async carryOut ({ name, order }: Verb, kill: Kill | null): Promise<readonly string[]> {
     const agents = [...this.fleet.agents.values()]
     const { definition: before, parent, ids } = await until('an agent that answers', async () => {
-      await this.#restart() // The last kill may have come after the guest was as ordered.
+      await this.restart() // The last kill may have come after the guest was as ordered.
       const members = await this.#living().client.members()
       return { ...await this.#read(), ids: new Map(members.map(member => [member.name, member.id])) }
     })
@@ -100,7 +100,7 @@ export class GuestCluster {
     }
     try {
       return await until(`the guest to be as ordered: ${name}`, async () => {
-        await this.#restart()
+        await this.restart()
         const problems = await this.#problems()
         return problems.length === 0 ? problems : Promise.reject(new Error(problems.join('; ')))
       }, 120_000)
@@ -111,7 +111,7 @@ export class GuestCluster {
 
   async remove (): Promise<void> { expectOk(await this.fleet.run('a', ['resource', 'remove', `vm/${NAME}`, '--yes'])) }
 
-  async #restart (): Promise<void> {
+  async restart (): Promise<void> {
     for (const { name, pid } of this.fleet.agents.values()) if (!isRunning(pid)) await this.fleet.start(name)
   }
 

@@ -3,7 +3,7 @@
  * steps, and any process can die between two of them. Each node sees the log late, and the facts of others later or
  * earlier than that. `placement` has the newest log, since others refuse its writes, but old facts.
  */
-import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
+import { type LocalGuest, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
 import { reviseVm } from '../src/placement/revise.ts'
 import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
@@ -46,12 +46,19 @@ export class Model {
   /** The node that has it. */
   get parent (): Node | undefined { return this.nodes.find(({ id }) => id === this.vm.parent) }
 
-  /** Its node is removed from the cluster, and is back. */
-  removeParent (): void {
-    const { whenLost, installed, install } = this.vm
-    if (whenLost === 'wait' && installed && this.parent?.record.install === install)
-      this.order({ parent: '', moveTo: '' })
+  /** Of the log that has this state. */
+  lineageOf (_vm: Vm): string { return '' }
+  /** Whether a node carries out what its log says. */
+  follows (_node: Node): boolean { return true }
+
+  /** @returns the content of new disks */
+  blank (node: Node, vm: Vm): number {
+    if (vm.install <= this.#used) this.problems.push(`${node.id} installs it again`)
+    this.data = 0
+    return 0
   }
+
+  forgetFacts ({ id }: Node): void { this.#heard.delete(id) }
 
   say (text: string): void { this.trace.push(text) }
 
@@ -66,7 +73,7 @@ export class Model {
       return [id, {
         id, name: id, reachable: isReachable, isDraining: false, tags: {}, fence: this.#fenceOf(id),
         offer: this.#isShared ? SHARED_OFFER : EMPTY_OFFER,
-        guests: new Map(fact === undefined ? [] : [['v', fact]])
+        guests: new Map(fact?.lineage === this.lineageOf(this.vm) ? [['v', fact]] : [])
       }]
     }))
   }
@@ -113,12 +120,12 @@ export class Model {
       if (node.isReachable && other.isReachable && this.#random() < 0.3) node.heard.set(other.id, other.move)
     // QEMU completes what was begun, also without the role.
     if (node.running?.process === 'sending' && node.work === null && this.#random() < 0.1) this.#complete(node.running)
-    if (node.running?.process === 'running') this.#write(node, node.running)
+    if (node.running?.process === 'running') this.write(node, node.running)
     node.work ??= this.#work(node)
     if (node.work.next().done === true) node.work = null
   }
 
-  #write (node: Node, running: Running): void {
+  write (node: Node, running: Running): void {
     const others = this.nodes.filter(one => one !== node && one.running?.process === 'running')
     if (others.length > 0) this.problems.push(`it runs on ${node.id} and ${others.map(({ id }) => id).join()}`)
     if (running.data !== this.data) this.problems.push(`${node.id} goes on with old data`)
@@ -129,6 +136,7 @@ export class Model {
 
   /** As guest-worker.ts does it. */
   * #work (node: Node): Generator<void, void, void> {
+    if (!this.follows(node)) return
     const { vm, record } = node
     const peer = this.#peerOf(node)
     const own = node.look()
@@ -140,11 +148,13 @@ export class Model {
     const around: Surroundings = {
       self: node.id, isLive: this.#isLive, isShared: this.#isShared,
       isCurrent: !this.#isShared || (node.hasCaughtUp && !node.isFenced),
-      peer: heard?.move !== vm.move ? null : ports?.['attempt'] === node.sentTo ? withoutPorts as MoveFact : heard,
+      peer: heard?.move !== vm.move || heard.lineage !== this.lineageOf(vm)
+        ? null
+        : ports?.['attempt'] === node.sentTo ? withoutPorts as MoveFact : heard,
       refused: node.refused
     }
     const { action, state } = nextStep(vm, local, around)
-    this.#publish(node, vm, local, around, state)
+    node.publish(local, around, state, this.lineageOf(vm))
     if (action === 'rest') return
     this.say(`${node.id}: ${action}`)
     yield
@@ -155,9 +165,7 @@ export class Model {
         yield
         node.disk = null
         yield
-        node.disk = { install: vm.install, data: 0 }
-        if (vm.install <= this.#used) this.problems.push(`${node.id} installs it again`)
-        this.data = 0
+        node.disk = { install: vm.install, data: this.blank(node, vm) }
         yield
         record.install = vm.install
         node.storage.install = vm.install
@@ -268,14 +276,6 @@ export class Model {
   #peerOf (node: Node): Node | null {
     const other = node.vm.parent === node.id ? node.vm.moveTo : node.vm.parent
     return this.nodes.find(({ id }) => id === other) ?? null
-  }
-
-  #publish (node: Node, vm: Vm, local: LocalGuest, around: Surroundings, state: GuestFact['state']): void {
-    node.move = moveFactOf(vm, local, around, node.record.ports)
-    node.fact = {
-      state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: exchanged(vm, local, around), refused: node.refused, changed: false, problem: '', since: 0
-    }
   }
 
   /** The process of the role dies. */

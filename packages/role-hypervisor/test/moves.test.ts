@@ -54,6 +54,10 @@ t.test('a node deletes no files of a guest that it never had', async t => {
   order({}, 'B')
   await until(() => fact() === undefined)
   t.same(readdirSync(disks), ['root'])
+  order({})
+  await until(() => /no record of/.test(fact()?.problem ?? ''))
+  t.same(readdirSync(disks), ['root'], 'nor does it install over them')
+  rmSync(join(disks, 'root'))
 })
 
 t.test('a guest begins to move when its snapshot is complete', async t => {

@@ -6,57 +6,23 @@
  */
 import t from 'tap'
 import { nextStep } from '../src/hypervisor/guests/step.ts'
-import { deprovision, provision, reboot, shutdown, start, stop } from '../src/placement/orders/orders.ts'
-import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
 import { restoreVm } from '../src/shared/vm.ts'
 import { Model } from './guest-model.ts'
+import { disturb, turn } from './model-events.ts'
 import { randomFrom } from './random.ts'
 
 const SEEDS = Number(process.env['GUEST_SEEDS'] ?? 300)
-const ROOMS = new ClusterCapacity({ hosts: new Map(), vms: new Map() })
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 1)
-
-function order (model: Model, random: () => number): void {
-  const { vm } = model
-  const choice = random()
-  if (choice < 0.3) model.order(start(ROOMS)(vm))
-  else if (choice < 0.4 && vm.wanted === 'running') model.order(reboot(vm))
-  else if (choice < 0.5) model.order(random() < 0.5 ? stop(vm) : shutdown(vm))
-  else if (choice < 0.55 && vm.installed && vm.parent !== '') model.order(provision(vm))
-  else if (choice < 0.58 && vm.wanted === 'stopped' && vm.moveTo === '' && model.parent?.running === null)
-    model.order(deprovision(vm))
-  else if (choice < 0.92 && vm.parent !== '' && vm.moveTo === '' && vm.installed) {
-    const others = model.nodes.filter(({ id }) => id !== vm.parent)
-    model.order({ moveTo: others[Math.floor(random() * others.length)]?.id ?? '', move: vm.move + 1 })
-  } else if (choice < 0.96 && vm.moveTo !== '') model.order({ moveTo: '' })
-}
 
 function run (seed: number): Model {
   const random = randomFrom(seed)
   const model = new Model(random, seed % 2 === 0, seed % 4 > 1)
-  const turn = (): void => {
-    if (random() < 0.3) return model.place()
-    const node = model.nodes[Math.floor(random() * 3)]
-    if (node !== undefined) model.advance(node)
-  }
   for (let at = 0; at < 1_500 && model.problems.length === 0; at++) {
-    turn()
-    const node = model.nodes[Math.floor(random() * 3)]
-    const chance = random()
-    if (node === undefined || chance > 0.06) continue
-    if (chance < 0.02) order(model, random)
-    else if (chance < 0.04) model.crash(node)
-    else if (chance < 0.045) model.reboot(node)
-    else if (chance < 0.047) model.end(node)
-    else if (chance < 0.051) node.isReachable = !node.isReachable
-    else if (chance < 0.056) {
-      // Somebody switches it on again.
-      if (node.isOff) node.isOff = false
-      else model.fence(node)
-    } else if (chance < 0.057) model.removeParent()
+    turn(model, random)
+    disturb(model, random)
   }
   for (const node of model.nodes) Object.assign(node, { isReachable: true, isOff: false })
-  for (let at = 0; at < 2_000 && model.problems.length === 0; at++) turn()
+  for (let at = 0; at < 2_000 && model.problems.length === 0; at++) turn(model, random)
   const { vm, nodes, problems } = model
   const running = nodes.filter(node => node.running?.process === 'running').map(({ id }) => id).join()
   const expected = vm.wanted === 'running' && vm.parent !== '' ? vm.parent : ''

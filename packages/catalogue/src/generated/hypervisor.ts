@@ -15,9 +15,9 @@ export const hypervisor: ShippedRole = {
     {"name":"drivers","type":"object","about":"Modules with drivers of your own, by name. Each node with such guests needs the file.","required":false,"default":"{}"},
     {"name":"unknownGuests","type":"\"adopt\", \"warn\", \"ignore\"","about":"What happens to a running guest whose resource was removed; `adopt` defines it again.","required":false,"default":"\"warn\""},
     {"name":"shutdownSeconds","type":"whole number, 1 to 3600","about":"Time for a guest that restarts or moves to shut down, before it is stopped.","required":false,"default":"60"},
-    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long the disks of a removed guest are kept.","required":false,"default":"7"},
     {"name":"registries","type":"object","about":"Registries without a public certificate, by `HOST` or `HOST:PORT`.","required":false},
     {"name":"imageMaxMiB","type":"whole number, from 1","about":"Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.","required":false},
+    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long disks are kept after `vm undefine`.","required":false,"default":"7"},
     {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get.","required":false,"default":"1024"},
     {"name":"lowPorts","type":"list of whole number, 1 to 1023","about":"Ports below 1024 that guests may publish, such as 80 and 443; by default none.","required":false},
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
@@ -25,6 +25,7 @@ export const hypervisor: ShippedRole = {
   kinds: [],
   protects: {"reserved":[],"privileged":[],"admin":[]},
   asks: [
+    {"name":"discard","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"console","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"exec","reads":false,"permission":{"needs":"admin","ownNode":true}},

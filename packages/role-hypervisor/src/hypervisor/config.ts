@@ -26,11 +26,11 @@ export const config = z.strictObject({
     .describe('What happens to a running guest whose resource was removed; `adopt` defines it again.'),
   shutdownSeconds: z.int().min(1).max(3_600).default(60)
     .describe('Time for a guest that restarts or moves to shut down, before it is stopped.'),
-  keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long the disks of a removed guest are kept.'),
   registries: z.record(z.string().regex(REGISTRY, 'expected a host, perhaps with a port'), registry).optional()
     .describe('Registries without a public certificate, by `HOST` or `HOST:PORT`.'),
   imageMaxMiB: z.int().min(1).optional()
     .describe('Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.'),
+  keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long disks are kept after `vm undefine`.'),
   reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
   lowPorts: z.array(z.int().min(1).max(1_023)).max(64).optional()
     .describe('Ports below 1024 that guests may publish, such as 80 and 443; by default none.'),

@@ -14,6 +14,7 @@ import { Directories } from './guests/directories.ts'
 import { Guests } from './guests/guests.ts'
 import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
+import { adoptionFacts, countKept, keptImages, logAccess } from './kept/kept-guests.ts'
 import { GuestLookup } from './lookup.ts'
 import { guestMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
@@ -36,7 +37,7 @@ export class Hypervisor {
   readonly images = new ImageStore({
     self: () => this.#now.self.id,
     directory: () => join(this.#directory, 'images'),
-    images: () => this.#now.view.images,
+    images: () => [...this.#now.view.images, ...keptImages(this.#guests?.all ?? [])],
     others: () => this.#now.view.others,
     disks: () => this.#storageNames.map(name => this.#storage(name).path),
     fetch: async request => await this.#transfer.fetchImage(request),
@@ -57,7 +58,9 @@ export class Hypervisor {
     log: (level, message) => this.#now.log(level, message),
     changed: () => this.#tell()
   })
-  readonly #networks = new GuestNetworks({ context: () => this.#now, guests: () => this.#guests })
+  readonly #networks = new GuestNetworks({
+    context: () => this.#now, guests: () => this.#guests, firstCluster: id => this.#directories?.firstCluster(id) ?? id
+  })
   readonly lookup: GuestLookup = new GuestLookup({
     context: () => this.#now,
     guests: () => this.#guests,
@@ -72,6 +75,7 @@ export class Hypervisor {
   #signal: AbortSignal | null = null
   /** Whether the log was read since this process has begun. */
   #hasCaughtUp = false
+  #keptCount = 0
   #context: HypervisorContext | null = null
   #telling: NodeJS.Timeout | null = null
 
@@ -95,9 +99,9 @@ export class Hypervisor {
     this.#findDirectory(view, context)
     await this.#drivers.load(config.drivers)
     this.images.clean()
-    this.publishOffer(context)
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
     this.#signal = signal
+    this.publishOffer(context)
     signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
     void this.#catchUp(context)
     return this.#guests
@@ -130,6 +134,7 @@ export class Hypervisor {
   publishOffer ({ config, publish }: HypervisorContext): void {
     const { storages, failures } = measureStorages(this.#storageNames, name => this.#storage(name))
     this.#storageProblems = failures
+    this.#keptCount = countKept(this.#guests?.all ?? [], this.#now.view)
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
       memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
@@ -140,8 +145,8 @@ export class Hypervisor {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
       },
-      keepRemovedDays: config.keepRemovedDays,
       ports: this.#networks.ports,
+      keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount,
       images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
     }
     publish(HYPERVISORS, { node: offer })
@@ -206,6 +211,7 @@ export class Hypervisor {
       storage: name => this.#storage(name),
       volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
       find: id => this.lookup.find(id),
+      clusterLog: logAccess(() => this.#now, () => this.#hasCaughtUp),
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
@@ -227,7 +233,8 @@ export class Hypervisor {
           [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes),
           ...this.#guests.moves(this.lookup.snapshotting)
         })
-        publish(GUESTS, this.#guests.facts())
+        publish(GUESTS, { ...this.#guests.facts(), ...adoptionFacts(this.#guests.all) })
+        if (countKept(this.#guests.all, this.#now.view) !== this.#keptCount) this.publishOffer(this.#now)
         observe(this.#guests.observations())
         this.#networks.publish()
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }

@@ -9,6 +9,7 @@ import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
 import { consoleAsks } from './commands/console.ts'
+import { discardAsk } from './commands/discard.ts'
 import { execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
 import { logsAsk } from './commands/logs.ts'
@@ -51,6 +52,7 @@ export const role = defineRole({
   problems: context => hypervisor.problems(context),
   metrics: () => hypervisor.metrics(),
   asks: {
+    discard: discardAsk(id => hypervisor.lookup.workerOf(id)),
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)), logs: logsAsk(id => hypervisor.lookup.findOutput(id)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),

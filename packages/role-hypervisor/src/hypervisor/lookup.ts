@@ -7,6 +7,7 @@ import type { ConsoleGuest } from './commands/console.ts'
 import type { SnapshotGuest } from './commands/snapshots.ts'
 import type { Config } from './config.ts'
 import type { Driver, GuestPlace, OutputFiles, Program, ProgramRequest } from './drivers/driver.ts'
+import type { GuestWorker } from './guests/guest-worker.ts'
 import type { Guests } from './guests/guests.ts'
 import type { MovePeer, Storage } from './guests/services.ts'
 import type { DiskCopy, OfferedDisks } from './transfer/peer-transfer.ts'
@@ -39,6 +40,8 @@ export class GuestLookup {
     if (typeof vm === 'string') throw new Error(vm)
     return vm
   }
+
+  workerOf (id: string): GuestWorker | undefined { return this.#node.guests()?.get(id) }
 
   /** @throws when it does not run on this node */
   findRunning (id: string): ConsoleGuest {
@@ -82,6 +85,7 @@ export class GuestLookup {
     const worker = this.#node.guests()?.get(id)
     if (vm === null || worker === undefined || vm.parent !== self.id)
       throw new Error(`${vm?.name ?? id} is not on ${self.name}; hivemind vm list shows where it is`)
+    if (worker.fact?.kept !== undefined) throw new Error(`the disks of ${vm.name} are kept; see hivemind vm disks`)
     if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
     const { snapshots } = this.#node.driver(vm.driver)
     if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)

@@ -17,6 +17,7 @@ import {
 } from '../shared/network.ts'
 import { validRows } from '../shared/valid-rows.ts'
 import { readVm, VM_KIND } from '../shared/vm.ts'
+import { TrackedLog } from './kept/tracked-log.ts'
 import { NetworkTracker, type NetworkView, NO_NETWORK_VIEW } from './networks/network-view.ts'
 
 /** Another node with the role. */
@@ -50,6 +51,8 @@ export interface View {
   readonly others: readonly OtherNode[]
   /** Whether others take this node for switched off: its guests may have other nodes by now. */
   readonly isFenced: boolean
+  /** Changes together with `vms`. */
+  readonly tracked: TrackedLog
 }
 
 export const trackView = (): StateTracker<View> => new ViewTracker()
@@ -65,11 +68,13 @@ class ViewTracker implements StateTracker<View> {
   #isStale = true
   #view: View = {
     addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
-    net: NO_NETWORK_VIEW, isFenced: false
+    net: NO_NETWORK_VIEW, tracked: new TrackedLog(), isFenced: false
   }
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, lineage }: StateChanges): void {
     this.#net.apply({ members, resources, feeds })
+    this.#view.tracked.apply({ resources, lineage })
+    this.#isStale ||= lineage !== undefined
     for (const row of members.put) this.#members.set(row.id, row)
     for (const id of members.drop) this.#members.delete(id)
     for (const { topic, origin, facts } of feeds.put) if (topic === MOVES) this.#facts.set(origin, facts)
@@ -101,7 +106,7 @@ class ViewTracker implements StateTracker<View> {
     const own = this.#members.get(self.id)
     this.#view = {
       addresses: own === undefined ? [] : addressesOf(own),
-      vms: this.#vms,
+      vms: this.#vms, tracked: this.#view.tracked,
       here,
       net,
       networks: validRows(rest, NETWORK_KIND, readNetwork),

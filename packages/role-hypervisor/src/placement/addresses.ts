@@ -102,7 +102,9 @@ class Used {
   readonly #numbers = new Set<number>()
   readonly #macs = new Set<string>()
 
-  constructor ({ vms, networks, nodeAddresses }: AddressView) {
+  constructor ({ vms, networks, nodeAddresses, hosts }: AddressView) {
+    for (const { guests } of hosts.values())
+      for (const { kept } of guests.values()) for (const address of kept?.addresses ?? []) this.#add(address)
     for (const vm of vms.values()) {
       for (const { address, mac } of vm.networks) {
         this.#add(address)

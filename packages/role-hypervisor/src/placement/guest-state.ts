@@ -64,7 +64,7 @@ function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownSta
     return run === vm.run ? 'running' : 'restarting'
   }
   if (state !== 'stopped') return state
-  if (vm.installed && install !== vm.install) return 'installing'
+  if (vm.installed && install !== vm.install) return vm.made === vm.install ? 'stopped' : 'installing'
   if (!vm.installed && install > 0) return 'wiping'
   return vm.wanted === 'running' && ended !== vm.run ? 'starting' : 'stopped'
 }

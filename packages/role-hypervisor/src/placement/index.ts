@@ -19,6 +19,8 @@ import { actions } from './actions.ts'
 import { resourceProblem } from './checks/resources.ts'
 import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
+import { keptAsks, keptCommands } from './commands/disks/kept-disks.ts'
+import { snapshotAsks, snapshotCommands } from './commands/disks/snapshots.ts'
 import { fenceAsks, fenceCommands } from './commands/fence.ts'
 import { hypervisorAsks, hypervisorCommands } from './commands/hypervisors.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
@@ -27,7 +29,6 @@ import { orderAsks, orderCommands } from './commands/orders.ts'
 import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { ADMIN_FIELDS } from './commands/run-options.ts'
-import { snapshotAsks, snapshotCommands } from './commands/snapshots.ts'
 import { volumeAsks, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
@@ -69,12 +70,13 @@ export const role = defineRole({
   actions,
   asks: {
     ...programAsks, ...hypervisorAsks,
+    ...keptAsks,
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
     ...snapshotAsks, ...volumeAsks
   },
   commands: {
     ...programCommands, ...hypervisorCommands,
     ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
-    ...consoleCommands, ...snapshotCommands, ...volumeCommands
+    ...consoleCommands, ...snapshotCommands, ...keptCommands, ...volumeCommands
   }
 })

@@ -4,6 +4,7 @@ import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
 import { clearNetworkProblems } from './checks/clear-networks.ts'
 import { guestState } from './guest-state.ts'
+import { keptProblems } from './kept/kept-disks.ts'
 import { WAITS_TO_LEAVE } from './revise.ts'
 import type { PlacementView } from './view.ts'
 
@@ -14,6 +15,7 @@ const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping
 export const placementProblems = (view: PlacementView, now: number): readonly Problem[] => [
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...clearNetworkProblems(view),
+  ...keptProblems(view),
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
     remedy: `Correct it: hivemind resource change vm/${name} -d JSON`

@@ -2,6 +2,7 @@
 import { factName, type GuestFact } from '../shared/facts.ts'
 import { mayRestartElsewhere } from '../shared/fence.ts'
 import type { Vm, VmFields } from '../shared/vm.ts'
+import { keeperOf } from './kept/kept-disks.ts'
 import type { ClusterCapacity } from './scoring/rank.ts'
 import type { Host, PlacementView } from './view.ts'
 
@@ -19,6 +20,8 @@ export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capac
   const elsewhere = restartElsewhere(vm, host, capacity)
   if (elsewhere !== null) return elsewhere
   const fact = host.reachable ? host.guests.get(factName(vm.id)) : undefined
+  if (vm.installed && vm.moveTo === '' && fact?.install === vm.install && vm.made !== vm.install)
+    return { change: { made: vm.install }, reason: 'its disks are complete' }
   if (vm.moveTo !== '') return reviseMove(vm, fact, hosts.get(vm.moveTo))
   if (fact === undefined) return null // Unknown is not stopped.
   if (vm.wanted === 'running' && vm.run > 0 && fact.ended === vm.run && fact.state === 'stopped')
@@ -28,7 +31,7 @@ export function reviseVm (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capac
 
 /** A guest that is on no node: where its disks are, or where it fits best. */
 function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): Revision | null {
-  if (!vm.installed) return null
+  if (!vm.installed || keeperOf(vm, hosts) !== undefined) return null
   if (vm.placed === vm.install) {
     // All nodes have the disks, and the one that has left may still write to them.
     if (isOnShared(vm, hosts)) return null
@@ -80,6 +83,8 @@ export const WAITS_TO_LEAVE = 'it waits to leave its node'
 export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacity: ClusterCapacity): string {
   const host = hosts.get(vm.parent)
   if (vm.parent === '' && vm.installed) {
+    const keeper = keeperOf(vm, hosts.values())
+    if (keeper !== undefined) return `${keeper.name} keeps disks of it; to use them: hivemind vm adopt ${vm.name}`
     if (vm.placed !== vm.install) {
       const isFound = capacity.rank(vm).some(({ score }) => score !== null)
       return isFound ? '' : `no node can run it: ${capacity.explainRefusal(vm)}`
@@ -106,7 +111,11 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
   // What it has received is of no use then, and the guest can go on where it is.
   if (!target.reachable) return giveUp(`${target.name} is unreachable`)
   if (fact?.exchanged.endsWith(`-${move}`) === true && fact.exchanged === other?.exchanged)
-    return { change: { moveTo: '', moved: move, problem: '' }, parent: moveTo, reason: 'it has moved' }
+    return {
+      change: { moveTo: '', moved: move, made: vm.install, problem: '' },
+      parent: moveTo,
+      reason: 'it has moved'
+    }
   const refusal = [fact, other].find(one => one?.refused === move)
   return refusal === undefined ? null : giveUp(refusal.problem || 'it failed')
 }

@@ -31,9 +31,13 @@ export interface Host {
   readonly offer: HypervisorFact | null
   /** What it says about guests, by `factName`. */
   readonly guests: ReadonlyMap<string, GuestFact>
+  /** All facts of that topic, with the definitions of kept guests. */
+  readonly facts?: Readonly<Record<string, unknown>> | undefined
 }
 
 export interface PlacementView {
+  /** Of the log: it changes with each recovery and restore. */
+  readonly lineage?: string
   /** By id. */
   readonly vms: ReadonlyMap<string, Vm>
   readonly rows: ReadonlyMap<string, ResourceRow>
@@ -54,11 +58,16 @@ class PlacementTracker implements StateTracker<PlacementView> {
   readonly #rows = new Map<string, ResourceRow>()
   readonly #members = new Map<string, MemberRow>()
   readonly #offers = new Map<string, HypervisorFact>()
-  readonly #guests = new Map<string, ReadonlyMap<string, GuestFact>>()
+  readonly #guests = new Map<string, Pick<Host, 'guests' | 'facts'>>()
+  #lineage = ''
   #view: PlacementView | null = null
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, lineage = this.#lineage }: StateChanges): void {
     this.#view = null
+    if (lineage !== this.#lineage) {
+      this.#lineage = lineage
+      for (const [origin, { facts = {} }] of this.#guests) this.#takeFacts({ topic: GUESTS, origin, facts })
+    }
     for (const row of members.put) this.#members.set(row.id, row)
     for (const id of members.drop) this.#members.delete(id)
     for (const row of resources.put) this.#rows.set(row.id, row)
@@ -67,8 +76,8 @@ class PlacementTracker implements StateTracker<PlacementView> {
     for (const { topic, origin } of feeds.drop) (topic === GUESTS ? this.#guests : this.#offers).delete(origin)
   }
 
-  #takeFacts ({ topic, origin, facts }: FeedRow): void {
-    if (topic === GUESTS) this.#guests.set(origin, readGuests(facts))
+  #takeFacts ({ topic, origin, facts }: Pick<FeedRow, 'topic' | 'origin' | 'facts'>): void {
+    if (topic === GUESTS) this.#guests.set(origin, { guests: readGuests(facts, this.#lineage), facts })
     const offer = topic === HYPERVISORS ? hypervisorFact.safeParse(facts['node']).data : undefined
     if (offer !== undefined) this.#offers.set(origin, offer)
   }
@@ -85,7 +94,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
     return {
       // Changes arrive while `reconcile` works, whose writes must be based on what it has seen.
       rows: new Map(this.#rows),
-      fences,
+      fences, lineage: this.#lineage,
       vms: new Map(vms.flatMap(({ vm }) => (typeof vm === 'string' ? [] : [[vm.id, vm]]))),
       invalid: vms.flatMap(({ row: { id, name }, vm }) => (typeof vm === 'string' ? [{ id, name, problem: vm }] : [])),
       hosts: new Map(
@@ -104,7 +113,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
     return {
       id, name, reachable, isDraining, tags, fence: fences.find(({ node }) => node === id) ?? null,
       offer: this.#offers.get(id) ?? null,
-      guests: this.#guests.get(id) ?? new Map()
+      ...this.#guests.get(id) ?? { guests: new Map() }
     }
   }
 }
@@ -112,13 +121,14 @@ class PlacementTracker implements StateTracker<PlacementView> {
 /** Facts that have not changed are the same objects as before. */
 const known = new WeakMap<object, GuestFact | null>()
 
-function readGuests (facts: Readonly<Record<string, unknown>>): ReadonlyMap<string, GuestFact> {
+/** What a node says about the orders of another log is left out. */
+function readGuests (facts: Readonly<Record<string, unknown>>, lineage: string): ReadonlyMap<string, GuestFact> {
   const guests = new Map<string, GuestFact>()
   for (const [id, fact] of Object.entries(facts)) {
     if (typeof fact !== 'object' || fact === null) continue
     const read = known.get(fact) ?? guestFact.safeParse(fact).data ?? null
     known.set(fact, read)
-    if (read !== null) guests.set(id, read)
+    if (read !== null && (read.lineage ?? lineage) === lineage) guests.set(id, read)
   }
   return guests
 }

@@ -1,6 +1,7 @@
 /** What hypervisors tell `placement` and each other, without the log. Pure. */
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
+import { keptFact } from './kept.ts'
 import { programFacts, usageFact } from './run-options.ts'
 
 /** Topic with a fact for each guest that a node has, by `factName`. */
@@ -38,6 +39,12 @@ export const guestFact = z.object({
   usage: usageFact.optional(),
   /** Since when it has the state, in milliseconds since 1970. */
   since: z.int().default(0),
+  /** Of the log whose orders this is about: after a recovery, the same numbers mean something else. */
+  lineage: z.string().optional(),
+  /** The node has saved that the guest is being undefined. */
+  mayExpire: z.boolean().optional(),
+  /** The log does not describe its disks here, so the node follows no order for it. */
+  kept: keptFact.optional(),
   /** A guest that runs here and that no resource describes, and how it was started. */
   unknown: z.object({
     id: z.string(), name: z.string(), definition: z.record(z.string(), z.unknown()),
@@ -66,6 +73,8 @@ export const hypervisorFact = z.object({
   keepRemovedDays: z.number().default(0),
   /** Which ports guests can publish there. */
   ports: nodePorts.optional(),
+  /** Number of guests whose disks it keeps beside those in the log. Absent in release 0.1.1. */
+  keptDisks: z.int().min(0).optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
 })
@@ -80,6 +89,8 @@ export const MOVES = 'guest-moves'
 export const moveFact = z.object({
   /** Number of the move. */
   move: z.int(),
+  /** Of the log that has ordered it. */
+  lineage: z.string().optional(),
   /** From the node that has the guest: whether it still runs, or the files can be fetched. */
   source: z.enum(['running', 'files']).optional(),
   /**

@@ -2,6 +2,7 @@
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { exposureFields, exposureProperties } from './exposure.ts'
+import { keepingFields } from './kept.ts'
 import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
 import { volumeMount } from './volume.ts'
 
@@ -73,7 +74,8 @@ const fields = z.object({
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
-    .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.')
+    .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.'),
+  ...keepingFields
 })
 export type VmFields = z.output<typeof fields>
 /** As in the log: fields with a default may be absent. */

@@ -17,7 +17,8 @@ const MARK = '.hivemind-guests'
 const remembered = z.object({
   /** The one with guests, images, and the disks that have no storage of their own. */
   main: z.string(),
-  marked: z.array(z.string())
+  marked: z.array(z.string()),
+  cluster: z.string().optional()
 })
 type Remembered = z.output<typeof remembered>
 
@@ -32,6 +33,15 @@ export class Directories {
   }
 
   get main (): string { return this.#present.main }
+
+  /**
+   * The id that network devices are named after. When a new cluster adopts the guests, it must find the bridges that
+   * they are connected to.
+   */
+  firstCluster (present: string): string {
+    if (this.#present.cluster === undefined) this.#remember({ ...this.#present, cluster: present })
+    return this.#present.cluster ?? present
+  }
 
   /**
    * Use another main directory, unless the present one has guests.
@@ -58,7 +68,7 @@ export class Directories {
     if (marked.includes(path)) {
       if (existsSync(mark)) return
       throw new Error(`${path} had guests, and is empty: is its disk mounted? If its content is lost for good, make the ` +
-        `file ${mark}; then guests are installed afresh`)
+        `file ${mark}; then install its guests afresh with hivemind vm provision`)
     }
     mkdirSync(path, { recursive: true, mode: 0o700 })
     closeSync(openSync(mark, 'a', 0o600))

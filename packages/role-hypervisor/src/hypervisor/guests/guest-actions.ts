@@ -131,6 +131,13 @@ export class GuestActions {
     }
   }
 
+  /** Of a guest of which this node has no record. Other files than that one may be those of a process: they stay. */
+  forgetDirectory (file: string): void {
+    const names = existsSync(this.#directory) ? readdirSync(this.#directory) : []
+    if (names.every(name => name === file)) rmSync(this.#directory, { recursive: true, force: true })
+    this.#report.publish(null)
+  }
+
   /** Remove the last traces of it. */
   async forget (place: GuestPlace, driver: Driver): Promise<void> {
     await driver.undefine(place)

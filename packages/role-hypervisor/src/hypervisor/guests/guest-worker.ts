@@ -7,13 +7,14 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs } from '@hivemind/system'
 import type { GuestFact } from '../../shared/facts.ts'
-import { isChangedSince, restoreVm, type Vm } from '../../shared/vm.ts'
+import { isChangedSince, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process } from '../drivers/driver.ts'
+import { Keeper } from '../kept/keeper.ts'
 import { GuestActions } from './guest-actions.ts'
-import { GuestReport, NO_FACT, shortDefinition } from './guest-report.ts'
+import { GuestReport } from './guest-report.ts'
 import type { NodeServices } from './services.ts'
-import { claimDisks, forgetInstallation, hasClaimed, sharedGuest } from './shared-disks.ts'
-import { exchanged, type LocalGuest, moveFactOf, nextStep, type Surroundings } from './step.ts'
+import { sharedGuest } from './shared-disks.ts'
+import { exchanged, type LocalGuest, lacksDisks, moveFactOf, nextStep, type Surroundings } from './step.ts'
 import { Waker } from './waker.ts'
 
 /** How often a guest is looked at when nothing has changed: it may have shut itself down. */
@@ -22,10 +23,14 @@ const POLL_MS = 1_000
 const SOON_MS = 25
 const RETRY_MS = { first: 500, most: 30_000 } as const
 
+const NO_DISKS = 'its disks are not on this node. Look for them with hivemind vm disks, or give them up with ' +
+  'hivemind vm provision'
+
 const NO_PROCESS: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 
 export class GuestWorker {
   readonly id: string
+  readonly keeper: Keeper
   readonly #node: NodeServices
   readonly #waker = new Waker()
   readonly #signal: AbortSignal
@@ -43,6 +48,7 @@ export class GuestWorker {
     this.#node = node
     this.#signal = signal
     this.#actions = new GuestActions(join(directory, id), node, this.#report, signal)
+    this.keeper = new Keeper(id, node, this.#actions, this.#report)
   }
 
   get report (): Pick<GuestReport, 'name' | 'failure'> { return this.#report }
@@ -62,7 +68,8 @@ export class GuestWorker {
       let pauseMs: number = POLL_MS
       try {
         vm = this.#node.find(this.id)
-        const isDone = vm === null ? await this.#withoutVm() : await this.#advance(vm)
+        const verdict = await this.keeper.guard(vm)
+        const isDone = vm !== null && verdict === 'use' ? await this.#advance(vm) : verdict
         if (isDone === 'gone') return
         if (isDone === 'again') pauseMs = 0
         if (isDone === 'soon') pauseMs = SOON_MS
@@ -81,20 +88,21 @@ export class GuestWorker {
     const storage = this.#node.storage(vm.storage)
     const place = this.placeOf(vm)
     const isCurrent = this.#node.isCurrent(vm)
-    if (storage.isShared && isCurrent && vm.parent === this.#node.self) claimDisks(place.disks, vm.parent)
     const local = await this.#look(place, driver)
     const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
     const around: Surroundings = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
       isCurrent,
-      peer: peer?.fact.move === vm.move ? this.#actions.mover.withoutOldPorts(peer.fact) : null,
+      peer:
+        peer?.fact.move === vm.move && this.keeper.isOfSameLog(peer.fact)
+          ? this.#actions.mover.withoutOldPorts(peer.fact)
+          : null,
       refused: this.#actions.mover.refused
     }
     const { action, state } = nextStep(vm, local, around)
     this.#show(place, local, around, state)
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
-    if (this.#actions.file.present?.removedAt) this.#actions.file.write(vm, {})
     if (local.process === 'none') await this.#actions.disconnect(vm)
     const isHere = vm.parent === around.self || vm.moveTo === around.self || vm.parent === ''
     const hasFiles = local.hasFiles && !storage.isShared
@@ -124,48 +132,9 @@ export class GuestWorker {
     return this.#node.storage(vm.storage).isShared ? sharedGuest(vm, this.#node.self, local, disks) : local
   }
 
-  /** Its resource was removed. A guest that still runs is not ended: somebody may have removed the wrong one. */
-  async #withoutVm (): Promise<'rest' | 'gone'> {
-    const record = this.#actions.file.present
-    if (record === null) return 'gone'
-    const { name, definition, storage } = record
-    this.#report.name = name
-    const vm = restoreVm(this.id, name, { ...definition, driver: record.driver, storage })
-    const driver = this.#node.driver(vm.driver)
-    const place = this.placeOf(vm)
-    const { process, run, ended } = await driver.status(place)
-    if (process === 'running') {
-      const policy = this.#node.unknownGuests()
-      const started = shortDefinition(definition)
-      const unknown = { id: this.id, name, definition: started ?? {}, adopt: policy === 'adopt' && started !== null }
-      if (policy !== 'ignore') this.#report.complain('it runs, and no resource describes it')
-      const { install, origin } = record
-      const { problem } = this.#report
-      const fact = { ...NO_FACT, state: 'running', install, origin, run, ended, unknown, problem } as const
-      this.#report.publish(policy === 'ignore' ? null : fact)
-      return 'rest'
-    }
-    if (process !== 'none') await driver.stop(place)
-    this.#report.publish(null)
-    if (this.#node.storage(vm.storage).isShared && !hasClaimed(place.disks, this.#node.self)) {
-      await this.#actions.forget(place, driver)
-      return 'gone'
-    }
-    const { removedAt } = record
-    if (removedAt === 0) this.#actions.file.write(vm, { removedAt: Date.now() })
-    else if (Date.now() - removedAt >= this.#node.keepMs()) {
-      await driver.deprovision(place)
-      forgetInstallation(place.disks)
-      await this.#actions.forget(place, driver)
-      return 'gone'
-    }
-    return 'rest'
-  }
-
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
-    if (vm === null) this.#report.complain(error.message)
-    else this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
+    this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
     if (vm !== null && vm.moveTo !== '') this.#actions.mover.noteFailure(vm, error)
     return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
@@ -173,12 +142,14 @@ export class GuestWorker {
   #show (place: GuestPlace, local: LocalGuest, around: Surroundings, state: GuestFact['state']): void {
     const { vm } = place
     const isSettled = this.#failures === 0 && (state === 'running' || state === 'stopped')
-    if (isSettled) this.#report.solve()
+    if (vm.parent === around.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.complain(NO_DISKS)
+    else if (isSettled || this.#report.problem === NO_DISKS) this.#report.solve()
     const { ports = {}, definition = {} } = this.#actions.file.present ?? {}
-    this.#report.publishMove(this.#actions.mover.withStart(moveFactOf(vm, local, around, ports), place, local.run))
+    const move = this.#actions.mover.withStart(moveFactOf(vm, local, around, ports), place, local.run)
+    this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
-      exchanged: exchanged(vm, local, around), ...this.#program,
+      exchanged: exchanged(vm, local, around), ...this.#program, ...this.keeper.marks,
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)

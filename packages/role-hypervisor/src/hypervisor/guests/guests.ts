@@ -53,7 +53,7 @@ export class Guests {
 
   /** For `hivemind resource show`. A node can observe 128 resources, and other roles do so, too. */
   observations (): Readonly<Record<string, unknown>> {
-    const known = [...this.#workers].flatMap(([id, { fact }]) => fact === null || fact.unknown !== undefined
+    const known = [...this.#workers].flatMap(([id, { fact }]) => fact === null || fact.kept !== undefined
       ? []
       : [[id, { state: fact.state, problem: fact.problem.slice(0, 60) }]])
     return Object.fromEntries(known.slice(0, OBSERVED_MAX))

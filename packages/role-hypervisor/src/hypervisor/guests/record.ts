@@ -25,12 +25,14 @@ const record = z.object({
   ports: z.record(z.string(), z.int()).default({}),
   /** Number of the last start for which the guest was asked to shut down. */
   asked: z.int().default(0),
-  /** When it was seen that no resource describes it any more, in milliseconds since 1970; 0 if one does. */
-  removedAt: z.int().default(0)
+  /** Id under which this node last had disks on a shared storage: it gets another one when it joins again. */
+  claimedAs: z.string().optional(),
+  /** For those disks: the log whose orders this node has carried out last. */
+  followedLog: z.string().optional()
 })
 export type GuestRecord = z.output<typeof record>
 
-const NEW = { definition: {}, install: 0, origin: 0, copy: '', copied: 0, ports: {}, asked: 0, removedAt: 0 } as const
+const NEW = { definition: {}, install: 0, origin: 0, copy: '', copied: 0, ports: {}, asked: 0 } as const
 
 export class GuestFile {
   readonly #directory: string
@@ -51,7 +53,7 @@ export class GuestFile {
 
   /** Change what is given. It is on the disk when this returns: once disks are complete, others may delete theirs. */
   write ({ name, driver, storage }: Pick<Vm, 'name' | 'driver' | 'storage'>, change: Partial<GuestRecord>): void {
-    const next = { ...this.present ?? NEW, removedAt: 0, name, driver, storage, ...change }
+    const next = { ...this.present ?? NEW, name, driver, storage, ...change }
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
     replaceFileSync(join(this.#directory, FILE), JSON.stringify(next))
     this.#present = next
@@ -67,6 +69,6 @@ function readRecord (path: string): GuestRecord | null {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
     throw new Error(`cannot read ${path}, which says whether its disks are complete: ${(error as Error).message}. ` +
-      'Without this file it is installed afresh')
+      'The disks stay as they are')
   }
 }

@@ -3,6 +3,7 @@
 import type { MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink, ImageFile, VolumeFile } from '../drivers/driver.ts'
+import type { LogAccess } from '../kept/verdict.ts'
 
 export interface Images {
   /**
@@ -55,6 +56,7 @@ export interface NodeServices {
   readonly volume: (name: string) => VolumeFile
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
+  readonly clusterLog: LogAccess
   readonly peerOf: (vm: Vm) => MovePeer | null
   /** Whether no other node can have the guest without that this one knows it. */
   readonly isCurrent: (vm: Vm) => boolean

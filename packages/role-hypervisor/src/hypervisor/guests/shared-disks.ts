@@ -13,7 +13,7 @@ interface Installation { readonly install: number, readonly node: string }
 const fileOf = (disks: string): string => `${disks}.install`
 
 /** @returns 0 as `install` when none is complete */
-function readInstallation (disks: string): Installation {
+export function readInstallation (disks: string): Installation {
   try {
     const [number, node = ''] = readFileSync(fileOf(disks), 'utf8').split(' ')
     const install = Number(number)
@@ -33,8 +33,6 @@ export function claimDisks (disks: string, self: string): void {
   const { install, node } = readInstallation(disks)
   if (install > 0 && node !== self) writeInstallation(disks, install, self)
 }
-
-export const hasClaimed = (disks: string, self: string): boolean => readInstallation(disks).node === self
 
 /** The disks were deleted for good. */
 export const forgetInstallation = (disks: string): void => rmSync(fileOf(disks), { force: true })

@@ -109,6 +109,7 @@ function asParent (vm: Vm, local: LocalGuest, { isLive, isShared, peer, refused 
     return vm.run === local.run ? step('rest', 'running') : step('reboot', 'restarting')
   }
   if (install !== vm.install) {
+    if (lacksDisks(vm, local)) return step(isMoving && refused !== vm.move ? 'refuse' : 'rest', 'stopped')
     // The log may already say that the other node has it, and that one may be installing it afresh on the same disks.
     if (isMoving && isShared) return step(refused === vm.move ? 'rest' : 'refuse', 'migrating')
     return step('provision', 'installing')
@@ -116,6 +117,10 @@ function asParent (vm: Vm, local: LocalGuest, { isLive, isShared, peer, refused 
   if (isMoving) return step('rest', 'migrating') // The other node fetches the files.
   return vm.wanted === 'running' && local.ended !== vm.run ? step('start', 'starting') : step('rest', 'stopped')
 }
+
+/** Its disks were made, and are not here: empty ones would only hide that. */
+export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
+  vm.installed && vm.made === vm.install && install !== vm.install
 
 function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: Surroundings): Step {
   // The log may already say that the guest is here, so what was completely received stays.

@@ -17,6 +17,8 @@ export interface NetworkSources {
   readonly context: () => Context<Config, View>
   /** Null until the role has started. */
   readonly guests: () => Guests | null
+  /** The cluster that devices are named after, if that is not the present one. */
+  readonly firstCluster?: (present: string) => string
 }
 
 const NO_FORWARDS: Forwards = { forwards: [], refused: new Map() }
@@ -32,7 +34,8 @@ export class GuestNetworks {
     const { cluster, self, view } = this.#sources.context()
     const { networks, networkNodes, net } = view
     return {
-      cluster: cluster.id, self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
+      cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
+      self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
       names: () => nameRecords(view, self)
     }

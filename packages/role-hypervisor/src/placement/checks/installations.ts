@@ -37,10 +37,12 @@ export function expectStopped (vm: Vm, view: PlacementView): void {
   const { state, node, problem } = guestState(vm, view)
   // Without an installation, no node has ever run it.
   if (wanted === 'stopped' && (placed === 0 || WITHOUT_PROCESS.has(state))) return
-  const advice = wanted === 'running'
-    ? `shut it down first: hivemind vm shutdown ${name}`
-    : state === 'unknown'
-      ? `it may run: ${problem}${node && `. If that node does not come back, run: hivemind node remove ${node}`}`
-      : 'try again when it is stopped'
+  const removal = `hivemind node remove ${node} --force --reason TEXT`
+  const advice =
+    wanted === 'running'
+      ? `shut it down first: hivemind vm shutdown ${name}`
+      : state === 'unknown'
+        ? `it may run: ${problem}${node && `. If that node does not come back, run: ${removal}`}`
+        : 'try again when it is stopped'
   throw new Error(`${name} is ${state}; ${advice}. Nothing was changed`)
 }

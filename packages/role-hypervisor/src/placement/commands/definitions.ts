@@ -1,11 +1,12 @@
 /** Commands that define guests, and remove their definitions. */
 
-import { defineAsk, incomplete, type ResourceRow } from '@hivemind/role'
+import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { VM_KIND } from '../../shared/vm.ts'
 import { expectStopped, } from '../checks/installations.ts'
 import { resourceProblem } from '../checks/resources.ts'
-import { expectVm, findVms, guestName, guestNames, rowsOf, } from '../lookup.ts'
+import { undefine } from '../kept/undefine.ts'
+import { expectVm, findVms, guestName, guestNames, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
@@ -34,16 +35,6 @@ function noteOf ({ name, definition }: ResourceRow, image: string | undefined, {
   if (isDisk && definition['installed'] === true && definition['image'] !== image)
     return `its disks stay; ${image} is used after: hivemind vm provision ${name} --name ${name}`
   return definition['wanted'] === 'running' ? 'it runs, and uses this from its next start on' : ''
-}
-
-/** @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time */
-async function remove (rows: readonly ResourceRow[], { proposeAll }: PlacementAskContext): Promise<void> {
-  const results = await proposeAll(rows.map(({ id, version: from }) => ({
-    type: 'resource-removed' as const, body: { id, from }
-  })))
-  const left = results.flatMap(({ error }, at) => error === undefined ? [] : [`${rows[at]?.name}: ${error.message}`])
-  if (left.length > 0)
-    throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
 }
 
 export const definitionAsks: Asks = {
@@ -85,15 +76,8 @@ export const definitionAsks: Asks = {
     const { view } = context
     const vms = findVms(names, view)
     for (const vm of vms) expectStopped(vm, view)
-    await remove(rowsOf(vms, view), context)
-    return vms.map(({ name, parent, installed }) => {
-      const host = view.hosts.get(parent)
-      const days = host?.offer?.keepRemovedDays ?? 0
-      return {
-        name, state: 'undefined',
-        note: !installed || host === undefined ? '' : `its disks are kept on ${host.name} for ${days} days`
-      }
-    })
+    const notes = await undefine(vms, context)
+    return vms.map(({ name }, at) => ({ name, state: 'undefined', note: notes[at] ?? '' }))
   }, WRITE_GUESTS)
 }
 
@@ -114,7 +98,8 @@ export const definitionCommands: Commands = {
   },
   'vm undefine': {
     about: 'Remove the definitions of stopped guests.',
-    details: 'Their disks are kept for some days. To wipe them at once, run hivemind vm deprovision first.',
+    details: 'Their disks are kept for some days, in which hivemind vm adopt brings them back. ' +
+      'To wipe them at once, run hivemind vm deprovision first.',
     arguments: ['names'], columns: ['name', 'state', 'note'], confirm: 'remove the definitions of the guests',
     examples: ['hivemind vm undefine web']
   }

@@ -9,6 +9,7 @@ import {
 } from '../../shared/volume.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { guestState, stateWithoutHolder } from '../guest-state.ts'
+import { undefine } from '../kept/undefine.ts'
 import { expectVm } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { containersOf, resourceOf } from '../volumes/checks.ts'
@@ -118,10 +119,7 @@ export const volumeAsks: Asks = {
         .map(vm => vm.name)
         .slice(0, 10)
       if (users.length > 0) refuse(`the volume ${name} is used by ${users.join(', ')}`)
-      const [row, host] = [view.rows.get(volume.id), view.hosts.get(volume.parent)]
-      if (row !== undefined) await context.resources.remove(row)
-      const days = host?.offer?.keepRemovedDays ?? 0
-      const note = volume.installed && host !== undefined ? `its content is kept on ${host.name} for ${days} days` : ''
+      const [note = ''] = await undefine([volume], context)
       return { name, state: 'removed', note }
     },
     WRITE_ONE

@@ -4,6 +4,7 @@
  * An order that is given again changes nothing, except `reboot` and `provision`.
  */
 import { notFound } from '@hivemind/role'
+import { newStamp } from '../../shared/kept.ts'
 import type { Vm, VmFields } from '../../shared/vm.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'
@@ -13,7 +14,7 @@ export type Order = (vm: Vm) => Partial<VmFields>
 
 /** Another installation on the node that the guest has, or on the one that it gets. */
 const nextInstallation = ({ install, parent, placed }: Vm): Partial<VmFields> =>
-  ({ installed: true, install: install + 1, placed: parent === '' ? placed : install + 1 })
+  ({ installed: true, install: install + 1, placed: parent === '' ? placed : install + 1, stamp: newStamp() })
 
 /**
  * A stopped guest keeps its node, but not its memory there.

@@ -2,9 +2,9 @@
 
 import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
-import { guestState } from '../guest-state.ts'
-import { findVm, guestName, } from '../lookup.ts'
-import type { Asks, Commands, PlacementAskContext } from './asks.ts'
+import { guestState } from '../../guest-state.ts'
+import { findVm, guestName, } from '../../lookup.ts'
+import type { Asks, Commands, PlacementAskContext } from '../asks.ts'
 
 const guest = guestName.describe('Name of the guest.')
 const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')

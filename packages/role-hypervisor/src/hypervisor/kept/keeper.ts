@@ -1,0 +1,273 @@
+/**
+ * Stands between the log and the disks of one guest: lets orders pass if `verdict.ts` allows it, and otherwise keeps
+ * the disks and the process as they are, until they are adopted, discarded, or have expired after `vm undefine`.
+ */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ResourceRow } from '@hivemind/role'
+import type { GuestFact, MoveFact } from '../../shared/facts.ts'
+import type { KeptFact, SavedGuest, SavedRow } from '../../shared/kept.ts'
+import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import type { GuestPlace } from '../drivers/driver.ts'
+import type { GuestActions } from '../guests/guest-actions.ts'
+import { type GuestReport, NO_FACT, shortDefinition } from '../guests/guest-report.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../guests/shared-disks.ts'
+import { type Provenance, ProvenanceFile } from './provenance.ts'
+import { neededNames } from './tracked-log.ts'
+import { bind, bindingName, type Disks, judge, type Log, logName } from './verdict.ts'
+
+interface Found {
+  readonly place: GuestPlace
+  readonly disks: Disks
+  readonly file: ProvenanceFile
+  readonly known: Provenance | null
+}
+
+const FILE = 'provenance.json'
+const NOT_IN_LOG = 'the log does not have the guest'
+
+const savedRow = ({ id, kind, name, definition, tags }: ResourceRow): SavedRow => ({ id, kind, name, definition, tags })
+
+/** Whether `vm undefine` was about to remove the resource. */
+const isOrdered = ({ binding, saved }: Provenance): boolean => saved.row.definition['removed'] === binding.version
+
+export class Keeper {
+  readonly #id: string
+  readonly #node: NodeServices
+  readonly #actions: GuestActions
+  readonly #report: GuestReport
+  #file: ProvenanceFile | null = null
+  /** The resources that were saved last. */
+  #rows: readonly ResourceRow[] = []
+  #discard: PromiseWithResolvers<void> | null = null
+  /** What an adoption needs, while the disks are kept. */
+  saved: SavedGuest | null = null
+  /** For the fact about a guest that follows the log. */
+  marks: Pick<GuestFact, 'lineage' | 'mayExpire'> = {}
+
+  constructor (id: string, node: NodeServices, actions: GuestActions, report: GuestReport) {
+    this.#id = id
+    this.#node = node
+    this.#actions = actions
+    this.#report = report
+  }
+
+  /** Whether what another node says is about the orders that this one follows. Release 0.1.1 does not tell. */
+  isOfSameLog ({ lineage = this.marks.lineage }: Pick<MoveFact, 'lineage'>): boolean {
+    return lineage === this.marks.lineage
+  }
+
+  /** Delete kept disks in the next round. Resolves when they are gone. */
+  async discard (): Promise<void> {
+    this.#discard ??= Promise.withResolvers()
+    await this.#discard.promise
+  }
+
+  /** @returns `use` if the resource may be followed; `gone` if nothing is left of the guest here */
+  async guard (vm: Vm | null): Promise<'use' | 'again' | 'rest' | 'gone'> {
+    const discard = this.#discard
+    this.#discard = null
+    try {
+      const next = vm === null ? await this.#withoutVm(discard !== null) : await this.#withVm(vm, discard !== null)
+      if (next === 'gone') discard?.resolve()
+      else discard?.reject(new Error(`${this.#report.name} is in use again. Nothing was deleted`))
+      return next
+    } catch (error) {
+      discard?.reject(error)
+      throw error
+    }
+  }
+
+  async #withVm (vm: Vm, isDiscarded: boolean): Promise<'use' | 'again' | 'rest' | 'gone'> {
+    const log = this.#node.clusterLog.now()
+    const rows = this.#node.clusterLog.rowsOf(vm)
+    const found = this.#find(vm)
+    const { disks, file, known } = found
+    const verdict = judge(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
+    this.marks = { lineage: log.lineage }
+    if (verdict.action === 'use' || verdict.action === 'bind') {
+      this.saved = null
+      if (disks.isShared) await this.#dropPaused(found.place, bindingName(log, true, vm))
+      return verdict.action === 'bind' ? await this.#bind(vm, rows, found, log) : 'use'
+    }
+    if (isDiscarded) return await this.#delete(found)
+    // The guest is in the log again, so an earlier order to remove it does not hold.
+    const isStale = verdict.action === 'unbind' || (known?.removal !== undefined && log.hasCaughtUp)
+    if (known !== null && isStale) file.write({ saved: known.saved, binding: { ...known.binding, log: '' } })
+    await this.#show(found, verdict.why, vm)
+    return verdict.action === 'unbind' && file.isSaved ? 'again' : 'rest'
+  }
+
+  async #bind (vm: Vm, rows: readonly ResourceRow[], found: Found, log: Log): Promise<'use' | 'again'> {
+    const { place, disks, file, known } = found
+    const [row, ...needs] = rows
+    if (row === undefined || (disks.isShared && !this.#claim(vm, place))) return 'use'
+    const binding = bind(vm, row.version, disks, known?.binding ?? null, log)
+    const isOtherLog = binding.log !== known?.binding.log
+    const isUnfinished = isOtherLog && disks.install === 0 && !disks.isShared && this.#actions.file.present !== null
+    if (isUnfinished) await this.#dropCopy(place)
+    const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
+      rows.length === this.#rows.length && rows.every((one, at) => one === this.#rows[at])
+    if (isOtherLog || !isSame || !file.isSaved) {
+      // The log may have lost an image or a network, and not the guest.
+      const lost = known?.saved.needs.filter(({ kind, name }) =>
+        neededNames(vm).includes(`${kind}/${name}`) && !needs.some(one => one.kind === kind && one.name === name)) ?? []
+      file.write({ binding, saved: { row: savedRow(row), needs: [...needs.map(savedRow), ...lost] } })
+      this.#rows = rows
+    }
+    if (vm.removed === row.version && file.isSaved) this.marks = { ...this.marks, mayExpire: true }
+    return isUnfinished ? 'again' : 'use'
+  }
+
+  /** @returns whether this node has the guest, and so its shared disks */
+  #claim (vm: Vm, { disks }: GuestPlace): boolean {
+    const { self } = this.#node
+    if (vm.parent !== self || !this.#node.isCurrent(vm)) return false
+    claimDisks(disks, self)
+    if (this.#actions.file.present?.claimedAs !== self) this.#actions.file.write(vm, { claimedAs: self })
+    return true
+  }
+
+  /** A guest that was paused for a move of another log must not go on: another node may have used its disks since. */
+  async #dropPaused (place: GuestPlace, followedLog: string): Promise<void> {
+    const record = this.#actions.file.present
+    if (record === null || record.followedLog === followedLog) return
+    const driver = this.#node.driver(place.vm.driver)
+    const { process } = await driver.status(place)
+    const isOutdated = record.followedLog !== undefined && process !== 'running'
+    if (isOutdated && process !== 'none') await driver.stop(place)
+    this.#actions.file.write(place.vm, { followedLog, ...isOutdated ? { copy: '', ports: {} } : {} })
+  }
+
+  /** A copy that was begun for another log must not be continued: the same number may be that of another move. */
+  async #dropCopy (place: GuestPlace): Promise<void> {
+    if (this.#actions.file.present?.copy === '') return
+    await this.#node.driver(place.vm.driver).stop(place)
+    this.#actions.file.write(place.vm, { copy: '', copied: 0, ports: {} })
+  }
+
+  /** Absence from the log is no order: only `vm undefine` lets disks expire. */
+  async #withoutVm (isDiscarded: boolean): Promise<'again' | 'rest' | 'gone'> {
+    const record = this.#actions.file.present
+    if (record === null) {
+      this.#actions.forgetDirectory(FILE)
+      return 'gone'
+    }
+    this.#report.name = record.name
+    const found = this.#find(this.#recorded())
+    const { disks, file, known } = found
+    const log = this.#node.clusterLog.now()
+    this.marks = { lineage: log.lineage }
+    if (isDiscarded) return await this.#delete(found)
+    if (disks.install === 0 || !disks.isHolder) return log.hasCaughtUp ? await this.#leave(found) : 'rest'
+    const isRemoved = known !== null && isOrdered(known) && known.binding.log.startsWith(logName(log, disks.isShared))
+    if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
+      file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
+      if (file.isSaved) return 'again'
+    }
+    const { deleteAt, run } = await this.#show(found, known?.removal ? 'it was undefined' : NOT_IN_LOG, null)
+    if (deleteAt === 0 || Date.now() < deleteAt || run !== null) return 'rest'
+    await this.#node.clusterLog.refresh()
+    return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  /** The guest as this node has started it. */
+  #recorded (): Vm {
+    const { name = this.#id, definition, driver, storage } = this.#actions.file.present ?? {}
+    return restoreVm(this.#id, name, { ...definition, driver, storage })
+  }
+
+  /** Look at the disks where they are, which may not be where the log expects them. */
+  #find (vm: Vm): Found {
+    const record = this.#actions.file.present
+    const isElsewhere = record !== null && record.install > 0 &&
+      (record.storage !== vm.storage || record.driver !== vm.driver)
+    const other = isElsewhere ? this.#findAt(this.#recorded()) : null
+    return other !== null && other.disks.install > 0 && other.disks.isHolder ? other : this.#findAt(vm)
+  }
+
+  #findAt (vm: Vm): Found {
+    const record = this.#actions.file.present
+    const place = this.#actions.placeOf(vm)
+    const { driver, storage } = vm
+    const { isShared } = this.#node.storage(storage)
+    if (record === null && !isShared && vm.parent === this.#node.self && readdirSync(place.disks).length > 0)
+      throw new Error(`${place.disks} has files that this node has no record of; move them away to install the guest`)
+    const { install = 0, origin = 0, claimedAs } = record ?? {}
+    const marked = isShared || install === 0 ? readInstallation(place.disks) : { install: 0, node: '' }
+    // They would count as incomplete, and be deleted.
+    if (!isShared && marked.install > 0)
+      throw new Error(`the storage ${storage} was shared: set that again. If it is not, delete ${place.disks}.install`)
+    // Without a mark, it was installed before its storage was shared.
+    const isOwn = !isShared || marked.node === ''
+    const disks = {
+      driver, storage, isShared, origin, install: isOwn ? install : marked.install,
+      isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs
+    }
+    const path = isShared ? `${place.disks}.json` : join(place.directory, FILE)
+    if (this.#file?.path !== path) this.#file = new ProvenanceFile(path, isShared)
+    return { place, disks, file: this.#file, known: this.#file.read() }
+  }
+
+  async #show ({ place, disks, known }: Found, why: string, vm: Vm | null): Promise<KeptFact> {
+    const { self, keepMs, unknownGuests } = this.#node
+    const { install, origin, isShared } = disks
+    const record = this.#actions.file.present
+    const status = record === null ? null : await this.#node.driver(disks.driver).status(place)
+    const run = status?.process === 'running' ? status.run : null
+    const id = this.#id
+    const name = vm?.name ?? known?.saved.row.name ?? place.vm.name
+    const removal = vm === null ? known?.removal : undefined
+    const deleteAt = removal === undefined ? 0 : Math.round(Math.max(removal.until, removal.at + keepMs()))
+    const definition = { ...record?.definition, driver: disks.driver, storage: disks.storage }
+    const saved = known?.saved ?? { row: { id, kind: VM_KIND, name, definition, tags: {} }, needs: [] }
+    const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
+    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt }
+    const stamp = known?.binding.stamp || undefined
+    this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
+    this.#report.name = name
+    this.#report.solve()
+    this.#report.publishMove(null)
+    const fact = { ...NO_FACT, ...this.marks, kept }
+    if (vm !== null) {
+      const isAsked = vm.parent === self || vm.moveTo === self
+      const problem = isAsked ? `its disks on this node are kept, because ${why}; see hivemind vm disks` : ''
+      this.#report.publish({ ...fact, state: 'unknown', problem, refused: isAsked && vm.moveTo !== '' ? vm.move : 0 })
+    } else if (run !== null) {
+      const started = shortDefinition(record?.definition ?? {})
+      const unknown = { id, name, definition: started ?? {}, adopt: unknownGuests() === 'adopt' && started !== null }
+      const more = unknownGuests() === 'ignore' ? {} : { unknown }
+      this.#report.publish({ ...fact, state: 'running', install, origin, run, ...more })
+    } else this.#report.publish(fact)
+    return kept
+  }
+
+  /** What is here is incomplete, or another node has it. */
+  async #leave (found: Found): Promise<'gone'> {
+    if (!found.disks.isShared) return await this.#delete(found)
+    const driver = this.#node.driver(found.disks.driver)
+    await driver.stop(found.place)
+    return await this.#forget(found)
+  }
+
+  async #delete (found: Found): Promise<'gone'> {
+    const { place, disks, file } = found
+    const driver = this.#node.driver(disks.driver)
+    await driver.stop(place)
+    // What an interrupted deletion leaves must not count as complete.
+    if (disks.isShared) writeInstallation(place.disks, 0, this.#node.self)
+    this.#actions.file.write(place.vm, { install: 0 })
+    await driver.deprovision(place)
+    file.remove()
+    forgetInstallation(place.disks)
+    if (disks.install > 0) this.#node.log('info', `${this.#report.name}: its kept disks are deleted`)
+    return await this.#forget(found)
+  }
+
+  async #forget ({ place, disks }: Found): Promise<'gone'> {
+    await this.#actions.forget(place, this.#node.driver(disks.driver))
+    this.saved = null
+    return 'gone'
+  }
+}

@@ -1,0 +1,88 @@
+/** `hivemind vm disks`, `vm adopt` and `vm discard`: the commands for kept disks. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { defineAsk, incomplete } from '@hivemind/role'
+import * as z from 'zod'
+import { factName } from '../../../shared/facts.ts'
+import { type Adopted, adopt } from '../../kept/adopt.ts'
+import { allKept, findKept, type Kept } from '../../kept/kept-disks.ts'
+import { guestName, guestNames } from '../../lookup.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS } from '../asks.ts'
+
+const LOOK_MS = 50
+const WAIT_MS = 10_000
+
+const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
+
+const describe = ({ id, name, host, run, why, deleteAt }: Kept) => ({
+  name, id, node: host.name, state: !host.reachable ? 'unknown' : run === null ? 'stopped' : 'running', why,
+  expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString()
+})
+
+/** So that the next command finds them in use. */
+async function awaitNodes (all: readonly Kept[], context: PlacementAskContext): Promise<void> {
+  const isKept = ({ id, host }: Kept): boolean =>
+    context.view.hosts.get(host.id)?.guests.get(factName(id))?.kept !== undefined
+  const endMs = performance.now() + WAIT_MS
+  while (performance.now() < endMs && all.some(isKept)) await delay(LOOK_MS, undefined, { signal: context.signal })
+}
+
+async function adoptAll (
+  all: readonly Kept[], name: string | undefined, context: PlacementAskContext
+): Promise<readonly Adopted[]> {
+  const done = new Map<Kept, Adopted>()
+  const failures: string[] = []
+  for (const kept of all) {
+    try { done.set(kept, await adopt(kept, name, context)) } catch (error) {
+      if (all.length === 1) throw error
+      failures.push(`${kept.name}: ${(error as Error).message.slice(0, 300)}`)
+    }
+  }
+  if (!context.dryRun) await awaitNodes([...done.keys()], context)
+  if (failures.length > 0)
+    throw incomplete(`${failures.length} of ${all.length} guests were not adopted: ${failures.slice(0, 5).join('; ')}`)
+  return [...done.values()]
+}
+
+export const keptAsks: Asks = {
+  'vm-disks': defineAsk(z.strictObject({}), (_, { view }: PlacementAskContext) =>
+    allKept(view).map(describe).sort((one, other) => one.name.localeCompare(other.name)), { reads: true }),
+  // It writes commands, environments and images, which only admins may.
+  'vm-adopt': defineAsk(z.strictObject({
+    names: guestNames, node, as: guestName.optional().describe('Another name for the guest.')
+  }), async ({ names, node, as }, context: PlacementAskContext) => {
+    await context.refresh()
+    const all = findKept(names, node, context.view)
+    if (as !== undefined && all.length > 1) throw new Error('--as needs one guest. Nothing was changed')
+    return await adoptAll(all, as, context)
+  }, { ...WRITE_GUESTS, needs: 'admin' }),
+  'vm-discard': defineAsk(z.strictObject({
+    guest: guestName.describe('Name or id of the guest.'), node,
+    name: guestName.optional().describe('Its name again, to confirm that its data is deleted.'),
+    force: z.boolean().default(false).describe('Stop the guest if it runs with these disks.')
+  }), ({ guest, node, name, force }, { view }: PlacementAskContext) => {
+    const [kept, ...others] = findKept([guest], node, view)
+    if (kept === undefined || others.length > 0) throw new Error(`"${guest}" matches several guests; name one`)
+    if (name !== kept.name) {
+      throw new Error(`this deletes all data of ${kept.name} on ${kept.host.name}. To confirm it, add: ` +
+        `--name ${kept.name}. Nothing was changed`)
+    }
+    return { on: kept.host.id, vm: kept.id, force }
+  }, { reads: true, dryRun: true })
+}
+
+export const keptCommands: Commands = {
+  'vm disks': {
+    about: 'List the disks that nodes keep of guests that are undefined, or newer than the log.',
+    columns: ['name', 'node', 'state', 'why', 'expiresAt', 'id'], examples: ['hivemind vm disks']
+  },
+  'vm adopt': {
+    about: 'Define guests again from their kept disks, with their images and networks.',
+    details: 'This undoes hivemind vm undefine, and brings guests back after a restore. A guest that runs goes on.',
+    arguments: ['names'], columns: ['name', 'node', 'note'],
+    examples: ['hivemind vm adopt web', 'hivemind vm adopt "*"', 'hivemind vm adopt web --node b --as web-old']
+  },
+  'vm discard': {
+    about: 'Delete the kept disks of a guest.', arguments: ['guest'], columns: ['message'],
+    examples: ['hivemind vm discard web --name web'], next: { role: 'hypervisor', ask: 'discard' }
+  }
+}

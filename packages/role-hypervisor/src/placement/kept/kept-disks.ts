@@ -1,0 +1,82 @@
+/** The disks that nodes keep, because the log does not describe them: how they are found, and their problems. Pure. */
+import { didYouMean, notFound, type Problem } from '@hivemind/role'
+import { factName } from '../../shared/facts.ts'
+import type { KeptFact } from '../../shared/kept.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { matcherOf } from '../lookup.ts'
+import type { Host, PlacementView } from '../view.ts'
+
+export interface Kept extends KeptFact { readonly host: Host }
+
+type Hosts = Pick<PlacementView, 'hosts'>
+
+export const allKept = ({ hosts }: Hosts): readonly Kept[] => [...hosts.values()].flatMap(host =>
+  [...host.guests].flatMap(([key, { kept }]) =>
+    kept !== undefined && key === factName(kept.id) ? [{ ...kept, host }] : []))
+
+/**
+ * The node that keeps disks of a guest without a node, which may be newer than any that it could get. Somebody who has
+ * ordered another installation does not want them.
+ */
+export const keeperOf = ({ id, install, placed }: Vm, hosts: Iterable<Host>): Host | undefined =>
+  placed === install || placed === 0
+    ? [...hosts].find(({ guests }) => guests.get(factName(id))?.kept !== undefined)
+    : undefined
+
+/**
+ * One copy of each guest.
+ *
+ * @param names - names, patterns or ids
+ * @param node - name or id of the one that has them
+ * @throws when there is none, or it is not clear which one is meant
+ */
+export function findKept (names: readonly string[], node: string | undefined, view: Hosts): readonly Kept[] {
+  const all = allKept(view)
+  const there = all.filter(({ host }) => node === undefined || host.name === node || host.id === node)
+  const found = new Map<string, Kept>()
+  for (const name of names) {
+    const isNamed = matcherOf(name)
+    const matches = there.filter(one => one.id === name || isNamed(one.name))
+    if (matches.length === 0) {
+      const hint = didYouMean(name, there.map(one => one.name)) || '; hivemind vm disks shows all'
+      throw notFound(`no disks of "${name}" are kept${node === undefined ? '' : ` on ${node}`}${hint}`)
+    }
+    for (const copies of Map.groupBy(matches, one => one.name).values()) {
+      const one = choose(copies, all)
+      found.set(one.id, one)
+    }
+  }
+  return [...found.values()]
+}
+
+/** Several nodes may report the same shared disks. */
+function choose (copies: readonly Kept[], all: readonly Kept[]): Kept {
+  const [one] = copies.toSorted((a, b) => rank(b) - rank(a)) as [Kept]
+  const { id, name, host } = one
+  if (copies.some(other => other.id !== id || (other !== one && !(one.isShared && other.isShared)))) {
+    const list = copies.slice(0, 5).map(other => `${other.id} on ${other.host.name}`).join(', ')
+    throw new Error(`several disks of ${name} are kept: ${list}. Use an id, or --node. Nothing was changed`)
+  }
+  if (!host.reachable) throw new Error(`${host.name}, which keeps ${name}, is unreachable. Nothing was changed`)
+  const user = all.find(other => other.id === id && other.host !== host && other.isShared && other.run !== null)
+  if (user !== undefined) throw new Error(`${name} runs with these disks on ${user.host.name}. Nothing was changed`)
+  return one
+}
+
+const rank = ({ run, host }: Kept): number => 2 * Number(run !== null) + Number(host.reachable)
+
+/** Those that wait for a decision. */
+export const keptProblems = (view: Hosts): readonly Problem[] => allKept(view)
+  .filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
+  .map(({ name, why, run, host }) => ({
+    type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
+    cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${why}`,
+    remedy: `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
+      `hivemind vm discard ${name} --node ${host.name} --name ${name}`
+  }))
+
+/** With the setting `unknownGuests=ignore`, a node does not say how such a guest was started. */
+function isIgnored ({ guests }: Host, id: string, run: number | null): boolean {
+  const fact = guests.get(factName(id))
+  return run !== null && fact?.state === 'running' && fact.unknown === undefined
+}

@@ -1,0 +1,68 @@
+/**
+ * Removes the resources of guests so that their disks expire.
+ *
+ * A node cannot tell a removed resource from one that the log has lost. So the resource is first marked, and removed
+ * when its node has saved that mark. If that fails, the disks stay until somebody discards them.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { incomplete, type ResourceRow } from '@hivemind/role'
+import { factName } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+import type { PlacementAskContext } from '../commands/asks.ts'
+import { rowsOf } from '../lookup.ts'
+import type { PlacementView } from '../view.ts'
+
+const LOOK_MS = 20
+const WAIT_MS = 10_000
+
+/** Nodes of release 0.1.1 need no mark. */
+function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
+  const host = hosts.get(parent)
+  return host?.reachable === true && host.offer?.keptDisks !== undefined
+}
+
+const isNoted = ({ id, parent }: Pick<Vm, 'id' | 'parent'>, { hosts }: PlacementView): boolean =>
+  hosts.get(parent)?.guests.get(factName(id))?.mayExpire === true
+
+/**
+ * @param vms - as in the view, and stopped
+ * @returns for each what happens to its disks; empty if it has none
+ * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
+ */
+export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
+  const before = rowsOf(vms, context.view)
+  const rows = context.dryRun ? before : await mark(before, context)
+  const notes = vms.map(vm => noteOf(vm, context))
+  const results = await context.proposeAll(rows.map(({ id, version: from }) => ({
+    type: 'resource-removed' as const, body: { id, from }
+  })))
+  const left = results.flatMap(({ error }, at) => error === undefined ? [] : [`${rows[at]?.name}: ${error.message}`])
+  if (left.length > 0)
+    throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
+  return notes
+}
+
+/** @returns the rows with the versions that may be removed */
+async function mark (rows: readonly ResourceRow[], context: PlacementAskContext): Promise<readonly ResourceRow[]> {
+  const wanted = rows.filter(row => needsMark(row, context.view))
+  if (wanted.length === 0) return rows
+  const results = await context.proposeAll(
+    wanted.map(({ id, version: from, name, tags, parent, keys, definition }) => ({
+      type: 'resource-changed' as const,
+      body: { id, from, name, tags, parent, keys, definition: { ...definition, removed: from + 1 } }
+    }))
+  )
+  const marked = new Set(wanted.filter((_, at) => results[at]?.error === undefined))
+  const endMs = performance.now() + WAIT_MS
+  while (performance.now() < endMs && [...marked].some(row => !isNoted(row, context.view)))
+    await delay(LOOK_MS, undefined, { signal: context.signal })
+  return rows.map(row => marked.has(row) ? { ...row, version: row.version + 1 } : row)
+}
+
+function noteOf (vm: Vm, { view, dryRun }: PlacementAskContext): string {
+  const host = view.hosts.get(vm.parent)
+  if (!vm.installed || host === undefined) return ''
+  const isOld = host.offer?.keptDisks === undefined
+  const time = isOld || dryRun || isNoted(vm, view) ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'
+  return `its disks are kept on ${host.name} ${time}${isOld ? '' : `; to undo: hivemind vm adopt ${vm.name}`}`
+}

@@ -1,0 +1,72 @@
+/**
+ * Kept disks: those of a guest that the log does not know, or knows in another state. Their node changes nothing in
+ * them, and tells `placement` what it needs to define the guest again.
+ */
+import { randomBytes } from 'node:crypto'
+import { deflateSync, inflateSync } from 'node:zlib'
+import * as z from 'zod'
+
+/** Fields of the kind `vm`. */
+export const keepingFields = {
+  stamp: z.string().max(64).optional()
+    .describe('Random name of the installation: after a restore, its number may be given to another one.'),
+  made: z.int().min(0).optional()
+    .describe('Number of the last installation that was complete. A node that lacks its disks makes no new ones.'),
+  adopted: z.string().max(128).optional().describe('Names its last adoption. Other copies of its disks are kept.'),
+  removed: z.int().min(0).optional()
+    .describe('The version of this resource that `vm undefine` removes: only then its disks expire.')
+} as const
+
+export const newStamp = (): string => randomBytes(6).toString('hex')
+
+/** Part of the fact about a guest. */
+export const keptFact = z.object({
+  id: z.string().max(128),
+  name: z.string().max(128),
+  /** How the log differs. */
+  why: z.string().max(200),
+  install: z.int().min(0),
+  /** Number of the move that brought them. */
+  origin: z.int().min(0),
+  /** Number of the start that the guest runs for; null if it does not run. */
+  run: z.int().min(0).nullable(),
+  isShared: z.boolean(),
+  /** No other guest gets them by itself. */
+  addresses: z.array(z.string().max(15)).max(8),
+  /** When the node deletes them, in milliseconds since 1970; 0 for never. */
+  deleteAt: z.int().min(0).max(8e15)
+})
+export type KeptFact = z.output<typeof keptFact>
+
+const savedRow = z.object({
+  id: z.string(), kind: z.string(), name: z.string(),
+  definition: z.record(z.string(), z.unknown()), tags: z.record(z.string(), z.string())
+})
+export type SavedRow = z.output<typeof savedRow>
+
+/** The resource of a guest as its node saw it last, and its image and networks. */
+export const savedGuest = z.object({ row: savedRow, needs: z.array(savedRow).max(32) })
+export type SavedGuest = z.output<typeof savedGuest>
+
+/** A fact has at most 8 KiB, and a definition may have more. */
+const PART_LENGTH = 7_000
+const SAVED_BYTES_MAX = 1_048_576
+
+const partName = (id: string, at: number): string => `${id.toLowerCase()}-saved-${at}`
+
+/** As facts of the topic with guests. */
+export function savedFacts (saved: SavedGuest): ReadonlyArray<readonly [string, string]> {
+  const text = deflateSync(JSON.stringify(saved)).toString('base64')
+  return Array.from({ length: Math.ceil(text.length / PART_LENGTH) }, (_, at) =>
+    [partName(saved.row.id, at), text.slice(at * PART_LENGTH, (at + 1) * PART_LENGTH)])
+}
+
+/** @returns null when the facts do not have it, or it is invalid */
+export function readSaved (id: string, facts: Readonly<Record<string, unknown>>): SavedGuest | null {
+  const parts: unknown[] = []
+  while (typeof facts[partName(id, parts.length)] === 'string') parts.push(facts[partName(id, parts.length)])
+  try {
+    const json = inflateSync(Buffer.from(parts.join(''), 'base64'), { maxOutputLength: SAVED_BYTES_MAX })
+    return savedGuest.parse(JSON.parse(json.toString()))
+  } catch { return null }
+}
