@@ -19,6 +19,7 @@ import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/uploads.ts'
+import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { MEASURE_MS } from './usage-meter.ts'
 import { trackView } from './view.ts'
@@ -45,7 +46,9 @@ export const role = defineRole({
   config,
   systemPackages: SYSTEM_PACKAGES,
   // Not that of the VXLAN, which must be open only between the nodes.
-  ports: ({ port }) => [{ port, from: 'nodes', onDemand: true }],
+  ports: ({ port }) => [
+    { port, from: 'nodes', onDemand: true }, { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
+  ],
   track: trackView,
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   release: async (reason, context) => { if (reason === 'removed') await hypervisor.leave(context) },

@@ -12,7 +12,7 @@ import { changeLinks, enableIpv6, type Links } from './links.ts'
 import { tunnelDevice } from './names.ts'
 
 /** Between hypervisors, over UDP. */
-const WIREGUARD_PORT = 7_457
+export const WIREGUARD_PORT = 7_457
 /** IPv4, UDP and WireGuard headers. */
 const WIREGUARD_HEADER = 60
 const IPV6_MTU_MIN = 1_280
