@@ -85,10 +85,22 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     t.same(readdirSync(directory).filter(name => name !== 'compile-cache'), [])
   })
 
+  t.test('the bridge keeps its address, which machines have cached, when a cable with a lower one comes', async t => {
+    await create('px-0')
+    await called(3)
+    const addressOf = (): string => JSON.parse(ip('-json', 'link', 'show', interfaceOf(directory)))[0].address
+    const before = addressOf()
+    ip('link', 'add', 'low', 'address', '00:00:00:00:00:01', 'master', interfaceOf(directory), 'type', 'veth')
+    t.match(ip('link', 'show', 'master', interfaceOf(directory)), 'low')
+    t.equal(addressOf(), before)
+    ip('link', 'delete', 'low')
+    await open().delete('px-0')
+  })
+
   t.test('what a crash left half made is used or removed', async t => {
     ip('link', 'add', interfaceOf(directory), 'type', 'bridge')
     await create('px-3')
-    await called(3)
+    await called(4)
     t.equal(calls.at(-1)?.[0], 'px-3')
     ip('link', 'delete', interfaceOf(directory))
     await open().delete('px-3')
@@ -96,7 +108,7 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     ip('link', 'add', interfaceOf(directory), 'type', 'bridge')
     ip('address', 'add', '198.18.7.1/24', 'dev', interfaceOf(directory)) // It is not up yet.
     await create('px-4')
-    await called(4)
+    await called(5)
     await open().delete('px-4')
     t.equal(bridges(), '')
   })

@@ -44,11 +44,18 @@ function freeGateway (used: readonly string[]): string {
 export function makeBridge ({ bridge, gateway }: Bridge): void {
   if (presentAddresses().get(bridge)?.includes(gateway) !== true) {
     removeBridge(bridge)
-    ip('link', 'add', bridge, 'type', 'bridge')
+    ip('link', 'add', bridge, 'address', macOf(gateway), 'type', 'bridge')
     ip('address', 'add', `${gateway}/24`, 'dev', bridge)
   }
   ip('link', 'set', bridge, 'up')
 }
+
+/**
+ * Without an address of its own, a bridge takes the lowest one of its cables. When that changes, all machines send to
+ * the old one, and are cut off until their ARP caches expire.
+ */
+const macOf = (gateway: string): string =>
+  ['02', '00', ...gateway.split('.').map(byte => Number(byte).toString(16).padStart(2, '0'))].join(':')
 
 /** It may be gone already. */
 export function removeBridge (bridge: string): void {
