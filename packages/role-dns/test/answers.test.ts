@@ -195,13 +195,16 @@ for (const hosts of [2, 5, 40]) {
 }
 
 t.test('of more records than fit, a datagram has a random part, and TCP all', async t => {
-  const one = responder({ seed: 6 }, fleet(1_300))
+  const one = responder({}, fleet(1_300))
   const seen = new Set<string>()
-  for (let at = 0; at < 200; at++) {
+  // Each record is first once in so many answers, whatever the seed. Random parts have all much sooner.
+  for (let at = 0; at < 1_300 && seen.size < 1_300; at++) {
     const { head, answers, additional } = ask(one, 'web.service.hive.test A')
     t.equal(head, 'NOERROR aa tc')
     t.ok(answers.length > 70 && additional.length === 0)
     for (const answer of answers) seen.add(answer)
+    // In a fixed order, an answer would add one record.
+    if (at === 99) t.ok(seen.size > 1_000, `100 answers have ${seen.size} records`)
   }
   t.equal(seen.size, 1_300)
   t.equal(ask(one, 'web.service.hive.test A', 'udp', 512).answers.length, 28)
