@@ -4,7 +4,9 @@
  */
 import { canonical, type ErrorDetails } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type RoleSpec } from '@hivemind/control'
+import {
+  type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type Role, type RoleSpec
+} from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 
 const PARTS = [
@@ -15,6 +17,18 @@ const PARTS = [
 /** The parts in which the code differs from the log. Its `config` includes the defaults that it fills in. */
 export const changedParts = (found: RoleSpec, enabled: RoleSpec): string[] =>
   PARTS.filter(part => canonical(found[part] ?? null) !== canonical(enabled[part] ?? null))
+
+/**
+ * The manifest with which a role is enabled or updated. Name servers before 0.1.2 take any resource that they are sent
+ * for a record, and fail. So while such a node is a member, `dns` gets no others; `upgrade finish` adds them.
+ */
+export function forAllMembers<Spec extends Pick<RoleSpec, 'watches'>> (
+  { members }: Pick<Control, 'members'>, name: string, source: Role['source'], spec: Spec
+): Spec {
+  const hasOldNode = [...members.values()].some(({ version }) => version === '0.1.0' || version === '0.1.1')
+  if (!hasOldNode || shippedRoleOf(name, source)?.name !== 'dns') return spec
+  return { ...spec, watches: { ...spec.watches, resources: ['dns-record'] } }
+}
 
 type Tables = Pick<Control, 'roles' | 'kinds' | 'resources'>
 type Entry = Pick<Draft, 'type' | 'body'>

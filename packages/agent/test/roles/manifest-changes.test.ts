@@ -2,7 +2,7 @@
 import { errorFromCode, type Role } from '@hivemind/control'
 import t from 'tap'
 import { upgradeFindings } from '../../src/monitoring/role-findings.ts'
-import { explainError } from '../../src/roles/manifest-changes.ts'
+import { explainError, forAllMembers } from '../../src/roles/manifest-changes.ts'
 import { VERSION } from '../../src/version.ts'
 
 const OURS = { type: 'package', at: 'nginx' } as const
@@ -30,4 +30,14 @@ t.test('only a field that our role has gained is blamed on the upgrade', async t
   t.match(explained(OURS, { host: 'x', allow: [] }), { code: 'HIVE_UPGRADE_PENDING', message: /^"allow" of route\/x/ })
   t.equal(explained(OURS, { host: 7, alow: [] }), error)
   t.equal(explained(TEAMS, { host: 'x', allow: [] }), error)
+})
+
+t.test('name servers are sent only records while a node of 0.1.1 is a member', async t => {
+  const spec = { watches: { members: true, resources: ['dns-record', 'machine'] } }
+  const watched = (name: string, source: Role['source'], version: string): readonly string[] =>
+    forAllMembers(cluster(OURS, version), name, source, spec).watches.resources
+  t.same(watched('dns', { ...OURS, at: 'dns' }, '0.1.1'), ['dns-record'])
+  t.same(watched('dns', { ...OURS, at: 'dns' }, VERSION), spec.watches.resources)
+  t.same(watched('dns', TEAMS, '0.1.1'), spec.watches.resources)
+  t.same(watched('nginx', OURS, '0.1.1'), spec.watches.resources)
 })

@@ -16,7 +16,7 @@ import {
   type RoleUpdate,
   runsOn
 } from '@hivemind/control'
-import { changedParts } from '../../roles/manifest-changes.ts'
+import { changedParts, forAllMembers } from '../../roles/manifest-changes.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
 import { catchUp, checkOne, draft, proposeOne } from '../write-commands.ts'
 import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
@@ -68,7 +68,8 @@ async function describe (
   { node }: Call<'role-enable'>, { source, config, user }: EnableOptions, placement: Placement
 ): Promise<EntryBodies['role-enabled']> {
   const runsHere = runsOn(node.control(), placement, node.view().self)
-  const { name: role, ...manifest } = await node.describeRole(source, config, user, runsHere)
+  const { name: role, ...described } = await node.describeRole(source, config, user, runsHere)
+  const manifest = forAllMembers(node.control(), role, source, described)
   const from = node.control().roles.get(role)?.revision ?? 0
   return { role, source: copySource(source), ...placement, ...user === undefined ? {} : { user }, from, ...manifest }
 }
@@ -109,9 +110,10 @@ export const updateRole: Handler<'role-update'> = async call => {
   const from = role.revision
   const where = source ?? { ...role.source }
   const runsHere = runsOn(call.node.control(), role, call.node.view().self)
-  const { name, ...manifest } = await call.node.describeRole(where, config ?? role.config, role.user, runsHere)
+  const { name, ...described } = await call.node.describeRole(where, config ?? role.config, role.user, runsHere)
   if (name !== role.id)
     throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `${where.at} is role ${name}, expected ${role.id}`))
+  const manifest = forAllMembers(call.node.control(), name, where, described)
   const fact = { role: name, source: copySource(where), from, ...manifest }
   if (dryRun !== true) await requireCopies(call, where)
   const adopted = kindsToAdopt(call, fact)
