@@ -149,7 +149,8 @@ async function faults ({ fleet: { directory } }: PoolCluster): Promise<void> {
   if (stdout === '') return report(false, stderr)
   const { clients, machines } = JSON.parse(stdout).item
   const { arrived, refused, cut, mostOnOneMachine: most, problems } = clients
-  report(code === 0 && most <= LOAD_MAX, `the first size is sold out, and every third call fails: of ${arrived} ` +
+  const isMet = code === 0 && most <= LOAD_MAX && machines.orphans === 0
+  report(isMet, `the first size is sold out, and every third call fails: of ${arrived} ` +
     `clients, ${refused} are refused and ${cut} cut; at most ${most} on a machine for ${CAPACITY}; ` +
     `${machines.created} machines, ${[`${machines.orphans} orphans`, ...problems].join('; ')}`)
 }
