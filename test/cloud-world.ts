@@ -1,6 +1,6 @@
 /** The role with the real client of a provider and a fake of its API, on a clock of the test. */
 import { openServers } from '@hivemind/clouds'
-import { CONNECTIONS } from '@hivemind/contracts'
+import { CONNECTIONS, KEPT_DISKS } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
 import { accountAt, type FakedName, FakeProvider } from '../packages/clouds/test/fake-provider.ts'
 import { FleetHolder } from '../packages/role-fleet/src/holder.ts'
@@ -20,6 +20,8 @@ export class CloudWorld implements AsyncDisposable {
   readonly booted = new Set<string>()
   readonly dead = new Set<string>()
   readonly withData = new Set<string>()
+  /** Whether the nodes have the role `hypervisor`, and keep no disks. */
+  areHypervisors = false
   /** What each machine reports; null for nothing. */
   load: Row | null = { active: 0, capacity: 10 }
   /** What nodes that are no machines report, by name. */
@@ -66,13 +68,18 @@ export class CloudWorld implements AsyncDisposable {
             name,
             addresses: [],
             reachable: true,
-            hasData: this.withData.has(name)
+            hasData: this.withData.has(name),
+            ...this.areHypervisors && { publishes: [KEPT_DISKS.name] }
           }))
         ],
-        feeds: (this.load === null ? [] : names).map(name => ({
-          topic: CONNECTIONS.name, origin: `M-${name}`, boot: 1, seq: this.#now, at: 0,
-          facts: this.voters.get(name) ?? this.load ?? {}
-        }))
+        feeds: names.flatMap(name => {
+          const said = { origin: `M-${name}`, boot: 1, seq: this.#now, at: 0 }
+          const facts = this.voters.get(name) ?? this.load ?? {}
+          return [
+            ...this.load === null ? [] : [{ ...said, topic: CONNECTIONS.name, facts }],
+            ...this.areHypervisors ? [{ ...said, topic: KEPT_DISKS.name, facts: { node: {} } }] : []
+          ]
+        })
       })
       this.cluster.setSecret('fleet-user-data', '{{token}}') // Reconciles again, as its timer does in production.
       await this.cluster.settled()

@@ -119,3 +119,19 @@ for (const [what, order] of Object.entries(ORDERS)) {
     t.notOk(world.fake.machines.has('100'))
   })
 }
+
+t.test('a hypervisor is deleted only when it has been empty for a while', async t => {
+  await using world = await worldWith({})
+  const [machine = ''] = await namesIn(world, 'ready')
+  world.areHypervisors = true
+  await world.pass(5)
+  await world.cluster.ask('delete', { machine, force: true })
+  await world.pass(20)
+  world.withData.add(machine) // Its guest was placed before the order.
+  await world.pass(60)
+  world.withData.clear() // Its node may still report disks that it keeps.
+  await world.pass(20)
+  t.ok(world.fake.machines.has('100'))
+  await world.pass(20)
+  t.notOk(world.fake.machines.has('100'))
+})

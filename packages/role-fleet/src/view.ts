@@ -48,6 +48,7 @@ export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable'> {
   readonly hasConnections: boolean
   /** The data of users that it holds, in words; empty for none. */
   readonly contents: string
+  readonly isHypervisor?: true
   /** The IP addresses that it announces. */
   readonly addresses?: readonly string[]
 }
@@ -116,7 +117,8 @@ function nodesIn ({ members, feeds }: Pick<RoleState, 'members' | 'feeds'>): rea
     const { id, name, reachable, publishes = [] } = member
     const contents = dataOn(member, disks.get(id)?.facts.node.keptDisks)
     const hasConnections = publishes.includes(CONNECTIONS.name)
-    return { id, name, reachable, hasConnections, contents, addresses: addressesOf(member) }
+    const hypervisor = publishes.includes(KEPT_DISKS.name) && { isHypervisor: true as const }
+    return { id, name, reachable, hasConnections, contents, addresses: addressesOf(member), ...hypervisor }
   })
 }
 

@@ -8,6 +8,7 @@ import { attachmentsOf, type MachineRow, type Offer, offersOf, type PoolRow } fr
 import type { ReportLog } from '../scaling/report-log.ts'
 import type { FleetView } from '../view.ts'
 import { serviceProblem } from '../waits/service-load.ts'
+import { DataGuard } from './data-guard.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { bootMsOf, nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
 import { enterState, removeMachine, removeNode, unreadyRoles } from './machine-records.ts'
@@ -34,6 +35,7 @@ export class Provisioner {
   readonly #reports: ReportLog
   readonly #access: ProviderAccess
   readonly #backoff = new StartBackoff()
+  readonly #dataGuard = new DataGuard()
   /** Why the last machine did not start, by the version of its pool. */
   readonly #startFailures = new Map<string, string>()
   /** Errors that leave open whether a machine was created, by its name, while it is `requested`. */
@@ -85,6 +87,7 @@ export class Provisioner {
     const unready = !isAsked ? undefined
       : await unreadyRoles(machine, context) ?? closed ?? serviceProblem(machine, context.view)
     const step = nextStep(machine, { ...seen, ...unready === undefined ? {} : { unready } }, now)
+    if (step.type !== 'delete') this.#dataGuard.reset(machine.name)
     switch (step.type) {
       case 'wait': return await this.#firstBoot.note(machine, unready ?? closed, context)
       case 'enter': {
@@ -95,6 +98,7 @@ export class Provisioner {
       }
       case 'request': return await this.#request(machine, provider, context)
       case 'delete':
+        if (!await this.#dataGuard.allows(machine.name, context, now)) return
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
           context.log('info', `the provider has deleted machine ${machine.name}`)

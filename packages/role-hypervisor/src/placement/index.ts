@@ -2,6 +2,7 @@
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and is the only
  * one that writes `vm` resources. See docs/vms.md.
  */
+import { MACHINE } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
@@ -48,7 +49,7 @@ export const role = defineRole({
   about: 'Decides which node runs which virtual machine or container.',
   holders: 'one',
   degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
-  watches: { members: true, resources: KINDS, feeds: [GUESTS, HYPERVISORS] },
+  watches: { members: true, resources: [...KINDS, MACHINE.name], feeds: [GUESTS, HYPERVISORS] },
   proposes: { resources: KINDS },
   protects: {
     reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],

@@ -110,6 +110,8 @@ function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefin
   if (target === undefined) return giveUp('the other node has left')
   // What it has received is of no use then, and the guest can go on where it is.
   if (!target.reachable) return giveUp(`${target.name} is unreachable`)
+  // One that follows its group goes on: the first of them that has arrived keeps the machine.
+  if (target.isLeaving && vm.followed !== move) return giveUp(`the machine ${target.name} is being deleted`)
   if (fact?.exchanged.endsWith(`-${move}`) === true && fact.exchanged === other?.exchanged)
     return {
       change: { moveTo: '', moved: move, made: vm.install, problem: '' },

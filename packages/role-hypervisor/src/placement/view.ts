@@ -3,6 +3,7 @@
  *
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
+import { isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
 import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
 import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
@@ -18,12 +19,16 @@ import {
 import { validRows } from '../shared/valid-rows.ts'
 import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
+const MACHINE_STATE = pickFields(MACHINE, 'state')
+
 /** A node with the role `hypervisor`. */
 export interface Host {
   readonly id: string
   readonly name: string
   readonly reachable: boolean
   readonly isDraining: boolean
+  /** The role `fleet` deletes its machine as soon as that has no guests. */
+  readonly isLeaving?: boolean
   readonly tags: Readonly<Record<string, string>>
   /** Set while it is switched off, or is to be. */
   readonly fence: Fence | null
@@ -90,6 +95,8 @@ class PlacementTracker implements StateTracker<PlacementView> {
   #select (): PlacementView {
     const rows = [...this.#rows.values()]
     const fences = validRows(rows, FENCE_KIND, readFence)
+    const machines = readRows(MACHINE_STATE, rows)
+    const leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
     const vms = rows.filter(({ kind }) => kind === VM_KIND).map(row => ({ row, vm: readVm(row) }))
     return {
       // Changes arrive while `reconcile` works, whose writes must be based on what it has seen.
@@ -100,7 +107,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
       hosts: new Map(
         [...this.#members.values()]
           .filter(({ id, publishes }) => publishes?.includes(HYPERVISORS) === true || this.#offers.has(id))
-          .map(member => [member.id, this.#hostOf(member, fences)])
+          .map(member => [member.id, { ...this.#hostOf(member, fences), isLeaving: leaving.has(member.name) }])
       ),
       members: new Map(this.#members),
       networks: validRows(rows, NETWORK_KIND, readNetwork),

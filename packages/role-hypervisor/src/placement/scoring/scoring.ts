@@ -87,6 +87,7 @@ export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   if (offer === null) return ['it has not reported yet']
   const refusals: string[] = []
   if (isDraining) refusals.push('it is drained')
+  if (capacity.host.isLeaving) refusals.push('its machine is being deleted')
   if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
