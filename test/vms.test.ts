@@ -3,6 +3,8 @@
  * network. Method: real agents with a network of their own each, the commands of users, QEMU and runc.
  */
 import { spawn } from 'node:child_process'
+import { mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { Cleanup, runSystem } from './faults/cleanup.ts'
@@ -19,7 +21,7 @@ const cleanup = new Cleanup()
 const cluster = new VmHosts(cleanup)
 const { fleet, network } = cluster
 t.teardown(async () => {
-  for (const name of ['web', 'box']) await fleet.run('a', ['vm', 'stop', name])
+  for (const name of ['web', 'twin', 'db', 'copy', 'box']) await fleet.run('a', ['vm', 'stop', name])
   await fleet.stop()
   cleanup.run()
 })
@@ -70,6 +72,13 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   await vm.snapshot('two')
   t.match(await vm.snapshots(), [{ name: 'two' }])
   t.match(await fleet.run('a', ['vm', 'exec', 'web', 'true']), { stderr: /the driver qemu runs no programs/ })
+
+  const archive = join(fleet.directory, 'web.tar.gz')
+  await cluster.hivemind('vm', 'export', 'web', archive)
+  await cluster.hivemind('vm', 'import', archive, 'twin')
+  await cluster.hivemind('vm', 'start', 'twin')
+  t.match(await cluster.answer('a', (await cluster.guest('twin')).address, /twin/), /"boots":3,"writes":1/, 'a clone')
+  await cluster.hivemind('vm', 'stop', 'twin')
 
   await cluster.hivemind('vm', 'shutdown', 'web')
   t.equal((await cluster.guest('web')).state, 'stopped')
@@ -138,6 +147,53 @@ t.test('containers of an encrypted network find each other, and a route and a po
   await hivemind('vm', 'stop', 'shop-*')
   await hivemind('vm', 'undefine', 'shop-*')
   await hivemind('network', 'remove', 'shop')
+})
+
+t.test('a volume keeps its files through a new installation, a move, an export and an import', async t => {
+  // Each start leaves a mark in the volume, and one in the files of the container.
+  const script = 'echo -n " v" >> /srv/index.html; echo -n r >> /root; cat /root >> /srv/index.html; ' +
+    'exec /bin/busybox httpd -f -h /srv'
+  const marks = async (name: string): Promise<string> =>
+    (await cluster.answer('a', (await cluster.guest(name)).address, /hello/)).replace('hello from a container ', '')
+  await cluster.hivemind('volume', 'define', 'site', '--size', '16M')
+  await cluster.hivemind(
+    'vm',
+    'define',
+    'db',
+    '--driver',
+    'container',
+    '--image',
+    'box',
+    '--memory',
+    '64M',
+    '--disk',
+    '16M',
+    '--network',
+    'lan',
+    '--volume',
+    'site:/srv',
+    '--command',
+    JSON.stringify(['/bin/busybox', 'sh', '-c', script])
+  )
+  await cluster.hivemind('vm', 'start', 'db')
+  await cluster.hivemind('vm', 'provision', 'db', '--name', 'db')
+  await cluster.hivemind('vm', 'migrate', 'db')
+  t.equal(await marks('db'), 'vr vr vrr')
+  const { node } = await cluster.guest('db')
+  t.match(await cluster.hivemind('volume', 'list'), new RegExp(`site +ready +${node} +16.* db`))
+
+  const directory = join(fleet.directory, 'exports')
+  mkdirSync(directory)
+  await cluster.hivemind('role', 'update', 'hypervisor', '--set', `exports.directory=${directory}`)
+  await cluster.hivemind('task', 'run', 'hypervisor', 'export', '-i', '{"name":"db"}')
+  t.equal(await marks('db'), 'vr vr vrr', 'it goes on')
+  const archive = join(directory, readdirSync(directory).join())
+  t.match(await fleet.run('a', ['vm', 'import', archive]), { code: 6, stderr: /there is a guest db already/ })
+  await cluster.hivemind('vm', 'import', archive, 'copy', '--on', HOSTS.find(host => host !== node) ?? '')
+  await cluster.hivemind('vm', 'start', 'copy')
+  t.equal(await marks('copy'), 'vr vr vrr vrrr')
+  t.equal(await marks('db'), 'vr vr vrr', 'the clone has an address and a volume of its own')
+  await cluster.hivemind('vm', 'stop', 'db', 'copy')
 })
 
 t.test('settings of both roles change one at a time, as the manual shows', async t => {

@@ -102,6 +102,21 @@ t.test('what cannot work is refused, and makes no volume', async t => {
   await t.rejects(cluster.run('define', { name: 'x', volume: ['new:/srv'] }), /only containers have volumes/)
   await t.rejects(cluster.role.ask('volume-define', { name: 'files', size: '1G' }), /can only grow/)
   await t.rejects(cluster.role.ask('volume-define', { name: 'new', size: '1M' }), /at least 16M/)
+  await t.rejects(cluster.run('start', { names: ['volume.files'] }), /is a volume/)
   t.same(cluster.rows, before)
   t.match(await cluster.role.ask('volume-define', { name: 'files', size: '3G' }), { state: 'changed' })
+})
+
+t.test('vm define names the directories in which an image keeps data, unless they are in a volume', async t => {
+  const definition = { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs', volumes: ['/var/lib/db/', '/srv/files'] }
+  const image = { id: 'I1', kind: 'image', name: 'db', definition, tags: {}, parent: '', keys: [], version: 1 }
+  cluster.role.apply({ resources: [...cluster.role.resources, image] })
+  await cluster.role.settled()
+  const { note } = (await cluster.run('define', {
+    name: 'db',
+    driver: 'container',
+    image: 'db',
+    volume: ['files:/srv']
+  })) as { note: string }
+  t.match(note, /^its image keeps data in [^;]*; to keep it: --volume NAME:.var.lib.db$/)
 })

@@ -18,6 +18,9 @@ export const hypervisor: ShippedRole = {
     {"name":"registries","type":"object","about":"Registries without a public certificate, by `HOST` or `HOST:PORT`.","required":false},
     {"name":"imageMaxMiB","type":"whole number, from 1","about":"Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.","required":false},
     {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long disks are kept after `vm undefine`.","required":false,"default":"7"},
+    {"name":"exports","type":"object","about":"Where the action `export` writes archives of guests.","required":false},
+    {"name":"exports.directory","type":"text","about":"It must exist on each node.","required":true},
+    {"name":"exports.keep","type":"whole number, 1 to 10000","about":"How many archives of each guest stay there.","required":false,"default":"7"},
     {"name":"reservedMiB","type":"whole number, from 0","about":"Memory of a node that guests do not get.","required":false,"default":"1024"},
     {"name":"lowPorts","type":"list of whole number, 1 to 1023","about":"Ports below 1024 that guests may publish, such as 80 and 443; by default none.","required":false},
     {"name":"port","type":"whole number, 0 to 65535","about":"TCP port at which other hypervisors fetch images and disks; 0 for any free one.","required":false,"default":"7456"}
@@ -35,12 +38,16 @@ export const hypervisor: ShippedRole = {
     {"name":"snapshot","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"restore","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"snapshot-remove","reads":false,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"export","reads":false,"permission":{"needs":"admin","ownNode":true}},
+    {"name":"import","reads":false,"permission":{"needs":"admin"}},
     {"name":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}}},
     {"name":"image-upload","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a disk or a kernel"}}},
     {"name":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"upload-part","reads":false,"permission":{"needs":"operator","ownNode":true}}
   ],
-  actions: [],
+  actions: [
+    {"name":"export","needs":"operator"}
+  ],
   commands: [
     {"name":"image import","ask":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}},"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File, directory with an OCI layout, or URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"tag","about":"Which image, if an archive or a layout has several.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file, an OCI layout or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, without the layers that the cluster has: an operator may upload images for containers, and an admin all others.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import app ./layout --tag v2","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}},
     {"name":"image pull","ask":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"reference","about":"As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.","kind":"text","required":true},{"name":"name","about":"Name of the image; by default the last word and the tag, such as `nginx-1.27`.","kind":"text","required":false}],"about":"Pull an image for containers from a registry.","details":"One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays as it is when the tag moves. Passwords come from the secret registry-credentials.","examples":["hivemind image pull nginx:1.27","hivemind image pull example.org:5000/team/app:v2 --name app-2"],"arguments":["reference"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}

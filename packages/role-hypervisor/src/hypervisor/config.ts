@@ -31,6 +31,10 @@ export const config = z.strictObject({
   imageMaxMiB: z.int().min(1).optional()
     .describe('Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.'),
   keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long disks are kept after `vm undefine`.'),
+  exports: z.strictObject({
+    directory: path.describe('It must exist on each node.'),
+    keep: z.int().min(1).max(10_000).default(7).describe('How many archives of each guest stay there.')
+  }).optional().describe('Where the action `export` writes archives of guests.'),
   reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
   lowPorts: z.array(z.int().min(1).max(1_023)).max(64).optional()
     .describe('Ports below 1024 that guests may publish, such as 80 and 443; by default none.'),

@@ -8,6 +8,7 @@ import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProbl
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
+import { Archives } from './archives/archives.ts'
 import type { Config } from './config.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Directories } from './guests/directories.ts'
@@ -67,6 +68,10 @@ export class Hypervisor {
     driver: name => this.#drivers.get(name),
     storage: name => this.#storage(name),
     changed: () => this.#tell()
+  })
+  readonly archives = new Archives({
+    directory: () => this.#directory, view: () => this.#now.view, worker: id => this.#guests?.get(id),
+    services: () => this.#services(), lookup: this.lookup, images: this.images
   })
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null

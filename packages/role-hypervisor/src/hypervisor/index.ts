@@ -8,6 +8,7 @@ import { IMAGE_KIND } from '../shared/image.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
+import { archiveAsks, exportAction } from './commands/archives.ts'
 import { consoleAsks } from './commands/console.ts'
 import { discardAsk } from './commands/discard.ts'
 import { execAsks } from './commands/exec.ts'
@@ -59,11 +60,14 @@ export const role = defineRole({
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)), logs: logsAsk(id => hypervisor.lookup.findOutput(id)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
+    ...archiveAsks(hypervisor.archives, uploads),
     ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads)
   },
+  actions: { export: exportAction(hypervisor.archives) },
   commands: imageCommands,
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
+    archives: { ms: 60_000, run: async () => await hypervisor.archives.tend() },
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }
   }

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { factName, type GuestFact } from '../shared/facts.ts'
-import { readVm, type Vm } from '../shared/vm.ts'
+import { readVm, type Vm, withDefinition } from '../shared/vm.ts'
 import type { ConsoleGuest } from './commands/console.ts'
 import type { SnapshotGuest } from './commands/snapshots.ts'
 import type { Config } from './config.ts'
@@ -94,6 +94,21 @@ export class GuestLookup {
       this.#node.changed()
     }
     return { place: worker.placeOf(vm), startedWith: worker.startedWith, snapshots, changing: this.snapshotting, wake }
+  }
+
+  /** Work with the snapshots of a guest, which does not begin to move meanwhile. */
+  async withSnapshots<Result> (id: string, work: (guest: SnapshotGuest) => Promise<Result>): Promise<Result> {
+    const guest = this.findSnapshots(id)
+    const { place, startedWith, wake } = guest
+    if (this.snapshotting.has(id))
+      throw new Error(`another snapshot of ${place.vm.name} is in progress; try again when it is complete`)
+    this.snapshotting.add(id)
+    try {
+      return await work({ ...guest, place: { ...place, vm: withDefinition(place.vm, startedWith) } })
+    } finally {
+      this.snapshotting.delete(id)
+      wake()
+    }
   }
 
   /** The files of a guest that another node fetches. A stopped one does not start before the move has ended. */

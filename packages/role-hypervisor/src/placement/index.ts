@@ -20,8 +20,10 @@ import { actions } from './actions.ts'
 import { resourceProblem } from './checks/resources.ts'
 import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
+import { archiveAsks } from './commands/disks/archives.ts'
 import { keptAsks, keptCommands } from './commands/disks/kept-disks.ts'
 import { snapshotAsks, snapshotCommands } from './commands/disks/snapshots.ts'
+import { volumeAsks, volumeCommands } from './commands/disks/volumes.ts'
 import { fenceAsks, fenceCommands } from './commands/fence.ts'
 import { hypervisorAsks, hypervisorCommands } from './commands/hypervisors.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
@@ -30,7 +32,6 @@ import { orderAsks, orderCommands } from './commands/orders.ts'
 import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { ADMIN_FIELDS } from './commands/run-options.ts'
-import { volumeAsks, volumeCommands } from './commands/volumes.ts'
 import { config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
@@ -55,7 +56,7 @@ export const role = defineRole({
     reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],
     admin: [
       'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
-      ...ADMIN_FIELDS.map(name => `vm.${name}`)
+      'vm.imported', ...ADMIN_FIELDS.map(name => `vm.${name}`)
     ]
   },
   kinds: {
@@ -73,7 +74,7 @@ export const role = defineRole({
     ...programAsks, ...hypervisorAsks,
     ...keptAsks,
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
-    ...snapshotAsks, ...volumeAsks
+    ...snapshotAsks, ...volumeAsks, ...archiveAsks
   },
   commands: {
     ...programCommands, ...hypervisorCommands,

@@ -1,6 +1,7 @@
 /** Finds guests by the names that users type. Pure. */
 import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { matcherOf } from '../shared/names.ts'
 import { readVm, type Vm } from '../shared/vm.ts'
 import { isVolume } from '../shared/volume.ts'
 import type { PlacementView } from './view.ts'
@@ -8,23 +9,6 @@ import type { PlacementView } from './view.ts'
 export const guestName = z.string().min(1).max(128)
 export const guestNames = z.array(guestName).min(1).max(10_000)
   .describe('Names of guests, also with * for any characters.')
-
-/** Whether a name matches a pattern, in which * stands for any characters. */
-export function matcherOf (pattern: string): (name: string) => boolean {
-  if (!pattern.includes('*')) return name => name === pattern
-  const parts = pattern.split('*')
-  const [first = '', last = ''] = [parts[0], parts.at(-1)]
-  return name => {
-    if (name.length < first.length + last.length || !name.startsWith(first) || !name.endsWith(last)) return false
-    let at = first.length
-    for (const part of parts.slice(1, -1)) {
-      const found = name.indexOf(part, at)
-      if (found < 0 || found + part.length > name.length - last.length) return false
-      at = found + part.length
-    }
-    return true
-  }
-}
 
 const invalidVm = (name: string, problem: string): Error => new Error(
   `the definition of ${name} cannot be used: ${problem}. Correct it with: hivemind resource change vm/${name}, ` +

@@ -1,6 +1,7 @@
 /** The resource kind `vm`: a virtual machine or container, as operators order it and `placement` assigns it. Pure. */
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
+import { importedFrom } from './archive.ts'
 import { exposureFields, exposureProperties } from './exposure.ts'
 import { keepingFields } from './kept.ts'
 import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
@@ -71,6 +72,7 @@ const fields = z.object({
   move: z.int().min(0).default(0).describe('Number of the last move.'),
   moved: z.int().min(0).default(0)
     .describe('Number of the last move that is complete: the node before it deletes its copy.'),
+  imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
@@ -142,6 +144,7 @@ export const vmSchema = {
     move: count,
     moved: count,
     followed: count,
+    imported: { type: 'object' },
     problem: text,
     task: text
   }
@@ -173,6 +176,13 @@ const STARTED_WITH = [
   'driver', 'image', 'cpus', 'memoryMiB', 'disks', 'volumes', 'networks', 'userData', 'command', 'environment',
   'storage'
 ] as const satisfies ReadonlyArray<keyof VmFields>
+
+/** What users define comes before what was ordered. */
+const DEFINED = Object.keys(fields.shape).slice(0, Object.keys(fields.shape).indexOf('wanted')) as Array<keyof VmFields>
+
+/** Without orders, and what `placement` has noted. */
+export const definedFields = (vm: Vm): Readonly<Record<string, unknown>> =>
+  Object.fromEntries(DEFINED.flatMap(field => vm[field] === undefined ? [] : [[field, vm[field]]]))
 
 export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> =>
   Object.fromEntries(STARTED_WITH.map(field => [field, vm[field]]))

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDefinition, type Vm } from '../../shared/vm.ts'
+import { importOf, provision } from '../archives/restore.ts'
 import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
 import type { GuestReport } from './guest-report.ts'
 import { Mover } from './mover.ts'
@@ -71,7 +72,7 @@ export class GuestActions {
   async #provision (place: GuestPlace, driver: Driver): Promise<void> {
     this.#setInstalled(place, 0, { origin: place.vm.moved, copy: '' })
     await driver.deprovision(place)
-    await driver.provision(await this.#prepare(place, driver))
+    await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
     this.#setInstalled(place, place.vm.install)
   }
 

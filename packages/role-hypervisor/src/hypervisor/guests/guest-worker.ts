@@ -6,6 +6,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { backoffMs } from '@hivemind/system'
+import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
 import { isChangedSince, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process } from '../drivers/driver.ts'
@@ -33,6 +34,7 @@ export class GuestWorker {
   readonly keeper: Keeper
   readonly #node: NodeServices
   readonly #waker = new Waker()
+  readonly #turns = new PQueue({ concurrency: 1 })
   readonly #signal: AbortSignal
   readonly #actions: GuestActions
   readonly #report: GuestReport
@@ -61,15 +63,20 @@ export class GuestWorker {
     this.#waker.wake()
   }
 
+  /** Do something between two of its steps. */
+  async exclusively<Result> (work: () => Promise<Result>): Promise<Result> { return await this.#turns.add(work) }
+
   /** Ends when nothing is left of the guest here, or the role ends. */
   async run (): Promise<void> {
     while (!this.#signal.aborted) {
       let vm: Vm | null = null
       let pauseMs: number = POLL_MS
       try {
-        vm = this.#node.find(this.id)
-        const verdict = await this.keeper.guard(vm)
-        const isDone = vm !== null && verdict === 'use' ? await this.#advance(vm) : verdict
+        const isDone = await this.exclusively(async () => {
+          vm = this.#node.find(this.id)
+          const verdict = await this.keeper.guard(vm)
+          return vm !== null && verdict === 'use' ? await this.#advance(vm) : verdict
+        })
         if (isDone === 'gone') return
         if (isDone === 'again') pauseMs = 0
         if (isDone === 'soon') pauseMs = SOON_MS

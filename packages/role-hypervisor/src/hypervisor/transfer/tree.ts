@@ -13,8 +13,16 @@ const ATTRIBUTES = ['--numeric-owner', '--acls', '--xattrs', '--xattrs-include=*
 const MESSAGE_MAX = 500
 
 /** @returns the archive; it fails when tar does */
-export async function * packTree (directory: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
-  const tar = spawn('tar', ['--create', '--sparse', ...ATTRIBUTES, `--directory=${directory}`, '--file=-', '.'], {
+export const packTree = (directory: string, signal: AbortSignal): AsyncGenerator<Buffer, void, void> =>
+  pack(['--sparse', ...ATTRIBUTES, `--directory=${directory}`, '--file=-', '.'], signal)
+
+/** Only the content of some plain files of a directory, in this order. */
+export const packFiles = (
+  directory: string, names: readonly string[], signal: AbortSignal
+): AsyncGenerator<Buffer, void, void> => pack([`--directory=${directory}`, '--file=-', '--', ...names], signal)
+
+async function * pack (options: readonly string[], signal: AbortSignal): AsyncGenerator<Buffer, void, void> {
+  const tar = spawn('tar', ['--create', ...options], {
     stdio: ['ignore', 'pipe', 'pipe'], signal
   })
   const ended = endOf(tar)

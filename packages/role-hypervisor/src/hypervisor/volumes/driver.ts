@@ -10,12 +10,22 @@ import {
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 const FULL_PERCENT = 95
-const MEASURE_MS = 5_000
+const MEASURE_MS = 15_000
 
 export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, 'volume.ext4')
 /** What containers see. It is below the root, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
 const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
+
+/** @param fill - writes its first content into a directory */
+export async function makeVolume (place: GuestPlace, fill: (content: string) => Promise<void>): Promise<void> {
+  const point = pointOf(place)
+  await makeFileSystem(volumeFile(place), sizeOf(place.vm), point, async () => {
+    mkdirSync(contentOf(point))
+    chmodSync(contentOf(point), 0o755) // Whatever the umask of the agent is.
+    await fill(contentOf(point))
+  })
+}
 
 interface Measured {
   readonly found: Pick<Process, 'problem' | 'usedPercent'>
@@ -31,13 +41,7 @@ class VolumeDriver implements Driver {
 
   async problem (): Promise<string | null> { return fileSystemProblem() }
 
-  async provision (guest: Guest): Promise<void> {
-    const point = pointOf(guest)
-    await makeFileSystem(volumeFile(guest), sizeOf(guest.vm), point, async () => {
-      mkdirSync(contentOf(point))
-      chmodSync(contentOf(point), 0o755) // Whatever the umask of the agent is.
-    })
-  }
+  async provision (guest: Guest): Promise<void> { await makeVolume(guest, async () => {}) }
 
   async deprovision (place: GuestPlace): Promise<void> {
     const file = volumeFile(place)
@@ -61,13 +65,14 @@ class VolumeDriver implements Driver {
     return { ...NONE, ...(await this.#measure(place)).found }
   }
 
-  /** A volume is never started, so this is also where it grows. */
+  /** A volume is never started, so this is also where one grows that is in use. */
   async #measure ({ vm, disks }: GuestPlace): Promise<Measured> {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
     if (last?.wantedMiB === wantedMiB && performance.now() - last.atMs < MEASURE_MS) return last
     const next = await inTurn(file, async () => {
-      let problem = await growFileSystem(file, wantedMiB)
+      // On a shared storage, another node may have it mounted unless this one has.
+      let problem = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
       const usedPercent = await percentUsed(file)
       if (problem === '' && usedPercent >= FULL_PERCENT)
         problem = `it is full; enlarge it: hivemind volume define ${volumeNameOf(vm)} --size SIZE`

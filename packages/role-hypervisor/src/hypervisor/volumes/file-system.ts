@@ -157,8 +157,10 @@ function mounts (): ReadonlyArray<{ readonly device: string, readonly point: str
   })
 }
 
-const isMounted = (point: string): boolean =>
-  existsSync(point) && mounts().some(one => one.point === realpathSync(point))
+function isMounted (point: string): boolean {
+  const real = existsSync(point) ? realpathSync(point) : null
+  return mounts().some(one => one.point === real)
+}
 
 /** How full the file system at a path is, from 0 to 100. */
 export function percentUsedAt (point: string): number {

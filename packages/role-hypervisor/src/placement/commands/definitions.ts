@@ -2,24 +2,26 @@
 
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { VM_KIND } from '../../shared/vm.ts'
+import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { expectStopped, } from '../checks/installations.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import { undefine } from '../kept/undefine.ts'
 import { expectVm, findVms, guestName, guestNames, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
+import { unprotectedPaths } from '../volumes/checks.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
+  type DefinitionOptions,
   definitionOptionStyles,
   definitionOptions,
   describeRemoved,
   readOptions,
   tagsOf
 } from './definition-options.ts'
+import { createMissingVolumes } from './disks/volumes.ts'
 import { appliesAtOnce } from './options/exposure-options.ts'
 import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
-import { createMissingVolumes } from './volumes.ts'
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
@@ -28,6 +30,16 @@ function checkUses (row: ResourceRow, context: PlacementAskContext): void {
   const problem = resourceProblem(row, context.view)
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
+
+/** Make the volumes that the options name. @returns what to tell the user about volumes */
+const volumeNotes = async (
+  vm: Vm,
+  { volume, image }: DefinitionOptions,
+  context: PlacementAskContext
+): Promise<string[]> => [
+  ...(volume === undefined ? [] : await createMissingVolumes(vm, context)),
+  ...(volume === undefined && image === undefined ? [] : unprotectedPaths(vm, context.view))
+]
 
 /** When a change takes effect. @param image - the new one, if it was given */
 function noteOf ({ name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView): string {
@@ -46,7 +58,7 @@ export const definitionAsks: Asks = {
       const definition = withRunOptions(readOptions(options, null), options)
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
-      const notes = await createMissingVolumes(definition, context)
+      const notes = await volumeNotes(restoreVm('', name, definition), options, context)
       await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
       return { name, state: 'defined', note: notes.join('; '), removed: [] }
     }
@@ -58,7 +70,7 @@ export const definitionAsks: Asks = {
       checkUses({ ...now, definition }, context)
       return { definition, keys: vmKeys(now, definition), tags: tagsOf(options) ?? now.tags }
     })
-    const notes = options.volume === undefined ? [] : await createMissingVolumes(expectVm(row), context)
+    const notes = await volumeNotes(expectVm(row), options, context)
     if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
     const later = appliesAtOnce(options) ? '' : noteOf(before, options.image, context.view)

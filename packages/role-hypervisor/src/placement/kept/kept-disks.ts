@@ -2,8 +2,8 @@
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import type { KeptFact } from '../../shared/kept.ts'
+import { matcherOf } from '../../shared/names.ts'
 import type { Vm } from '../../shared/vm.ts'
-import { matcherOf } from '../lookup.ts'
 import type { Host, PlacementView } from '../view.ts'
 
 export interface Kept extends KeptFact { readonly host: Host }

@@ -6,6 +6,7 @@
 import { notFound } from '@hivemind/role'
 import { newStamp } from '../../shared/kept.ts'
 import type { Vm, VmFields } from '../../shared/vm.ts'
+import { isVolume } from '../../shared/volume.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -13,7 +14,7 @@ import type { PlacementView } from '../view.ts'
 export type Order = (vm: Vm) => Partial<VmFields>
 
 /** Another installation on the node that the guest has, or on the one that it gets. */
-const nextInstallation = ({ install, parent, placed }: Vm): Partial<VmFields> =>
+export const nextInstallation = ({ install, parent, placed }: Vm): Partial<VmFields> =>
   ({ installed: true, install: install + 1, placed: parent === '' ? placed : install + 1, stamp: newStamp() })
 
 /**
@@ -25,6 +26,7 @@ export const start = (capacity: ClusterCapacity): Order => {
   const counted = new Set<string>()
   return vm => {
     const { id, name, parent, wanted, run, memoryMiB } = vm
+    if (isVolume(vm)) throw new Error(`${name} is a volume, which only containers use. Nothing was changed`)
     if (wanted === 'running') return {}
     const free = capacity.freeMemoryMiB(parent)
     if (free !== null && !counted.has(id)) {

@@ -1,4 +1,5 @@
 /** Why a guest cannot have its volumes, or a container its disks. Pure. */
+import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { ResourceRow } from '@hivemind/role'
 import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
@@ -55,4 +56,12 @@ function useProblem (vm: Vm, name: string, view: PlacementView): string | null {
   // One of the two would have to stop and move.
   const node = view.hosts.get(leader.parent)?.name ?? leader.parent
   return `the volume ${name} is on ${node} with ${leader.name}; first run: hivemind vm migrate ${vm.name} --to ${node}`
+}
+
+/** What to tell the user about each `VOLUME` of the image that no volume covers. */
+export function unprotectedPaths ({ image, volumes = [] }: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
+  return (images.find(({ name }) => name === image)?.volumes ?? [])
+    .map(path => posix.join('/', path, '.'))
+    .filter(path => !volumes.some(mount => `${path}/`.startsWith(`${mount.path}/`)))
+    .map(path => `its image keeps data in ${path}, which a new installation deletes; to keep it: --volume NAME:${path}`)
 }

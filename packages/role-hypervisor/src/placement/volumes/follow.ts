@@ -7,6 +7,7 @@
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { isVolume } from '../../shared/volume.ts'
+import { nextInstallation } from '../orders/orders.ts'
 import { type Revision, reviseVm } from '../revise.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'
@@ -85,9 +86,9 @@ function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
 /** A volume gets its disk when a container needs it. */
 function install (volume: Vm, leader: Vm, group: Group): Revision | null {
   if (leader.moveTo !== '' || !group.some(({ wanted }) => wanted === 'running')) return null
-  const number = volume.install + 1
+  const { parent } = leader
   return {
-    change: { installed: true, install: number, placed: number, moveTo: '', problem: '' }, parent: leader.parent,
+    change: { ...nextInstallation({ ...volume, parent }), moveTo: '', problem: '' }, parent,
     reason: `${leader.name} needs it`
   }
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { chmodSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import * as z from 'zod'
 import { mountVolumes } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace } from '../driver.ts'
 import { mountFiles } from './files.ts'
@@ -54,3 +55,9 @@ export const cgroupOf = ({ vm, directory }: Pick<GuestPlace, 'vm' | 'directory'>
 
 export const readSupervision = (place: Pick<GuestPlace, 'directory'>): Supervision =>
   supervision.parse(JSON.parse(readFileSync(join(bundleOf(place), SUPERVISION), 'utf8')))
+
+const written = z.object({ root: z.object({ path: z.string() }) })
+
+/** Where the files of a container that runs are. */
+export const filesOf = (place: Pick<GuestPlace, 'directory'>): string =>
+  written.parse(JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8'))).root.path

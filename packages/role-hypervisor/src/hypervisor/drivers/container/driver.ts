@@ -6,6 +6,7 @@ import { constants } from 'node:os'
 import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
+import { endPause } from '../../archives/pause.ts'
 import { fullDisk } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { cgroupOf, readSupervision, writeBundle } from './bundle.ts'
@@ -108,6 +109,7 @@ async function shutdown (place: GuestPlace): Promise<void> {
 
 /** One that does not run has nothing mounted, so that its files and volumes can be copied. */
 async function status (place: GuestPlace): Promise<Process> {
+  await endPause(place)
   const found = await findProcess(place)
   if (found.process === 'none' && mayBeMounted(place)) await unmount(place)
   return found.process === 'running' ? { ...found, ...fullDisk(place) } : found

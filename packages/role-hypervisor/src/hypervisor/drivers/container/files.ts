@@ -45,11 +45,16 @@ export async function createDisk (guest: Guest): Promise<void> {
   }
 }
 
-export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
+/** What the image of its files says. */
+export async function configOf (guest: Guest): Promise<ImageConfig> {
   const image = findOrigin(guest)
-  const config = image.layers === undefined
+  return image.layers === undefined
     ? (await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)).config
     : readImageConfig(image.config)
+}
+
+export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
+  const [image, config] = [findOrigin(guest), await configOf(guest)]
   await unmount(guest)
   const changes = await mountChanges(guest)
   const copy = join(changes, COPY)

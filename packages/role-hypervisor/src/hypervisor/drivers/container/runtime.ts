@@ -84,6 +84,9 @@ function parse (json: string): unknown {
 
 export const startContainer = async (place: Place): Promise<unknown> => await runc(place, ['start'])
 
+export const pauseContainer = async (place: Place): Promise<unknown> => await runc(place, ['pause'])
+export const resumeContainer = async (place: Place): Promise<unknown> => await runc(place, ['resume'])
+
 export interface ContainerState { readonly status: 'created' | 'running' | 'paused' | 'stopped', readonly pid: number }
 const state = z.object({ status: z.enum(['created', 'running', 'paused', 'stopped']), pid: z.int().default(0) })
 

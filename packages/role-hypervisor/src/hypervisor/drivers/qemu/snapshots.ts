@@ -27,7 +27,7 @@ const COPY = 'snapshot-'
 const LOOK_AGAIN_MS = 10
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/
 
-function pathOf ({ disks }: Disks, name: string): string {
+export function snapshotPath ({ disks }: Disks, name: string): string {
   if (!NAME.test(name))
     throw new Error(`"${name}" cannot be the name of a snapshot: use up to 63 letters, digits, "-" and "_"`)
   return join(disks, DIRECTORY, name)
@@ -49,7 +49,7 @@ export async function useDisks<Result> (place: GuestPlace, work: () => Promise<R
 }
 
 async function create (place: GuestPlace, name: string): Promise<void> {
-  const path = pathOf(place, name)
+  const path = snapshotPath(place, name)
   if (existsSync(path)) throw new Error(`there is a snapshot "${name}" already; remove it first, or use another name`)
   const next = `${path}.new`
   removeIncomplete(place)
@@ -168,7 +168,7 @@ export function finishRestore ({ disks }: Disks): void {
 }
 
 function existing (place: Disks, name: string): string {
-  const path = pathOf(place, name)
+  const path = snapshotPath(place, name)
   if (!existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
   return path
 }

@@ -9,7 +9,7 @@ import type { Asks, Commands, PlacementAskContext } from '../asks.ts'
 const guest = guestName.describe('Name of the guest.')
 const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')
 
-function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
+export function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
   const vm = findVm(name, context.view)
   if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
   const { state, problem } = guestState(vm, context.view)

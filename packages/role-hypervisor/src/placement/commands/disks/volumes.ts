@@ -2,19 +2,19 @@
 import { defineAsk, didYouMean, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
-import { factName } from '../../shared/facts.ts'
-import { newVm, VM_KIND, type Vm, type VmFields } from '../../shared/vm.ts'
+import { factName } from '../../../shared/facts.ts'
+import { newVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import {
   isVolume, resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName, volumeNameOf
-} from '../../shared/volume.ts'
-import { resourceProblem } from '../checks/resources.ts'
-import { guestState, stateWithoutHolder } from '../guest-state.ts'
-import { undefine } from '../kept/undefine.ts'
-import { expectVm } from '../lookup.ts'
-import type { PlacementView } from '../view.ts'
-import { containersOf, resourceOf } from '../volumes/checks.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
-import { parseMiB } from './definition-options.ts'
+} from '../../../shared/volume.ts'
+import { resourceProblem } from '../../checks/resources.ts'
+import { guestState, stateWithoutHolder } from '../../guest-state.ts'
+import { undefine } from '../../kept/undefine.ts'
+import { expectVm } from '../../lookup.ts'
+import type { PlacementView } from '../../view.ts'
+import { containersOf, resourceOf } from '../../volumes/checks.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
+import { parseMiB } from '../definition-options.ts'
 
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
@@ -41,7 +41,7 @@ async function create (name: string, sizeMiB: number, storage: string, context: 
 
 /** Make the volumes that a container names for the first time. @returns what to tell the user */
 export async function createMissingVolumes (
-  { volumes = [], storage = newVm('').storage }: Partial<VmFields>, context: PlacementAskContext
+  { volumes = [], storage }: Vm, context: PlacementAskContext
 ): Promise<readonly string[]> {
   const made: string[] = []
   for (const name of new Set(volumes.map(one => one.name))) {

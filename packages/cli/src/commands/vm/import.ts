@@ -1,0 +1,48 @@
+/** `hivemind vm import`: sends an archive of this machine to a hypervisor, and has `placement` define its guest. */
+import { statSync } from 'node:fs'
+import { shippedPermission } from '@hivemind/catalogue'
+import { defineCommand } from '../../framework/command.ts'
+import { usageError } from '../../framework/options.ts'
+import { answerTextOf } from '../../framework/roles/answer-text.ts'
+import { showAnswer } from '../../framework/roles/answers.ts'
+import { sendCommand } from '../../framework/roles/requests.ts'
+import { reasonOption } from '../../output/reply.ts'
+
+const REQUEST = {
+  name: 'vm import',
+  ask: 'import',
+  reads: false,
+  fields: [],
+  next: { role: 'placement', ask: 'vm-import', reads: false }
+} as const
+
+export const vmImport = defineCommand({
+  name: 'vm import',
+  role: 'placement',
+  permission: shippedPermission('hypervisor', REQUEST.ask),
+  about: 'Make a stopped guest, with its disks and volumes, from a file that vm export has written.',
+  details: 'Under another name it is a clone: it gets new addresses, and its volumes have that name in front.',
+  examples: ['hivemind vm import db.tar.gz', 'hivemind vm import db.tar.gz db-test --on b --network test'],
+  operands: [
+    { name: 'FILE', about: 'File on this machine.' },
+    { name: 'NAME', about: 'Name of the guest; by default the one that it had.', optional: true }
+  ],
+  options: {
+    on: { kind: 'text', value: 'NODE', about: 'Node that gets the guest; by default the hypervisor that answers.' },
+    network: {
+      kind: 'text',
+      value: 'NETWORK',
+      repeats: ',',
+      about: 'Networks instead of those that it had; "" for none.'
+    },
+    storage: { kind: 'text', value: 'STORAGE', about: 'Storage instead of the one that it had.' },
+    reason: reasonOption
+  },
+  async run ({ operands: [archive = '', name], options: { on, network, storage, reason } }, context) {
+    if (statSync(archive, { throwIfNoEntry: false })?.isFile() !== true)
+      throw usageError(`there is no file ${archive}`, 'Name a file that hivemind vm export has written.')
+    const input = { name, storage, network: network?.split(',').filter(one => one !== '') }
+    const reply = await sendCommand(context, 'hypervisor', REQUEST, input, { on, reason, files: { archive } })
+    return await showAnswer(context, reply, { reason }, answerTextOf({ name: REQUEST.name, columns: ['message'] }))
+  }
+})

@@ -1,0 +1,83 @@
+/** The disks of virtual machines in archives: complete qcow2 files, which need no image. */
+import { constants, readdirSync, statSync } from 'node:fs'
+import { copyFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { ARCHIVE_FILES, type ArchivedContent, type Description, diskEntry } from '../../shared/archive.ts'
+import type { Disk, Vm } from '../../shared/vm.ts'
+import type { SnapshotGuest } from '../commands/snapshots.ts'
+import type { Guest, ImageFile } from '../drivers/driver.ts'
+import { diskPath, VARIABLES } from '../drivers/qemu/command-line.ts'
+import { originOf } from '../drivers/qemu/disks.ts'
+import { snapshotPath } from '../drivers/qemu/snapshots.ts'
+import { checkSpace, syncFile } from '../images/copy-file.ts'
+import { examine } from '../images/examine.ts'
+import { runTool } from '../images/tools.ts'
+import { notArchive } from './archive-file.ts'
+
+/** What a crash has left of it is removed by the next export. */
+const SNAPSHOT = 'hivemind-export'
+const SUFFIX = '.qcow2'
+
+const filesIn = (directory: string): readonly string[] => readdirSync(directory).filter(name => name.endsWith(SUFFIX))
+const bytesOf = (paths: readonly string[]): number => paths.reduce((sum, path) => sum + statSync(path).blocks * 512, 0)
+
+/** Copy all disks as they are at one moment. A guest that runs goes on meanwhile. */
+export async function copyMachine (
+  { place, snapshots }: SnapshotGuest, image: ImageFile | null, directory: string, signal: AbortSignal
+): Promise<ArchivedContent> {
+  if ((await snapshots.list(place)).some(({ name }) => name === SNAPSHOT)) await snapshots.remove(place, SNAPSHOT)
+  await checkSpace(join(place.disks, SNAPSHOT), bytesOf(filesIn(place.disks).map(name => join(place.disks, name))))
+  await snapshots.create(place, SNAPSHOT)
+  try {
+    const from = snapshotPath(place, SNAPSHOT)
+    const disks = filesIn(from).map(name => basename(name, SUFFIX))
+    for (const disk of disks) {
+      const [source, target] = [diskPath(from, disk), join(directory, diskEntry(disk))]
+      const below = originOf(place)?.disk === disk ? image : null
+      // After a move, the disk may still have the path that the image had on the other node.
+      if (below !== null)
+        await runTool('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', below.path, '-F', below.format, source], {
+          signal
+        })
+      await checkSpace(target, bytesOf([source, ...(below === null ? [] : [below.path])]))
+      await runTool('qemu-img', ['convert', '-f', 'qcow2', '-O', 'qcow2', source, target], { signal })
+    }
+    if (image?.format !== 'kernel') return { disks }
+    for (const name of [ARCHIVE_FILES.kernel, ARCHIVE_FILES.initrd])
+      await copyFile(join(image.path, name), join(directory, name))
+    return { disks, parameters: image.parameters }
+  } finally { await snapshots.remove(place, SNAPSHOT) }
+}
+
+/**
+ * @returns the disks of the guest with the sizes that they have: no image tells them any more
+ * @throws for a disk that is damaged, or refers to another file, which could be any file of this node
+ */
+export async function checkDisks (
+  vm: Vm, { disks }: Description, directory: string, signal: AbortSignal
+): Promise<readonly Disk[]> {
+  const sizes = new Map<string, number>()
+  for (const disk of disks) {
+    const path = join(directory, diskEntry(disk))
+    const found = await examine(path).catch((error: Error) => { throw notArchive(`disk ${disk}: ${error.message}`) })
+    if (found.type !== 'qcow2') throw notArchive(`the disk ${disk} is no qcow2 file`)
+    // 3: clusters that are not used, which harms nobody.
+    await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
+    sizes.set(disk, found.sizeMiB)
+  }
+  if (vm.disks[0] !== undefined && !sizes.has(vm.disks[0].name)) throw notArchive('it lacks the first disk')
+  return vm.disks.map(({ name, sizeMiB }) => ({ name, sizeMiB: Math.max(sizeMiB, sizes.get(name) ?? 0) }))
+}
+
+/** Disks that its definition had gained since its last start are made at the next one. */
+export async function restoreMachine ({ vm, disks }: Guest, directory: string): Promise<void> {
+  const present = new Set(readdirSync(directory))
+  for (const name of [...vm.disks.map(disk => disk.name), VARIABLES]) {
+    if (!present.has(diskEntry(name))) continue
+    const [source, target] = [join(directory, diskEntry(name)), diskPath(disks, name)]
+    await checkSpace(target, bytesOf([source]))
+    await copyFile(source, target, constants.COPYFILE_FICLONE)
+    await syncFile(target)
+  }
+  await syncFile(disks)
+}

@@ -1,0 +1,26 @@
+/** The first installation of a guest or volume that was imported: from the archive that its node has unpacked. */
+import { createReadStream, existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { volumeEntry } from '../../shared/archive.ts'
+import type { Vm } from '../../shared/vm.ts'
+import type { Driver, Guest } from '../drivers/driver.ts'
+import { unpackTree } from '../transfer/tree.ts'
+import { makeVolume } from '../volumes/driver.ts'
+import { restoreMachine } from './machines.ts'
+
+/** Where archives are put together and unpacked. @param main - the directory of the role */
+export const archivesIn = (main: string): string => join(main, 'archives')
+
+/** Later installations begin with the image, as for any guest. */
+export const importOf = ({ imported, install }: Vm): Vm['imported'] => install === 1 ? imported : undefined
+
+/** Make the disks of a new installation. */
+export async function provision (guest: Guest, driver: Driver): Promise<void> {
+  const from = importOf(guest.vm)
+  if (from === undefined || from.image !== undefined) return await driver.provision(guest)
+  const directory = join(archivesIn(dirname(dirname(guest.directory))), from.id)
+  if (!existsSync(directory)) throw new Error('this node does not have its archive; remove it, and import it again')
+  if (from.volume === undefined) return await restoreMachine(guest, directory)
+  const path = join(directory, volumeEntry(from.volume))
+  await makeVolume(guest, async content => await unpackTree(createReadStream(path), content, guest.signal))
+}

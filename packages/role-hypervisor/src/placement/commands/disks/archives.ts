@@ -1,0 +1,130 @@
+/** `vm export` finds the node of a guest; `vm import` defines the guest of an archive that a node has unpacked. */
+import { defineAsk, type ResourceRow } from '@hivemind/role'
+import * as z from 'zod'
+import { archivedGuest } from '../../../shared/archive.ts'
+import { exposureFields } from '../../../shared/exposure.ts'
+import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
+import { definedFields, newVm, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { resourceNameOf, volumeDefinition } from '../../../shared/volume.ts'
+import { resourceProblem } from '../../checks/resources.ts'
+import { expectVm, guestName } from '../../lookup.ts'
+import { nextInstallation } from '../../orders/orders.ts'
+import { awaitGuests } from '../../orders/progress.ts'
+import { ClusterCapacity } from '../../scoring/rank.ts'
+import type { PlacementView } from '../../view.ts'
+import { vmKeys } from '../../vm-keys.ts'
+import type { Asks, PlacementAskContext } from '../asks.ts'
+import { readOptions } from '../definition-options.ts'
+import { locate } from './snapshots.ts'
+import { createMissingVolumes } from './volumes.ts'
+
+const WAIT_MS = 86_400_000
+
+const input = z.strictObject({
+  node: z.string().max(128), id: z.uuid(), guest: archivedGuest, image: z.object(imageFields).optional(),
+  name: guestName.optional(), storage: z.string().max(63).optional(),
+  network: z.array(z.string().max(80)).max(8).optional()
+})
+type Input = z.output<typeof input>
+
+const refusal = (problem: string): Error => new Error(`${problem}. Nothing was imported`)
+
+/** The guest as it was; a clone gets addresses and volumes of its own, and none of the traffic of the original. */
+function guestOf ({ guest, name = guest.name, storage, network }: Input, view: PlacementView): Vm {
+  const old = restoreVm('', name, guest.definition)
+  const isClone = name !== guest.name
+  const taken = [...view.vms.values()].flatMap(vm => vm.networks).flatMap(({ address, mac }) => [address, mac])
+  const isFree = ({ address, mac }: Vm['networks'][number]): boolean =>
+    !isClone && address !== '' && !taken.includes(address) && !taken.includes(mac)
+  const networks = old.networks.map(card => isFree(card) ? card : { network: card.network })
+  const volumes = old.volumes?.map(mount => ({ ...mount, name: volumeIn(mount.name, name, isClone) }))
+  const kept = Object.entries(definedFields(old)).filter(([field]) => !isClone || !EXPOSURE.includes(field))
+  const definition = { ...Object.fromEntries(kept), networks, volumes, ...readOptions({ storage, network }, null) }
+  return { ...restoreVm('', name, definition), tags: guest.tags }
+}
+
+const EXPOSURE = Object.keys(exposureFields)
+const volumeIn = (volume: string, guest: string, isClone: boolean): string => isClone ? `${guest}-${volume}` : volume
+
+/** A kernel is needed for each start. Any other image only for the next installation, and only a container keeps it. */
+function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
+  const named = images.find(({ name }) => name === vm.image)
+  if (image?.format !== 'kernel')
+    return { name: vm.driver === 'container' && named?.format === 'rootfs' ? vm.image : '', isNew: false }
+  const same = images.find(({ sha256, parameters }) => sha256 === image.sha256 && parameters === image.parameters)
+  const free = named === undefined ? vm.image : `${vm.image.slice(0, 50)}-${image.sha256.slice(0, 12)}`
+  return { name: same?.name ?? free, isNew: same === undefined }
+}
+
+/** Volumes first: a container must never find its volume missing, or empty. */
+function rowsOf (vm: Vm, { node, id, guest, image }: Input): readonly ResourceRow[] {
+  const row = (name: string, fields: object, imported: object, tags = {}): ResourceRow => {
+    const order = nextInstallation({ ...newVm(name), parent: node })
+    const definition = JSON.parse(JSON.stringify({ ...fields, ...order, imported })) as ResourceRow['definition']
+    const keys = vmKeys({ keys: [], definition: {} }, definition)
+    return { id: `new ${name}`, kind: VM_KIND, name, parent: node, version: 1, tags, definition, keys }
+  }
+  // An empty address would be a unique key.
+  const networks = vm.networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))
+  return [
+    ...guest.volumes.map(({ name, sizeMiB }) =>
+      row(resourceNameOf(volumeIn(name, vm.name, vm.name !== guest.name)), volumeDefinition(sizeMiB, vm.storage), {
+        id,
+        volume: name
+      })
+    ),
+    row(
+      vm.name,
+      { ...definedFields(vm), networks },
+      { id, image: image?.format === 'rootfs' ? image.sha256 : undefined },
+      vm.tags
+    )
+  ]
+}
+
+function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
+  const names = new Set([
+    vm.name,
+    ...rows.map(({ name }) => name),
+    ...(vm.volumes ?? []).map(({ name }) => resourceNameOf(name))
+  ])
+  const present = [...view.rows.values()].find(({ kind, name }) => kind === VM_KIND && names.has(name))
+  if (present !== undefined) throw refusal(`${present.name} exists already; give the guest another name`)
+  for (const row of rows) {
+    const problem = resourceProblem(row, view)
+    if (problem !== null) throw refusal(problem)
+  }
+  // As guests that have no node yet, so that the space for all of them counts.
+  const planned = rows.map(row => ({ ...expectVm(row), parent: '', placed: 0 }))
+  const capacity = new ClusterCapacity({
+    ...view,
+    vms: new Map([...view.vms, ...planned.map(one => [one.id, one] as const)])
+  })
+  const found = capacity.rank(planned.at(-1) ?? vm).find(({ id }) => id === node)
+  if (typeof found?.score !== 'number')
+    throw refusal(`${found?.name ?? node} cannot run ${vm.name}: ${found?.reasons.join(', ')}; choose a node with --on`)
+}
+
+async function * importGuest (given: Input, context: PlacementAskContext) {
+  await context.refresh()
+  const { view, resources } = context
+  const old = guestOf(given, view)
+  const image = imageOf(old, given, view)
+  const vm = { ...old, image: image.name }
+  const rows = rowsOf(vm, given)
+  const added = image.isNew && given.image !== undefined ? [{ ...given.image, id: '', name: image.name }] : []
+  check(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
+  for (const { id: _, name, ...definition } of added) await resources.create(IMAGE_KIND, name, { definition })
+  const created: Vm[] = []
+  for (const { name, definition, keys, tags, parent } of rows)
+    created.push(expectVm(await resources.create(VM_KIND, name, { definition, keys, tags, parent })))
+  await createMissingVolumes(vm, context)
+  yield * awaitGuests(created, WAIT_MS, context)
+}
+
+export const archiveAsks: Asks = {
+  'vm-export': defineAsk(z.strictObject({ guest: guestName }), ({ guest }, context) => locate(guest, context), {
+    reads: true
+  }),
+  'vm-import': defineAsk(input, importGuest, { needs: 'admin', audit: ({ name, guest }) => name ?? guest.name })
+}
