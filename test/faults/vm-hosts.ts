@@ -21,7 +21,7 @@ const ANSWER_MS = 300_000
 
 export const guestsUnavailable = (): string | false =>
   unavailable('ip', 'nft', 'nsenter', 'busybox', 'curl', 'runc', 'conmon', 'genisoimage', 'ping', 'dnsmasq') ||
-  lacksForGuests()
+  unavailable('wg', 'wireguard-go', 'nginx', 'kdig') || lacksForGuests()
 
 /** A row of `hivemind vm list`. */
 export interface Guest {

@@ -59,6 +59,7 @@ t.test('guests resolve each other, services and outside names, over UDP and TCP'
     t.equal(await look(web, 'example.test', transport), '192.0.2.2', 'from the stub resolver of its node')
     t.equal(await look(both, 'example.test', transport), '192.0.2.1')
   }
+  t.equal(await look(web, `both.${web.links[0]?.searchDomain}`), '10.21.0.11')
   t.equal(await look(web, 'both', 'AAAA'), 'NOERROR', 'a client that asks for both families must not give up')
 })
 
@@ -82,7 +83,30 @@ t.test('a guest that has stopped is no longer answered', async t => {
   t.same([await look(web, 'pool'), await look(web, 'both')], ['10.21.0.10', 'NXDOMAIN'])
 })
 
-t.test('a node does not connect different networks', async t => {
+t.test('plain networks with a gateway reach each other, also across nodes', async t => {
+  t.equal(await web.host.call('ask', '10.24.0.14'), '10.21.0.10')
+  t.equal(await own.host.call('ask', '10.21.0.11'), '10.24.0.14')
+  t.equal(await web.host.call('ask', '10.24.0.2'), '10.21.0.10')
+})
+
+t.test('of the link-local addresses that its node reaches, a guest gets only the name server', async t => {
+  const [service, proxy] = ['169.254.7.7', '169.254.7.8']
+  await outside.call('ip', `address add ${service}/32 dev br0`)
+  await a.call('ip', `route add ${service} via ${OUTSIDE}\naddress add ${proxy}/32 dev lo`)
+  const questions = await site.capture(outside, 'to-a', 'udp', async () => {
+    await web.host.call('send', service, 7_000, hex('from-a-guest'))
+    await a.call('send', service, 7_000, hex('from-the-node'))
+    await web.host.call('send', service, 53, hex(END))
+  })
+  t.same([questions.includes('from-the-node'), questions.includes('from-a-guest')], [true, false])
+  t.same([await a.call('ask', proxy), await web.host.call('ask', proxy, 15)], [proxy, null])
+})
+
+t.test('what a guest sends from a port of the nodes leaves from another one', async t => {
+  t.match(await a.call('nft'), /10\.21\.0\.0\/24 .* udp sport \{ 4789, 7400-7499 \} masquerade to :32768-60999/)
+})
+
+t.test('a node connects no other networks', async t => {
   t.equal(await web.host.call('ask', '10.21.0.2'), '10.21.0.10', 'a guest reaches its node')
   await lonely.host.call('ip', 'route add default via 10.23.0.2')
   await outside.call('ip', `route add 10.20.0.0/14 via ${A}`)
@@ -156,11 +180,29 @@ t.test('tunnel and resolvers go on while the role starts again, and another node
   t.equal(await db.host.call('ask', '10.22.0.11'), '10.22.0.12')
 })
 
+/** Let node a find only the programs that release 0.1.1 needed. */
+async function hideNewPrograms (): Promise<void> {
+  await a.call('shell', 'mkdir /run/bin; for name in ip bridge nft; do ln -s $(command -v $name) /run/bin; done')
+  await a.call('setPath', '/run/bin')
+}
+
+t.test('a node without dnsmasq and wg starts guests, keeps its tunnel, and says what it lacks', async t => {
+  const key = await a.call('publicKey')
+  await hideNewPrograms()
+  await a.call('repair')
+  const late = await site.boot(a, 'late', { named: '10.24.0.15', closed: '10.23.0.15' })
+  t.same(late.links.map(({ nameServers }) => nameServers), [[OUTSIDE], []])
+  t.equal(await late.host.call('ask', OUTSIDE), A)
+  t.same([await a.call('publicKey'), await look(db, 'db')], [key, '10.22.0.12'])
+  t.match(await a.call('failures'), { closed: /apt install dnsmasq-base/, secret: /apt install wireguard-tools/ })
+  await a.call('detach', late.vm)
+  await a.call('setPath', process.env['PATH'] ?? '')
+})
+
 t.test('without its tunnel, an encrypted network sends nothing and says why, until that is back', async t => {
   const tunnel = /^hn.{4}w\w+/m.exec(await a.call('links'))?.[0]
   await a.call('ip', `link delete ${tunnel}`)
-  await a.call('shell', 'mkdir /run/bin; for name in ip bridge nft; do ln -s $(command -v $name) /run/bin; done')
-  await a.call('setPath', '/run/bin')
+  await hideNewPrograms()
   await a.call('repair')
   t.match(await a.call('failures'), { secret: /lacks the program wg: apt install wireguard-tools/ })
   await t.rejects(a.call('attach', db.vm, 'veth'), /network secret: it cannot be encrypted/)

@@ -70,6 +70,11 @@ t.test('cloud-init gets the networks by MAC address, and a new instance with eac
   })
 })
 
+t.test('cloud-init gets the search domain, without which systemd-resolved finds no guest', async t => {
+  const files = seedFiles({ vm: restoreVm('V1', 'web', {}), links: [{ ...link, searchDomain: 'guest.hive.internal' }] })
+  t.same(JSON.parse(files['network-config'] ?? '').ethernets.eth0.nameservers.search, ['guest.hive.internal'])
+})
+
 /** A stream whose other end writes what a test says. */
 function connection (): { readonly stream: PassThrough, readonly say: (message: object) => void } {
   const stream = new PassThrough()

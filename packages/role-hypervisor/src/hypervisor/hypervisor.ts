@@ -171,8 +171,8 @@ export class Hypervisor {
     await this.#drivers.check()
     this.publishOffer(context)
     this.#serveFiles(context)
-    await this.#transfer.refreshKey()
     await this.#networks.update(true)
+    await this.#transfer.refreshKey()
     this.#tell()
   }
 

@@ -9,6 +9,9 @@ import type { NetworkCard, Vm } from './vm.ts'
 
 export const NETWORK_KIND = 'network'
 
+/** RFC 3927. Clouds have their metadata services there. */
+export const LINK_LOCAL = '169.254.0.0/16'
+
 const address = z.string().refine(text => numberOf(text) !== null, 'expected an IPv4 address')
 
 const fields = z.object({

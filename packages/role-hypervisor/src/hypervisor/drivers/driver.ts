@@ -19,6 +19,8 @@ export interface GuestLink {
   /** Empty for none. */
   readonly gateway: string
   readonly nameServers: readonly string[]
+  /** Where they have the names of guests. systemd-resolved sends them no name without a dot. */
+  readonly searchDomain?: string
   /** The tap device, or the end of the veth pair that the guest gets. The other end is connected to the network. */
   readonly device: string
   readonly mtu: number

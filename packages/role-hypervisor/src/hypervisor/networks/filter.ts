@@ -5,12 +5,16 @@
  * Every script can be repeated.
  */
 
-import { addressOf } from '../../shared/subnet.ts'
+import { VXLAN_PORT } from '../../shared/exposure.ts'
+import { subnetText } from '../../shared/network.ts'
 import type { GuestLink } from '../drivers/driver.ts'
 import { isolationRules } from './isolation.ts'
 import type { Links } from './links.ts'
 import { clusterPrefix } from './names.ts'
 import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
+
+/** A guest keeps its source port if it can. With one of ours, it would get what other nodes send to this one. */
+const MASQUERADES = [`udp sport { ${VXLAN_PORT}, 7400-7499 } masquerade to :32768-60999`, 'masquerade']
 
 const tableOf = (cluster: string): string => `hivemind-${clusterPrefix(cluster)}`
 
@@ -41,9 +45,8 @@ export function networkRules (cluster: string, networks: readonly LocalNetwork[]
     `add chain ip ${table} bridged { type filter hook prerouting priority raw; policy accept; }`,
     `flush chain ip ${table} bridged`,
     `add rule ip ${table} bridged iifname "${clusterPrefix(cluster)}b*" ether daddr ${GATEWAY_MAC} notrack`,
-    ...routed.map(({ network: { subnet: { first, prefix } } }) =>
-      `add rule ip ${table} leaving ip saddr ${addressOf(first)}/${prefix} ` +
-      `oifname != "${clusterPrefix(cluster)}*" masquerade`),
+    ...routed.flatMap(({ network }) => MASQUERADES.map(rule =>
+      `add rule ip ${table} leaving ip saddr ${subnetText(network)} oifname != "${clusterPrefix(cluster)}*" ${rule}`)),
     ...isolationRules(table, cluster, networks)
   ]
 }

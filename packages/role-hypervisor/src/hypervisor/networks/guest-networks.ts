@@ -27,6 +27,8 @@ export class GuestNetworks {
   readonly node = new NodeNetworks(() => this.#state)
   readonly #sources: NetworkSources
   #forwards = NO_FORWARDS
+  /** From what they were planned. */
+  #plannedFor = ''
 
   constructor (sources: NetworkSources) { this.#sources = sources }
 
@@ -64,17 +66,26 @@ export class GuestNetworks {
    * @param isRepair - also when nothing has changed in the cluster
    */
   async update (isRepair: boolean): Promise<void> {
-    const { view, config, log } = this.#sources.context()
+    const { view, log } = this.#sources.context()
+    const guests = this.#sources.guests()
+    if (guests === null) return // All devices and ports of guests would seem to be left over.
     try {
-      const publishing = this.#present.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
-      this.#forwards = publishing.length === 0
-        ? NO_FORWARDS
-        : planForwards(publishing, view.networks, readNodePorts(config.lowPorts ?? []))
-      if (isRepair) await this.node.keepOnly(() => [...this.#sources.guests()?.all ?? []].map(({ id }) => id))
+      this.#planForwards(isRepair)
       await this.node.update(isRepair)
+      if (isRepair) await this.node.keepOnly(() => [...(this.#sources.guests() ?? guests).all].map(({ id }) => id))
     } catch (error) {
       if (view.networks.length > 0) log('warn', (error as Error).message)
     }
+  }
+
+  /** Not for every change in the cluster: to list the sockets of a busy node takes long. */
+  #planForwards (isRepair: boolean): void {
+    const { view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
+    const publishing = this.#present.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
+    const text = JSON.stringify([publishing, networks, lowPorts])
+    if (!isRepair && text === this.#plannedFor) return
+    this.#forwards = publishing.length === 0 ? NO_FORWARDS : planForwards(publishing, networks, readNodePorts(lowPorts))
+    this.#plannedFor = text
   }
 
   /** This node watches its own report, so a guest that starts or ends also leads to `update`. */

@@ -21,7 +21,7 @@ import {
 } from './plan.ts'
 import type { Forward } from './ports/forwards.ts'
 import { Resolvers } from './resolver/resolvers.ts'
-import { hostsFile, type NameRecord, type Scope, scopesOf } from './resolver/scopes.ts'
+import { GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf } from './resolver/scopes.ts'
 import { connectPeers, openTunnel } from './tunnel.ts'
 
 /** What it has to know of the cluster. */
@@ -78,6 +78,9 @@ export class NodeNetworks implements Networks {
       const ports = guestPorts(cluster, links)
       // Who restarts a firewall often removes all rules first, also those of guests that run.
       if (isRepair && local.length + ports.length > 0) await changeFilter(onlyGuestRules(cluster, ports))
+      // Guests of an encrypted network stay connected to their bridge when the tunnel fails.
+      if (isRepair && local.length === 0 && this.#tunnelFailure !== null)
+        await changeFilter(networkRules(cluster, local))
       await this.#serve(local, links, isRepair)
     })
   }
@@ -118,7 +121,9 @@ export class NodeNetworks implements Networks {
     const hasOwn = cards.some(({ network: { bridge, nameServers } }) => bridge !== '' && nameServers.length > 0)
     return cards.map(({ link, network }) => {
       const isServed = this.#resolvers.running.some(({ scope }) => scope.clients.includes(link.address))
-      return isServed && !hasOwn && network.bridge === '' ? { ...link, nameServers: [resolverAddress(network)] } : link
+      return isServed && !hasOwn && network.bridge === ''
+        ? { ...link, nameServers: [resolverAddress(network)], searchDomain: GUEST_ZONE }
+        : link
     })
   }
 
@@ -193,10 +198,10 @@ export class NodeNetworks implements Networks {
     const { cluster, self, networks, networkNodes } = this.#state()
     const members = networkNodes.filter(one => networks.some(({ id, encrypted }) => id === one.network && encrypted))
     const own = members.find(({ node }) => node === self)
+    const links: Links = own === undefined ? new Map() : await listLinks()
     try {
       if (own === undefined) this.#tunnel = null
       else {
-        const links = await listLinks()
         const { mtu, hostsOf } = underlayOf(own, links)
         const tunnel = await openTunnel(cluster, mtu, links)
         const peers = members.flatMap(one => hostsOf(one).map(host => ({ host, publicKey: one.publicKey })))
@@ -204,7 +209,8 @@ export class NodeNetworks implements Networks {
       }
       this.#tunnelFailure = null
     } catch (error) {
-      this.#tunnel = null
+      // One that is there goes on. Without it, its guests would lose their resolver and their way out.
+      if (links.get(this.#tunnel?.device ?? '')?.flags.includes('UP') !== true) this.#tunnel = null
       this.#tunnelFailure = `it cannot be encrypted: ${(error as Error).message}`
     }
     return own !== undefined

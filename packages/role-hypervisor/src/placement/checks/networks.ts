@@ -1,7 +1,9 @@
 /** Why a network, or a guest's card in one, cannot be as a user wants it. Pure. */
 import { addressesOf, type ResourceRow } from '@hivemind/role'
-import { addressProblem, NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
-import { numberOf, overlaps } from '../../shared/subnet.ts'
+import {
+  addressProblem, LINK_LOCAL, NETWORK_KIND, type Network, readNetwork, subnetText
+} from '../../shared/network.ts'
+import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
 import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { exposureProblem, upgradeProblem } from './exposure.ts'
@@ -32,15 +34,25 @@ export function checkNetwork (row: Omit<Checked, 'kind'>, view: NetworkView): st
   const inside = network.bridge === '' ? memberIn(network, view) : null
   if (inside !== null) return `subnet: ${subnetText(network)} contains ${inside}; guests need a network of their own`
   const before = view.networks.find(({ id }) => id === network.id)
+  if (takesLinkLocal(network) && (before === undefined || !takesLinkLocal(before) || !isSameSubnet(before, network)))
+    return `subnet: ${subnetText(network)} overlaps with ${LINK_LOCAL}, where nodes reach the services of a cloud`
   const isEncrypted = network.encrypted === true
   const pending = isEncrypted && before?.encrypted !== true ? upgradeProblem('encrypted', view) : null
   if (before === undefined || pending !== null) return pending
   const { length } = guestsIn(before, view)
-  const isMoved = before.name !== network.name || subnetText(before) !== subnetText(network) || !isSame(before) ||
+  const isMoved = before.name !== network.name || !isSameSubnet(before, network) || !isSame(before) ||
     isEncrypted !== (before.encrypted === true)
   return length > 0 && isMoved
     ? `${length} guests use the network ${before.name}, so its name, subnet, vxlan, bridge and encryption cannot be changed`
     : null
+}
+
+const isSameSubnet = (one: Network, other: Network): boolean => subnetText(one) === subnetText(other)
+
+/** Its nodes would ask a guest for their metadata. */
+function takesLinkLocal ({ subnet, bridge }: Network): boolean {
+  const linkLocal = parseSubnet(LINK_LOCAL)
+  return bridge === '' && linkLocal !== null && overlaps(subnet, linkLocal)
 }
 
 /** A node that would not find the others any more, because their addresses seem to be in the network of guests. */

@@ -23,11 +23,12 @@ export function seedFiles ({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly
 }
 
 function card (
-  { mac, address, prefix, gateway, nameServers, mtu }: GuestLink, index: number, isRouter: boolean
+  { mac, address, prefix, gateway, nameServers, searchDomain, mtu }: GuestLink, index: number, isRouter: boolean
 ): object {
+  const search = searchDomain === undefined ? {} : { search: [searchDomain] }
   return {
     match: { macaddress: mac.toLowerCase() }, 'set-name': `eth${index}`, mtu, addresses: [`${address}/${prefix}`],
     ...isRouter ? { routes: [{ to: '0.0.0.0/0', via: gateway }] } : {},
-    ...nameServers.length === 0 ? {} : { nameservers: { addresses: nameServers } }
+    ...nameServers.length === 0 ? {} : { nameservers: { addresses: nameServers, ...search } }
   }
 }

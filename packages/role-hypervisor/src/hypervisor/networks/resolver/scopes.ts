@@ -8,6 +8,7 @@ import type { GuestPort } from '../filter.ts'
 import { guestPart, nodePrefix } from '../names.ts'
 
 export const ZONE = 'hive.internal'
+export const GUEST_ZONE = `guest.${ZONE}`
 /** Each resolver listens on one of them, since another program may have port 53 of all addresses. */
 export const RESOLVER_PORTS = [7_460, 7_499] as const
 
@@ -69,7 +70,7 @@ export function resolverOptions (scope: Scope): readonly string[] {
   const usesNode = servers.length === 0 && hasWayOut(scope)
   return [
     '--conf-file=/dev/null', '--no-hosts', '--bind-interfaces',
-    `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/guest.${ZONE}/`,
+    `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/${GUEST_ZONE}/`,
     ...usesNode ? [] : ['--no-resolv'],
     // Servers that an admin has named may know more about these names, as the role `dns` does.
     ...servers.length > 0 ? [...new Set(servers)].map(server => `--server=${server}`) : [
