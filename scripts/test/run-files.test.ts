@@ -11,6 +11,10 @@ const FILES = {
   'fails.ts': `${TAP}t.test('one', async t => { t.equal(1, 2, 'numbers agree') })`,
   'leaves.ts': `${TAP}t.test('one', async t => { t.pass() })\nt.test('two', async () => { process.exit(0) })`,
   'dies.ts': `${TAP}t.test('one', async () => { process.kill(process.pid, 'SIGKILL') })`,
+  'prepares.ts': `${TAP}t.teardown(async () => { await new Promise(resolve => setTimeout(resolve)) })
+t.before(async () => { await new Promise(resolve => setTimeout(resolve)); throw new Error('no cluster') })
+t.test('one', async t => { t.pass() })`,
+  'hides.ts': "console.log('not ok 1 - unnoticed\\n1..1')",
   'crashes.ts': 'process.exit(1)',
   'forgets.ts': "console.log('tests nothing')",
   'writes.ts': `import { appendFileSync } from 'node:fs'
@@ -35,7 +39,7 @@ t.test('tests are counted', async t => {
 
 for (const [file, reason] of [
   ['fails.ts', 'numbers agree'], ['leaves.ts', 'two'], ['dies.ts', 'SIGKILL'], ['crashes.ts', 'exit code 1'],
-  ['forgets.ts', 'before the last test']
+  ['forgets.ts', 'before the last test'], ['prepares.ts', 'no cluster'], ['hides.ts', 'unnoticed']
 ]) {
   t.test(`${file} fails`, async t => {
     const { events } = await results(t, [[[file ?? '']]])

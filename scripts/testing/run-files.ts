@@ -52,14 +52,15 @@ async function runFile (root: string, file: string, env: Readonly<Record<string,
   ]
   const reader = tapReader()
   const events = readLine(reader, `# Subtest: ${file}`)
-  let isPlanned = false
+  let [isPlanned, hasFailure] = [false, false]
   for await (const line of createInterface({ input: child.stdout })) {
     isPlanned ||= /^1\.\.[1-9]/.test(line)
+    hasFailure ||= /^not ok (?!.* # (SKIP|TODO)\b)/.test(line)
     events.push(...readLine(reader, `    ${line}`))
   }
   const end = await ended
   for (const limit of limits) clearTimeout(limit)
-  const isOk = end === 'exit code 0' && isPlanned
+  const isOk = end === 'exit code 0' && isPlanned && !hasFailure
   const ms = performance.now() - startedMs
   events.push(...readLine(reader, `${isOk ? '' : 'not '}ok 1 - ${file} # time=${ms}ms`))
   if (!isOk) for (const row of ['---', `end: ${end}${isPlanned ? '' : ', before the last test'}`, '...'])
