@@ -51,6 +51,8 @@ export interface VmOptions {
   /** Sizes, such as `2G`. */
   readonly memory?: string
   readonly disk?: string
+  /** More disks, each as for `--data-disk`. */
+  readonly dataDisk?: readonly string[]
   /** Names of networks, or `NETWORK:ADDRESS`. */
   readonly network?: readonly string[]
   readonly command?: readonly string[]

@@ -40,11 +40,11 @@ export function vmsOf (ask: Ask): Vms {
 }
 
 /** As the command line sends them. What is undefined is left out. */
-function inputOf ({ environment, tags, userData, nodeTags, whenLost, ...rest }: VmOptions): object {
+function inputOf ({ environment, tags, userData, nodeTags, whenLost, dataDisk, ...rest }: VmOptions): object {
   const words = (pairs: VmOptions['tags']) => pairs && Object.entries(pairs).map(pair => pair.join('='))
   return {
     environment: words(environment), tags: words(tags), 'user-data': userData, 'node-tags': nodeTags,
-    'when-lost': whenLost, ...rest
+    'when-lost': whenLost, 'data-disk': dataDisk, ...rest
   }
 }
 
