@@ -34,6 +34,20 @@ t.test('limits are as ordered, and only root has capabilities', async t => {
   })
 })
 
+t.test('a system may only shut itself down if it cannot load a kernel with that right', async t => {
+  const system = { ...input, init: '/sbin/init' }
+  t.match(JSON.stringify(runtimeConfig(system)), /"CAP_SYS_BOOT".*"kexec_file_load","kexec_load"/)
+  t.notMatch(JSON.stringify(runtimeConfig({ ...system, seccomp: null })), /SYS_BOOT/)
+})
+
+t.test('what systemd gets in memory does not hide a volume', async t => {
+  const binds = [{ source: '/volume', path: '/run/uploads', readOnly: false }]
+  const config = runtimeConfig({ ...input, binds, systemdGroup: '/group' }) as {
+    mounts: Array<{ destination: string }>
+  }
+  t.match(config.mounts.map(({ destination }) => destination).join(' '), /^\/run .* \/run\/uploads \/proc /)
+})
+
 t.test('users are found by the files of the image', async t => {
   const passwd = 'root:x:0:0::/root:/bin/sh\nwww:x:33:34::/:/bin/sh\n1000:x:7:8::/:/bin/sh\n'
   const group = 'www:x:34:\nlog:x:4:www,root\n'

@@ -26,6 +26,8 @@ const node = new ContainerNode(dockerArchive({
 }, [[
   { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) },
   { type: 'link', name: 'bin/sh', text: '/bin/busybox' },
+  { type: 'file', name: 'sbin/init', text: '#!/bin/sh\nexec /bin/busybox sleep 600\n' },
+  { type: 'link', name: 'sbin/poweroff', text: 'init' },
   { type: 'file', name: 'etc/passwd', text: 'www:x:33:34::/:/bin/sh\n' }
 ]]))
 t.teardown(async () => await node.remove())
@@ -127,4 +129,30 @@ t.test('a container gets its stop signal once, and its policy says whether it st
   t.match(await ended(guest), { program: { exit: { code: 0, outcome: 'asked' } } })
   t.match(await ended(await started('job', { command: ['exit 2'], restartPolicy: 'no' })), { ended: 1 })
   t.match(await ended(await started('loop', { command: ['exit 0'], restartPolicy: 'always' })), { ended: 0 })
+})
+
+t.test('a system whose poweroff never ends can still be stopped', async t => {
+  const guest = await started('stubborn', { entrypoint: ['/sbin/init'] })
+  await container.shutdown(guest)
+  await container.stop(guest)
+  t.match(await container.status(guest), { process: 'none' })
+})
+
+t.test('a container with a limited disk cannot fill that of the node through /etc', async t => {
+  const line = 'for name in hosts hostname resolv.conf; do echo >> /etc/$name && echo $name; done'
+  t.equal((await shell(await started('unlimited', {}), line)).stdout, 'hosts\nhostname\nresolv.conf\n')
+  const limited = await started('limited', { disks: [{ name: 'root', sizeMiB: 16 }] })
+  t.match(await shell(limited, line), { stdout: /^$/, stderr: /Read-only/ })
+})
+
+t.test('a console holds little of what its user or its shell does not read', async t => {
+  const guest = await started('flood', { command: ['while :; do seq 3000; sleep 0.02; done'] })
+  const terminal = await container.console(guest)
+  t.teardown(async () => await container.stop(guest))
+  await until(async () => terminal.readableLength >= terminal.readableHighWaterMark)
+  await until(async () => (await linesOf(guest)).filter(line => line === '3000').length > 12)
+  t.ok(terminal.readableLength < terminal.readableHighWaterMark + 16_384)
+  terminal.write(Buffer.alloc(4_194_304, ' '))
+  t.equal(terminal.writableLength, 4_194_304, 'so that more is refused')
+  terminal.destroy()
 })

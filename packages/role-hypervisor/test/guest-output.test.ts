@@ -1,4 +1,5 @@
 /** Lines of guests from their files, however the bytes arrive. */
+import { execFileSync } from 'node:child_process'
 import { appendFileSync, renameSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -42,6 +43,26 @@ t.test('a line without an end does not fill the memory', async t => {
     [LINE_BYTES_MAX, LINE_BYTES_MAX]
   )
   t.same(joiner.end(), [{ text: 'x' }])
+})
+
+t.test('sequences for a terminal are left out, also those without an end', async t => {
+  const link = '\u001b]8;;http://a\u001b\\link\u001b]8;;\u001b\\'
+  const directory = t.testdir({
+    'console.log': `\u001b]0;title\u0007\u001b(B\u001b[?25l\u001bM${link}\nend${'\u001b]'.repeat(8_000)}\n`
+  })
+  t.same(await Readable.from(readOutput(consoleFiles({ directory }), {})).toArray(), [
+    { text: 'link' },
+    { text: 'end' }
+  ])
+})
+
+t.test('the last of a million lines are found without keeping them all', async t => {
+  const directory = t.testdir({ 'console.log': `${'\n'.repeat(1_000_000)}last` })
+  const source = import.meta.resolve('../src/hypervisor/drivers/output-files.ts')
+  const script = `const { readOutput } = await import('${source}')
+    for await (const { text } of readOutput({ paths: ['console.log'] }, { tail: 2 })) console.log(text)`
+  const words = ['--max-old-space-size=24', '--input-type=module', '--eval', script]
+  t.equal(execFileSync(process.execPath, words, { cwd: directory, encoding: 'utf8' }), '\nlast\n')
 })
 
 t.test('a reader follows a machine through a restart, and when its file is emptied', async t => {

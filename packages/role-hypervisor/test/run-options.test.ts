@@ -37,6 +37,12 @@ t.test('options change one at a time, and can be unset', async t => {
   t.equal(cluster.role.written.length, length)
 })
 
+t.test('vm show has the fields that the client takes for a definition', async t => {
+  const cluster = clusterOf(t)
+  await cluster.run('define', { name: 'box', firmware: 'uefi', 'data-disk': ['data=1G'] })
+  t.match(await cluster.run('show', { name: 'box' }), { firmware: 'uefi', disks: [{}, { name: 'data' }] })
+})
+
 t.test('a hypervisor of 0.1.1 gets no option that it would ignore', async t => {
   const cluster = clusterOf(t)
   await cluster.run('define', { name: 'new', driver: 'container', hint: 'a', user: 'www' })

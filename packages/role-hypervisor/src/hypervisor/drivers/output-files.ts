@@ -1,7 +1,6 @@
 /** Reads what a guest has printed from the files that its driver keeps, and follows the newest one. */
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import { stripVTControlCharacters } from 'node:util'
 import type { OutputFiles, OutputPiece } from './driver.ts'
 
 /** Of a larger file, only the end is read. */
@@ -9,6 +8,15 @@ const FILE_BYTES_MAX = 4_194_304
 /** A longer line is cut into several. */
 export const LINE_BYTES_MAX = 16_384
 const POLL_MS = 200
+/** Lines are made of so much at a time: a file can have millions of them. */
+const PIECE_BYTES = 16_384
+
+const [ESCAPE, BELL] = ['\u001b', '\u0007']
+/**
+ * Titles and links, colors and moves, and all others. No search goes past the next escape character: Node's
+ * `stripVTControlCharacters` takes minutes for a log of titles without an end.
+ */
+const SEQUENCES = new RegExp(String.raw`${ESCAPE}(?:\][^${ESCAPE}${BELL}]*${BELL}?|\[[0-?]*[ -/]*[@-~]|[ -/]*[0-~])`, 'g')
 
 /** `time` is absent if the driver does not note it. */
 export interface OutputLine { readonly time?: string, readonly text: string }
@@ -29,17 +37,30 @@ export async function * readOutput (
   const newest = new GrowingFile(paths.at(-1) ?? '')
   try {
     const last = await newest.read()
-    const present = [...await readOlder(paths.slice(0, -1), newest.inode), last].flatMap(bytes => lines.push(bytes))
-    if (follow === undefined) present.push(...lines.end())
-    yield * present.slice(Math.max(0, present.length - tail)).map(textOf)
+    const present = [...await readOlder(paths.slice(0, -1), newest.inode), last].join('')
+    const isWhole = follow === undefined
+    let skipped = tail === Infinity ? 0 : countOf(linesIn(present, new LineJoiner(decode), isWhole)) - tail
+    for (const line of linesIn(present, lines, isWhole)) if (skipped-- <= 0) yield textOf(line)
     while (follow?.aborted === false) {
       const bytes = await newest.read()
-      yield * lines.push(bytes).map(textOf)
+      for (const line of linesIn(bytes, lines, false)) yield textOf(line)
       if (bytes !== '') continue
       idle?.()
       await delay(POLL_MS)
     }
   } finally { await newest.close() }
+}
+
+/** @param isWhole - whether nothing follows, so that a line without an end counts */
+function * linesIn (bytes: string, lines: LineJoiner, isWhole: boolean): Generator<OutputLine, void, void> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) yield * lines.push(bytes.slice(at, at + PIECE_BYTES))
+  if (isWhole) yield * lines.end()
+}
+
+function countOf (lines: Iterator<OutputLine>): number {
+  let count = 0
+  while (lines.next().done !== true) count++
+  return count
 }
 
 /** A file may have several of these names. */
@@ -105,7 +126,7 @@ export class LineJoiner {
     const pieces = records.map(record => decode(record)).filter(piece => piece !== null)
     // Without a format, an unfinished line of the file is one of the guest.
     if (this.#decode === undefined) pieces.push({ text: rest, isComplete: false })
-    else this.#record = rest.slice(0, LINE_BYTES_MAX)
+    else this.#record = rest.slice(0, FILE_BYTES_MAX)
     return pieces.flatMap(piece => this.#join(piece))
   }
 
@@ -126,6 +147,6 @@ export class LineJoiner {
 
 /** As a terminal would show it, without colors: after a carriage return, a line is written again. */
 function textOf (line: OutputLine): OutputLine {
-  const text = stripVTControlCharacters(Buffer.from(line.text, 'latin1').toString())
+  const text = Buffer.from(line.text, 'latin1').toString().replace(SEQUENCES, '')
   return { ...line, text: text.split('\r').findLast(part => part !== '') ?? '' }
 }

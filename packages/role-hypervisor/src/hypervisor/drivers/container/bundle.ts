@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { chmodSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as z from 'zod'
+import { sizeOf } from '../../../shared/volume.ts'
 import { mountVolumes } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace } from '../driver.ts'
 import { mountFiles } from './files.ts'
@@ -34,7 +35,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const config = runtimeConfig({
     vm, image, files, etc, ids: findIds(vm.runAs ?? image.user, read('etc/passwd'), read('etc/group')),
     init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(), binds: await mountVolumes(guest, files),
-    seccomp: await hasSeccomp() ? process.arch : null
+    hasDiskLimit: sizeOf(vm) > 0, seccomp: await hasSeccomp() ? process.arch : null
   })
   writeFileSync(join(bundle, 'config.json'), JSON.stringify(config))
   writeFileSync(

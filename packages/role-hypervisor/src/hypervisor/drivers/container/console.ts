@@ -30,8 +30,12 @@ export class ContainerConsole extends Duplex implements GuestConsole {
       '--lines', String(LINES), '--follow=name', '--retry', `--pid=${pid}`, '--', outputOf(place)
     ], { stdio: ['ignore', 'pipe', 'ignore'] })
     const lineReader = createInterface({ input: this.#follower.stdout })
-    lineReader.on('line', line => { if (this.#shell === null) this.push(textOf(line)) })
-    lineReader.on('close', () => { if (this.#shell === null) this.push(null) })
+    lineReader.on('line', line => {
+      if (this.#shell === null && !this.push(textOf(line))) this.#follower.stdout.pause()
+    })
+    lineReader.on('close', () => {
+      if (this.#shell === null) this.push(null)
+    })
     this.#follower.on('error', error => this.destroy(error))
   }
 
@@ -47,8 +51,13 @@ export class ContainerConsole extends Duplex implements GuestConsole {
       this.exitCode = code
       this.push(null)
     })
-    this.#follower.kill()
+    this.#stopFollowing()
     return shell
+  }
+
+  #stopFollowing (): void {
+    this.#follower.kill()
+    this.#follower.stdout.destroy() // While it is paused, it would stay open.
   }
 
   get #hasShell (): boolean {
@@ -56,16 +65,16 @@ export class ContainerConsole extends Duplex implements GuestConsole {
     return lstatSync(path, { throwIfNoEntry: false }) !== undefined
   }
 
-  override _read (): void { this.#shell?.stdout.resume() }
+  override _read (): void { (this.#shell ?? this.#follower).stdout.resume() }
 
   override _write (typed: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
     if (this.#shell === null && this.#hasShell) this.#shell = this.#openShell()
-    this.#shell?.stdin.write(typed)
-    done()
+    if (this.#shell === null) done()
+    else this.#shell.stdin.write(typed, () => done()) // If it has ended, its exit code says so.
   }
 
   override _destroy (error: Error | null, done: (error?: Error | null) => void): void {
-    this.#follower.kill()
+    this.#stopFollowing()
     this.#shell?.kill()
     done(error)
   }

@@ -8,7 +8,7 @@ import type { BindMount } from '../../volumes/container-mounts.ts'
 import type { GuestLink } from '../driver.ts'
 import type { ImageConfig } from './images/image-config.ts'
 import { seccompProfile } from './system-calls.ts'
-import { isInit, LIMIT_FILES, systemdMounts } from './systemd.ts'
+import { isInit, LIMIT_FILES, SYSTEMD_MOUNTS, systemdGroupMount } from './systemd.ts'
 import type { Ids } from './users.ts'
 
 export interface ContainerInput {
@@ -21,6 +21,8 @@ export interface ContainerInput {
   readonly files: string
   /** Directory with the files of `networkFiles`. */
   readonly etc: string
+  /** Whether its changes may only take so much of the disk. */
+  readonly hasDiskLimit?: boolean
   /** Its volumes. */
   readonly binds?: readonly BindMount[]
   /** Its control group, as an absolute path in each hierarchy. */
@@ -55,7 +57,10 @@ export const runtimeConfig = (input: ContainerInput): object => ({
   process: processOf(input),
   root: { path: input.files },
   hostname: hostNameOf(input.vm.name),
-  mounts: [...(input.binds ?? []).map(bindOf), ...mountsOf(input)],
+  // A later one hides what is below it: a volume can be in /run, and no link of an image puts one over /proc.
+  mounts: [
+    ...input.systemdGroup === undefined ? [] : SYSTEMD_MOUNTS, ...(input.binds ?? []).map(bindOf), ...mountsOf(input)
+  ],
   linux: {
     cgroupsPath: input.cgroup,
     namespaces: ['pid', 'network', 'ipc', 'uts', 'mount', 'cgroup'].map(type => ({ type })),
@@ -83,8 +88,9 @@ export const runtimeConfig = (input: ContainerInput): object => ({
 function processOf (input: ContainerInput): object {
   const { vm, image, ids, filesMax } = input
   const args = commandOf(input)
-  // In a container, reboot(2) only ends its first process.
-  const granted = [...CAPABILITIES, ...isInit(args[0]) ? ['SYS_BOOT'] : []].map(name => `CAP_${name}`)
+  // In a container, reboot(2) only ends its first process. But without the filter, it could load a kernel for the node.
+  const mayBoot = isInit(args[0]) && input.seccomp !== null
+  const granted = [...CAPABILITIES, ...mayBoot ? ['SYS_BOOT'] : []].map(name => `CAP_${name}`)
   const system = input.systemdGroup === undefined ? [] : ['container=hivemind']
   const effective = ids.uid === 0 ? granted : []
   return {
@@ -106,9 +112,11 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
 const bindOf = ({ source, path, readOnly }: BindMount): object =>
   ({ destination: path, type: 'bind', source, options: ['bind', 'rprivate', 'nodev', readOnly ? 'ro' : 'rw'] })
 
-function mountsOf ({ vm, etc, systemdGroup }: ContainerInput): readonly object[] {
+function mountsOf ({ vm, etc, systemdGroup, hasDiskLimit }: ContainerInput): readonly object[] {
   const shmSize = `size=${vm.shmMiB ?? SHM_MIB}m`
   const safe = ['nosuid', 'noexec', 'nodev']
+  // These files are on the disk of the node, where no limit counts them.
+  const etcOptions = ['bind', 'rprivate', hasDiskLimit === true ? 'ro' : 'rw']
   return [
     { destination: '/proc', type: 'proc', source: 'proc', options: safe },
     { destination: '/dev', type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'strictatime', 'mode=755', 'size=64m'] },
@@ -119,11 +127,11 @@ function mountsOf ({ vm, etc, systemdGroup }: ContainerInput): readonly object[]
     { destination: '/dev/shm', type: 'tmpfs', source: 'shm', options: [...safe, 'mode=1777', shmSize] },
     { destination: '/dev/mqueue', type: 'mqueue', source: 'mqueue', options: safe },
     { destination: '/sys', type: 'sysfs', source: 'sysfs', options: [...safe, 'ro'] },
-    ...systemdGroup === undefined
-      ? [{ destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', 'ro'] }]
-      : systemdMounts(systemdGroup),
+    systemdGroup === undefined
+      ? { destination: '/sys/fs/cgroup', type: 'cgroup', source: 'cgroup', options: [...safe, 'relatime', 'ro'] }
+      : systemdGroupMount(systemdGroup),
     ...['hosts', 'hostname', 'resolv.conf'].map(name => (
-      { destination: `/etc/${name}`, type: 'bind', source: `${etc}/${name}`, options: ['bind', 'rprivate'] }
+      { destination: `/etc/${name}`, type: 'bind', source: `${etc}/${name}`, options: etcOptions }
     ))
   ]
 }

@@ -18,6 +18,7 @@ import { bundleOf } from './paths.ts'
 /** runc has a directory for each guest, so that all can have the same name. */
 const NAME = 'guest'
 export const OUTPUT_BYTES_MAX = 1_048_576
+const EXECUTE_MS = 3_000
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -26,13 +27,13 @@ export const runcOptions = (place: Place): readonly string[] => ['--root', join(
 
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
-  const { stdout } = await run('runc', [...runcOptions(place), ...command, NAME, ...after]).catch(
-    (cause: ProgramError) => {
-      throw new Error(`runc: ${lastComplaint(cause.stderr) || cause.message}`, { cause })
-    }
-  )
+  const { stdout } = await run('runc', [...runcOptions(place), ...command, NAME, ...after])
+    .catch((error: ProgramError) => { throw failureOf(error) })
   return stdout
 }
+
+const failureOf = (cause: ProgramError): Error =>
+  new Error(`runc: ${lastComplaint(cause.stderr) || cause.message}`, { cause })
 
 /** runc writes such lines: `time="..." level=error msg="..."`. */
 function lastComplaint (text: string): string {
@@ -101,9 +102,15 @@ export async function findContainer (place: Place): Promise<ContainerState | nul
 export const signalContainer = async (place: Place, signal: number): Promise<unknown> =>
   await runc(place, ['kill'], String(signal))
 
-/** @param program - in the container, without options */
-export const executeInside = async (place: Place, program: string): Promise<void> => {
-  await runc(place, ['exec'], program)
+/**
+ * The image decides what that program does, and the next step of the guest waits. So it goes on alone after a while.
+ *
+ * @param program - in the container, without options
+ */
+export async function executeInside (place: Place, program: string): Promise<void> {
+  await run('runc', [...runcOptions(place), 'exec', NAME, program], { timeoutMs: EXECUTE_MS }).catch(
+    (error: ProgramError) => { if (error.code !== 'ETIMEDOUT') throw failureOf(error) }
+  )
 }
 
 /** End everything in it, and wait until its exit code is written. There may be none, or one that is being made. */

@@ -31,12 +31,13 @@ export function findSystemdGroup (files: string, program: string | undefined, cg
     'boot it with the kernel parameter systemd.unified_cgroup_hierarchy=1')
 }
 
+export const SYSTEMD_MOUNTS: readonly object[] = Object.entries({ '/run': '755', '/run/lock': '1777', '/tmp': '1777' })
+  .map(([destination, mode]) =>
+    ({ destination, type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'nodev', `mode=${mode}`] }))
+
 /** In place of the control groups of other containers, which are read-only. */
-export const systemdMounts = (group: string): readonly object[] => [
-  ...Object.entries({ '/run': '755', '/run/lock': '1777', '/tmp': '1777' }).map(([destination, mode]) =>
-    ({ destination, type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'nodev', `mode=${mode}`] })),
-  { destination: CGROUPS, type: 'bind', source: group, options: ['bind', 'rprivate', 'nosuid', 'noexec', 'nodev'] }
-]
+export const systemdGroupMount = (group: string): object =>
+  ({ destination: CGROUPS, type: 'bind', source: group, options: ['bind', 'rprivate', 'nosuid', 'noexec', 'nodev'] })
 
 /**
  * The limits of the container are files of that group. The kernel protects them only if the node has mounted it with

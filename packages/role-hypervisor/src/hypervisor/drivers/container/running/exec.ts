@@ -19,10 +19,11 @@ const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/
 
 type Place = Pick<GuestPlace, 'directory'>
 
-export function execute (place: Place, request: ProgramRequest): Program {
-  const { terminal } = request
+/** With `isSilent`, what a program without a terminal prints does not reach this process. */
+export function execute (place: Place, request: ProgramRequest & { readonly isSilent?: boolean }): Program {
+  const { terminal, isSilent = false } = request
   // `script` gives runc a terminal, whose size runc passes on.
-  const words = terminal === undefined ? ['sh', '-c', RUNC] : [
+  const words = terminal === undefined ? ['sh', '-c', isSilent ? `exec >/dev/null 2>&1; ${RUNC}` : RUNC] : [
     'script', '--quiet', '--return', '--command', `stty -echo ${sizeWords(terminal).join(' ')}; ${RUNC}`, '/dev/null'
   ]
   const [, root] = runcOptions(place)

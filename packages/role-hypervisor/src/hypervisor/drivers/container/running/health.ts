@@ -47,11 +47,10 @@ export class HealthChecks {
   }
 }
 
-/** What it prints may be secret, and everybody reads facts. @returns why it has failed; empty if it has not */
+/** What it prints may be secret, or have no end. @returns why it has failed; empty if it has not */
 async function runCheck (place: Place, { command, timeoutMs }: Check): Promise<string> {
-  const program = execute(place, { command })
+  const program = execute(place, { command, isSilent: true })
   program.stdin.end()
-  for (const output of [program.stdout, program.stderr]) output.resume()
   let isLate = false
   const timer = setTimeout(() => {
     isLate = true
