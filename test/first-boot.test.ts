@@ -32,7 +32,7 @@ const shown = async (reason: RegExp) => await until(String(reason), async () =>
 
 t.test('a machine says what it waits for, and is ready when its ports answer', async t => {
   const [port, packagePort] = [await freePort(), await freePort()]
-  await cluster.start(1, { paused: 'until all is set up' })
+  await cluster.start(1, { paused: 'until all is set up', portCheck: 'on' })
   writeFileSync(path('shop.ts'), SHOP)
   await run('secret set fleet-user-data --roles fleet', USER_DATA)
   await run(`role enable package-server --on a --set file=${path('shop.ts')} --set address=127.0.0.1 --set port=${packagePort}`)

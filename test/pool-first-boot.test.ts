@@ -86,6 +86,13 @@ t.test('a machine that an earlier release has ordered is ready without a check',
   t.same(await world.states(), ['ready'])
 })
 
+t.test('pool add demands the check of ports, and can be repeated', async t => {
+  await using world = await CloudWorld.start()
+  t.match(await world.addPool(), { portCheck: 'on' })
+  t.match(await world.addPool(), { portCheck: 'on' })
+  await t.rejects(world.addPool({ portCheck: 'off' }), /exists, with other settings/)
+})
+
 t.test('machines are ordered without the new fields until the upgrade is finished', async t => {
   const written = await withChecks('key', async checks => {
     if ('reached' in checks) throw Object.assign(new Error('it is new'), { code: 'HIVE_UPGRADE_PENDING' })

@@ -50,7 +50,8 @@ export const POOL = defineKind('pool', {
   ports: z.array(port).max(32).describe('Ports to open in ufw beside those of the roles: 2222, 53/udp, 8000-8099.')
     .optional(),
   portCheck: z.enum(['on', 'off'])
-    .describe('Whether a voter must reach the ports of a new machine before it gets clients; on if absent.').optional(),
+    .describe('Whether a voter must reach the ports of a new machine before it gets clients; pool add sets on.')
+    .optional(),
   bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
   minimum: count(0, 1_000, 'Fewest machines.').default(0),
   maximum: count(0, 1_000, 'Most machines.'),
@@ -109,6 +110,8 @@ export const MACHINE = defineKind('machine', {
     .default(false),
   bootKey: z.string().max(64).describe('SHA-256 of the key with which it reports on its first boot.').optional(),
   reached: z.boolean().describe('Whether another node has reached its ports; absent if none has to.').optional(),
+  unchecked: z.string().max(400).describe('Why its ports were not reached, if it gets clients all the same.')
+    .optional(),
   publicAddress: z.string().max(45).describe('Its address on the internet, if its node announces a private one.')
     .optional(),
   publicPorts: z.array(z.string().max(16)).max(256).describe('Ports whose services have that address in DNS.')

@@ -9,7 +9,7 @@ import { type Config, hasProvider } from './config.ts'
 import { PriceList } from './machines/price-list.ts'
 import { type FleetContext, Provisioner } from './machines/provisioner.ts'
 import type { MachineRow, PoolRow, ProviderName } from './pool.ts'
-import { type Failure, type PoolSituation, poolProblems, type Situation } from './problems.ts'
+import { type Failure, type PoolSituation, poolProblems, type Situation, uncheckedProblems } from './problems.ts'
 import { DECISION_EVENT, readDecision } from './scaling/decision-log.ts'
 import { dataProblems, obstacleProblems } from './scaling/obstacles.ts'
 import { isLost, type Statistic } from './scaling/policy.ts'
@@ -134,7 +134,9 @@ export class Fleet {
     const { surplus = [], outdated = [] } = obstacles
     const wanted = [...new Set([...surplus, ...outdated])]
       .map(name => ({ name, why: surplus.includes(name) ? 'its pool does not need it' : 'a refresh is to replace it' }))
-    return [...obstacleProblems(pool, obstacles), ...dataProblems(wanted, view)]
+    return [
+      ...obstacleProblems(pool, obstacles), ...dataProblems(wanted, view), ...uncheckedProblems(pool, view.machines)
+    ]
   }
 
   /** The first problem of a pool, for lists; empty for none. */

@@ -1,10 +1,11 @@
 /** What is wrong with pools, providers and budgets. Pure. */
+import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
 import { amountText, monthOf } from './budgets/spending.ts'
 import type { Condition } from './fleet.ts'
 import { REFUSED } from './machines/provisioner.ts'
-import type { PoolRow } from './pool.ts'
+import type { MachineRow, PoolRow } from './pool.ts'
 import type { InvalidPool } from './view.ts'
 
 /** Why the machines at a provider did not advance the last time. */
@@ -75,7 +76,8 @@ function lateMachines ({ name, machines, startFailure }: PoolSituation, now: num
   return cause === null ? [] : [{
     type: 'machine-not-joined', object: `pool/${name}`, severity: 'warning', cause,
     remedy: 'Read /var/log/cloud-init-output.log on the machine. It must reach the voters and the package, its ' +
-      'firewalls must let the voters reach its ports, and it must run a role that reports its connections.'
+      'firewalls must let the voters reach its ports (or set --port-check off), and it must run a role that reports ' +
+      'its connections.'
   }]
 }
 
@@ -96,6 +98,20 @@ function unreachableMachines ({ name, machines }: PoolSituation): readonly Probl
     type: 'machine-unreachable', object: `pool/${name}`, severity: 'warning',
     cause: `these machines do not answer, and still cost money: ${lost.join(', ')}`,
     remedy: `Start them at the provider, or delete them: hivemind fleet delete ${lost[0]}`
+  }]
+}
+
+/** Machines that get clients although no voter has reached their ports. */
+export function uncheckedProblems (
+  { name, portCheck }: Pick<PoolRow, 'name' | 'portCheck'>,
+  machines: ReadonlyArray<Pick<MachineRow, 'name' | 'pool' | 'state' | 'unchecked'>>
+): readonly Problem[] {
+  const found = machines.find(one => one.pool === name && one.unchecked !== undefined && !isLeaving(one))
+  return found === undefined || portCheck === 'off' ? [] : [{
+    type: 'machine-not-reached', object: `pool/${name}`, severity: 'warning',
+    cause: `machine ${found.name} gets clients, who may not get through: ${found.unchecked}`,
+    remedy: `If your firewall admits clients and not the voters: hivemind pool change ${name} --port-check off. ` +
+      `Otherwise remove the cause, set --port-check on, and replace the machines: hivemind pool refresh ${name}`
   }]
 }
 

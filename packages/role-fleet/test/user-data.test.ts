@@ -61,6 +61,7 @@ const PROGRAMS = {
   'apt-get': `echo "apt-get $*" >> "$HOME/calls"
     [ "$(grep -c apt-get "$HOME/calls")" -gt "$LOCKED" ] ||
       { printf 'Reading\\rE: Could not get lock\\n\\n'; exit 100; }
+    case "$*" in *"$UNKNOWN") echo 'E: Unable to locate package'; exit 100;; esac
     case "$*" in *curl*) cp "$HOME/uninstalled-curl" "$HOME/curl";; *nginx) cp "$HOME/ufw" "$HOME/nginx";; esac`,
   'uninstalled-curl': `case "$*" in *'Bearer the-key'*) python3;; *) printf package > hivemind.deb;; esac`,
   'python3': 'echo "$(cat)" >> "$HOME/reports"',
@@ -75,10 +76,16 @@ const PROGRAMS = {
   'sleep': '[ "$1" = 5 ] || exec /bin/sleep "$PAUSE"'
 }
 
-interface Boot { readonly locked?: number, readonly network?: string, readonly isSlow?: boolean }
+interface Boot {
+  readonly locked?: number
+  readonly network?: string
+  readonly isSlow?: boolean
+  /** A package that apt does not have. */
+  readonly unknown?: string
+}
 
 /** Run the default script with only those programs and some harmless ones. */
-async function boot (t: Test, { locked = 0, network, isSlow = false }: Boot) {
+async function boot (t: Test, { locked = 0, network, isSlow = false, unknown = 'none' }: Boot) {
   const home = t.testdir({ calls: '', reports: '' })
   for (const [name, text] of Object.entries(PROGRAMS))
     writeFileSync(join(home, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
@@ -87,7 +94,9 @@ async function boot (t: Test, { locked = 0, network, isSlow = false }: Boot) {
   const sha256 = createHash('sha256').update('package').digest('hex')
   const { context } = contextOf(null, { package: { ...PACKAGE, sha256 } })
   Object.assign(context.view.pools[0] ?? {}, { network })
-  const env = { PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked), PAUSE: isSlow ? '0.05' : '3' }
+  const env = {
+    PATH: home, HOME: home, TMPDIR: home, LOCKED: String(locked), UNKNOWN: unknown, PAUSE: isSlow ? '0.05' : '3'
+  }
   const { status } = spawnSync('/bin/sh', { input: await scriptOf(machineOf(), context), env })
   const read = (name: string): readonly string[] => readFileSync(join(home, name), 'utf8').trim().split('\n')
   return { status, calls: read('calls'), reports: read('reports') }
@@ -99,7 +108,8 @@ t.test('the default script outlasts a busy apt, and prepares the machine for its
   const { status, calls, reports } = await boot(t, { locked: 4 })
   const install = 'apt-get -o DPkg::Lock::Timeout=60 install --yes'
   t.same([status, calls[0], ...calls.slice(5)], [
-    0, 'chage today', `${install} curl ca-certificates`, `${install} --no-install-recommends --no-upgrade nginx`,
+    0, 'chage today', `${install} curl ca-certificates`,
+    `${install} --no-install-recommends --no-upgrade --no-remove nginx`,
     'systemctl disable --now nginx', `${install} ./hivemind.deb`, 'ufw allow 7400/tcp', 'ufw allow 80/tcp',
     'ufw allow 53/udp', 'ufw allow 2222/tcp', 'ufw allow 8000:8099/tcp', JOIN, 'chage 0'
   ])
@@ -113,6 +123,12 @@ t.test('the default script reports the step that it gives up', async t => {
   const { status, reports } = await boot(t, { locked: 1_000 })
   t.equal(status, 1)
   t.ok(reports.includes('install curl: attempt 120 of 120 has failed: E: Could not get lock'))
+})
+
+t.test('a machine joins although a package of its roles cannot be installed', async t => {
+  const { status, calls, reports } = await boot(t, { unknown: 'nginx' })
+  t.same([status, calls.includes(JOIN)], [0, true])
+  t.ok(reports.includes('install the packages of the roles: attempt 30 of 30 has failed: E: Unable to locate package'))
 })
 
 t.test('the default script reports a step that takes long while it runs', async t => {

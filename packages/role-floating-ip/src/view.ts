@@ -1,14 +1,14 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
 
 import { hash } from 'node:crypto'
-import { ANYBODY, isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
+import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import { ADDRESSES, type Address, readAddress } from './address.ts'
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'
 
-const MACHINE_STATE = pickFields(MACHINE, 'state', 'spare')
+const MACHINE_STATE = pickFields(MACHINE, 'state', 'spare', 'reached')
 
 export interface Readiness {
   readonly ready: boolean
@@ -38,7 +38,9 @@ export interface View {
 
 export function selectView ({ self, members, resources, feeds }: RoleState): View {
   const machines = new Map(readRows(MACHINE_STATE, resources).map(({ row, definition }) => [row.name, definition]))
-  const isSpare = ({ name }: MemberRow): number => Number(machines.get(name)?.spare ?? false)
+  // Spares come after other nodes, and last of all come new machines, whose ports may be closed.
+  const rankOf = ({ name }: MemberRow): number =>
+    isUnreached(machines.get(name) ?? {}) ? 2 : Number(machines.get(name)?.spare ?? false)
   // A machine that the role `fleet` is about to delete gives its addresses away, like a drained node.
   const running = members
     .filter(({ reachable, publishes }) => reachable && publishes?.includes(READINESS) === true)
@@ -53,7 +55,7 @@ export function selectView ({ self, members, resources, feeds }: RoleState): Vie
     addresses: read.flatMap(({ row, address }) => {
       if (typeof address === 'string') return []
       const allowed = running.filter(member => mayHave(member, address)).sort(byPreference(address))
-        .sort((one, other) => isSpare(one) - isSpare(other))
+        .sort((one, other) => rankOf(one) - rankOf(other))
       return [{
         address, row,
         candidates: allowed.map(member => candidateOf(member, facts.get(member.id)?.[address.ip])),

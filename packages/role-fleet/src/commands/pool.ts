@@ -9,6 +9,7 @@ import { amountText } from '../budgets/spending.ts'
 import { hasProvider } from '../config.ts'
 import type { FleetNeeds } from '../fleet.ts'
 import type { FleetHolder } from '../holder.ts'
+import { withNewFields } from '../machines/first-boot.ts'
 import {
   ADMIN_FIELDS,
   type MachineRow,
@@ -43,6 +44,8 @@ const nameInput = z.strictObject({ name: poolName })
 
 /** The provider `local` has no regions, sizes or images, but the kind requires them. */
 const LOCAL = { region: 'here', size: 'process', image: 'installed' }
+/** No default of the kind, which would also hold for pools of 0.1.1. */
+const CHECKED = { portCheck: 'on' } as const
 /** Fields that say what to order. */
 const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
 
@@ -169,12 +172,16 @@ async function addPool (
 ): Promise<object> {
   const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
-  if (present !== undefined && differences(present, pool).length > 0)
+  if (present !== undefined && differences(present, { ...present.portCheck && CHECKED, ...pool }).length > 0)
     throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
   if (present !== undefined) return { ...describe(present, context), notes: [] }
   const notes = await checkOrder(pool, needs, context)
-  await context.resources.create(POOLS.name, name, { definition: pool })
-  return { ...describe({ ...pool, name }, context), notes }
+  const written = await withNewFields(CHECKED, async fields => {
+    const definition = { ...fields, ...pool }
+    await context.resources.create(POOLS.name, name, { definition })
+    return definition
+  })
+  return { ...describe({ ...written, name }, context), notes }
 }
 
 async function changePool (

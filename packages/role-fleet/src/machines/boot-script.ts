@@ -84,7 +84,9 @@ fi
 command -v curl > /dev/null || step 'install curl' 120 apt_install curl ca-certificates
 if [ -n "$packages" ]; then
   had_nginx=$(command -v nginx || :)
-  step 'install the packages of the roles' 120 apt_install --no-install-recommends --no-upgrade $packages
+  # An image may have these programs from elsewhere. If not, the roles say what they lack.
+  step 'install the packages of the roles' 30 apt_install --no-install-recommends --no-upgrade --no-remove $packages ||
+    report 'goes on without the packages of the roles'
   # Debian starts an nginx of its own, which takes the port of the role.
   [ "$had_nginx" = "$(command -v nginx || :)" ] || step 'stop the nginx of Debian' 3 systemctl disable --now nginx
 fi

@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import type { Instance, Provider } from '@hivemind/clouds'
 import { isUnreached } from '@hivemind/contracts'
 import { MACHINES, type MachineDefinition, type MachineRow, type Offer } from '../pool.ts'
+import { bootMsOf } from './machine-lifecycle.ts'
 import { PortChecks } from './port-checks.ts'
 import type { ProviderAccess } from './provider-access.ts'
 import type { FleetContext } from './provisioner.ts'
@@ -14,6 +15,8 @@ const NOTE_MS = 15_000
 /** The same, if only numbers differ: counts of seconds and attempts change all the time. */
 const ALIKE_MS = 60_000
 const ACTION_MS = 5_000
+/** How long a machine waits for a check that its pool does not demand. */
+const PATIENCE_MS = 90_000
 /** Until an upgrade is finished, the log refuses new fields. */
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
 
@@ -23,14 +26,21 @@ type Checks = Pick<MachineDefinition, 'bootKey' | 'reached'>
 
 export const newBootKey = (): string => randomBytes(24).toString('base64url')
 
-/** Write that a machine is ordered, with its key, and that it must be reached, if the log takes that. */
-export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
+/** Write something with fields that are new in this release, or without them if the log does not know them yet. */
+export async function withNewFields<Fields extends object, Written> (
+  fields: Fields, write: (fields: Partial<Fields>) => Promise<Written>
+): Promise<Written> {
   try {
-    return await write({ bootKey: createHash('sha256').update(key).digest('hex'), reached: false })
+    return await write(fields)
   } catch (error) {
     if (!UNKNOWN_FIELD.includes((error as { readonly code?: string }).code ?? '')) throw error
     return await write({})
   }
+}
+
+/** Write that a machine is ordered, with its key, and that it must be reached, if the log takes that. */
+export async function withChecks<Written> (key: string, write: (checks: Checks) => Promise<Written>): Promise<Written> {
+  return await withNewFields({ bootKey: createHash('sha256').update(key).digest('hex'), reached: false }, write)
 }
 
 /** The reason for giving a machine up, with the last that it has reported. */
@@ -78,9 +88,11 @@ export class FirstBoot {
     machine: MachineRow, instance: Instance | undefined, context: FleetContext
   ): Promise<string | null | undefined> {
     if (!isUnreached(machine) || !['joined', 'ready', 'draining'].includes(machine.state)) return null
-    const result = await this.#ports.check(machine, instance, context)
+    const bootMs = bootMsOf(context.view.pools.find(({ name }) => name === machine.pool))
+    const hasWaited = this.#now() >= machine.since + Math.min(PATIENCE_MS, bootMs / 2)
+    const result = await this.#ports.check({ machine, instance, hasWaited }, context)
     if (typeof result === 'string') return result
-    const reason = machine.state === 'joined' ? { reason: 'its node has joined, and its ports answer' } : {}
+    const reason = machine.state === 'joined' ? { reason: 'its node has joined, and may get clients' } : {}
     if (result === null) context.again(this.#now() + 1_000)
     else await amend(machine, { ...result, ...reason, reached: true }, context)
     return undefined

@@ -4,6 +4,7 @@ import type { Instance } from '@hivemind/clouds'
 import type { NeedsOfRoles } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
 import type { MachineDefinition, MachineRow, PoolRow } from '../pool.ts'
+import { unreadyRoles } from './machine-records.ts'
 import type { FleetContext } from './provisioner.ts'
 
 /** How the reason of a machine begins whose ports do not answer. */
@@ -15,8 +16,14 @@ const WAIT_MS = 200
 
 type RolePort = NeedsOfRoles['ports'][number]
 /** What is written about a machine that was reached. */
-export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts'>
-type Machine = Pick<MachineRow, 'name' | 'pool'>
+export type Reached = Pick<MachineDefinition, 'publicAddress' | 'publicPorts' | 'unchecked'>
+
+export interface Candidate {
+  readonly machine: MachineRow
+  readonly instance: Instance | undefined
+  /** It has waited for long enough, so only a check that its pool demands holds it up. */
+  readonly hasWaited: boolean
+}
 
 /** A port, and the addresses at one of which it must answer. */
 interface Target { readonly port: number, readonly hosts: readonly string[], readonly mustListen: boolean }
@@ -29,16 +36,10 @@ export class PortChecks {
   readonly #results = new Map<string, Reached | string>()
 
   /** @returns why it is not reached, as text; null while the first check goes on */
-  async check (
-    machine: Machine,
-    instance: Instance | undefined,
-    context: FleetContext
-  ): Promise<Reached | string | null> {
-    const { name } = machine
+  async check (candidate: Candidate, context: FleetContext): Promise<Reached | string | null> {
+    const { name } = candidate.machine
     if (!this.#running.has(name) && typeof this.#results.get(name) !== 'object') {
-      const running = reach(machine, instance, context).catch(
-        (error: Error) => `its ports are not known: ${error.message.slice(0, 300)}`
-      )
+      const running = reach(candidate, context).catch((error: Error) => unknownText(error.message))
       this.#running.set(
         name,
         running.then(result => {
@@ -51,26 +52,37 @@ export class PortChecks {
     return this.#results.get(name) ?? null
   }
 
-  keepOnly (machines: readonly Machine[]): void {
+  keepOnly (machines: readonly MachineRow[]): void {
     for (const name of this.#results.keys()) if (!machines.some(one => one.name === name)) this.#results.delete(name)
   }
 }
 
-async function reach (
-  machine: Machine, instance: Instance | undefined, { view, membership, self, signal }: FleetContext
-): Promise<Reached | string> {
+const unknownText = (why: string): string => `its ports are not known: ${why.slice(0, 300)}`
+
+async function reach ({ machine, instance, hasWaited }: Candidate, context: FleetContext): Promise<Reached | string> {
+  const { view, membership, self, signal } = context
   const pool = view.pools.find(({ name }) => name === machine.pool)
   const own = view.nodes.find(({ name }) => name === machine.name)?.addresses ?? []
   const address = !pool?.network ? undefined : instance === undefined ? null : instance.address
   if (address === null) return 'the provider lists no public address for it yet'
-  const { ports } = await membership.needsOf({ pool: machine.pool })
+  const { ports, problems: [problem] } = await membership.needsOf({ pool: machine.pool })
+  const isNeeded = pool?.portCheck !== 'off' || address !== undefined
+  // The agent reads such a role again after a minute. One that never loads here may still work on the machine.
+  const unknown = problem !== undefined && isNeeded ? unknownText(problem) : ''
+  if (unknown !== '' && !hasWaited) return unknown
   const targets = pool?.portCheck === 'off' ? [] : targetsOf(ports, pool, own, address === undefined ? own : [address])
   const closed = (await Promise.all(targets.map(async target => await problemOf(target, signal)))).flat()
-  if (closed.length > 0) return `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
+  const why = closed.length === 0 ? '' : `${UNREACHED}${self.name} cannot connect to ${closed.join(', ')}`.slice(0, 400)
+  // Pools of 0.1.1 have no setting, and their firewall may admit clients only.
+  if (why !== '' && (pool?.portCheck === 'on' || !hasWaited || await unreadyRoles(machine, context) !== null))
+    return why
+  const unchecked = why || unknown
   const publicPorts = [
     ...new Set([...ports.filter(({ from }) => from === 'clients').map(portText), ...(pool?.ports ?? [])])
   ]
-  return address === undefined ? {} : { publicAddress: address, publicPorts }
+  return {
+    ...address === undefined ? {} : { publicAddress: address, publicPorts }, ...unchecked === '' ? {} : { unchecked }
+  }
 }
 
 /** Datagrams need not be answered, and of a range it is not known where something listens. */

@@ -132,7 +132,7 @@ export function decide (
     return drain(byUse(loads).slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
   const situation: Situation = {
     present, least, draining: loadsOf(draining), room: limit - staying, loads, now,
-    refused: arriving.filter(({ refused }) => refused === true).length,
+    refused: arriving.filter(machine => machine.refused === true && !isOverdue(machine, now)).length,
     expected: arriving.filter(machine => !isOverdue(machine, now)).length, isIdle: isIdle(policy, machines, now)
   }
   const proposal = proposalOf(policy, waits, situation)

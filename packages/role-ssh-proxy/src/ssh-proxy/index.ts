@@ -12,7 +12,7 @@ import { USERS, userOf } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { SESSIONS } from './candidates.ts'
 import { reportAsks, reportCommands } from './commands.ts'
-import { config } from './config.ts'
+import { addressOf, config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
 import { SshProxy } from './proxy.ts'
 import { NODE_OPTIONS, scriptPath } from './scripts.ts'
@@ -38,8 +38,10 @@ export const role = defineRole({
   config,
   checkConfig,
   systemPackages,
-  ports: ({ port, address }) =>
-    [address === 'node' ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }],
+  ports ({ port, ...settings }) {
+    const address = addressOf(settings, '*', null)
+    return [address === null ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }]
+  },
   track: trackView,
   checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
   processes: {
