@@ -67,11 +67,23 @@ async function isIntact (guest: Guest): Promise<boolean> {
 const ask = async (guest: Guest, command: string, input = {}): Promise<unknown> =>
   await (await findProcess(guest))?.qmp.execute(command, input)
 
+/** Let the memory need several rounds, as over a real network: QEMU only loses what is written between later ones. */
+async function slowDown (guest: Guest): Promise<void> {
+  const qmp = (await findProcess(guest))?.qmp
+  const limit = (bytes: number): void =>
+    void qmp?.execute('migrate-set-parameters', { 'max-bandwidth': bytes }).catch(() => {})
+  qmp?.listen(({ event, data }) => {
+    if (event === 'MIGRATION' && data['status'] === 'setup') limit(2 ** 21)
+    if (event === 'MIGRATION_PASS' && data['pass'] === 4) limit(2 ** 36)
+  })
+}
+
 for (const [which, definition] of Object.entries({ new: { commonProcessor: 'westmere' }, 'started by 0.1.1': {} })) {
   t.test(`a guest that is ${which} keeps its memory while it changes it and moves`, { skip }, async t => {
     let [from, to] = await startGuest(t, definition)
     t.ok(await isIntact(from))
     for (let count = 1; count <= MOVES; count++, [from, to] = [to, from]) {
+      await slowDown(from)
       await move(from, to)
       if (!t.ok(await isIntact(to), `move ${count}`)) break
     }

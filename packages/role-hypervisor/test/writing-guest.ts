@@ -22,14 +22,13 @@ const PROGRAM = '31c08ed88816007066c70600800000000066ff060080660fb7060080664066a
   'a82074fbbaf80388e0eec3100001000080'
 
 /**
- * Enters protected mode without paging, and fills 28 MiB of memory with ones. Then, again and again, it checks that a
- * number on each 65th page is that of the round, and adds one. It prints '.' after 65,536 rounds, and only '!' once a
- * number was wrong.
+ * Enters protected mode without paging. Then, again and again, it checks that a number on each 65th page of 28 MiB is
+ * that of the round, and adds one. It prints '.' after 65,536 rounds, and only '!' once a number was wrong.
  */
 export const CHECKS_MEMORY =
-  'fa31c08ed8e4920c02e6920f0116877c0f20c00c010f22c0ea1d7c080066b810008ed88ec0bf00002000b900007000b80100' +
-  '0000f3abbb0100000066baf803bf00002000391f751bff0781c70010040081ff0000e00172ec436685db75e1b02eeeebdcb0' +
-  '21eeb900000001e2feebf40000000000000000ffff0000009acf00ffff00000092cf0017006f7c0000'
+  'fa31c08ed8e4920c02e6920f0116717c0f20c00c010f22c0ea1d7c080066b810008ed831db66baf803bf00002000391f751b' +
+  'ff0781c70010040081ff0000e00172ec436685db75e1b02eeeebdcb021eeb900000001e2feebf40000000000000000ffff00' +
+  '00009acf00ffff00000092cf001700597c0000'
 
 export function writingGuest (directory: string, program = PROGRAM): ImageFile {
   const content = Buffer.alloc(DISK_BYTES)
