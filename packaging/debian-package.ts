@@ -19,6 +19,7 @@ const DEPENDS = [
   'debconf (>= 0.5) | debconf-2.0', 'init-system-helpers (>= 1.54)', 'libc6 (>= 2.28)', 'libgcc-s1', 'libstdc++6 (>= 8)'
 ]
 const COMMANDS = ['hivemind', 'hivemind-lite']
+const UNITS = ['hivemind.service', 'hivemind-guests.service', 'hivemind-backup.service', 'hivemind-backup.timer']
 const DEBIAN = join(import.meta.dirname, 'debian')
 const DOC = 'usr/share/doc/hivemind'
 const LIB = 'usr/lib/hivemind'
@@ -36,7 +37,7 @@ export async function buildDebianPackage (assembled: string, release: string): P
   }
   addPrograms(tree, assembled, write)
   await addManuals(version, readFileSync(join(assembled, 'LICENSES'), 'utf8'), write)
-  for (const unit of ['hivemind.service', 'hivemind-backup.service', 'hivemind-backup.timer'])
+  for (const unit of UNITS)
     write(`usr/lib/systemd/system/${unit}`, readFileSync(join(import.meta.dirname, unit)))
   write('etc/hivemind/environment', readFileSync(join(DEBIAN, 'environment')))
   mkdirSync(join(tree, 'var/lib/hivemind'), { recursive: true })

@@ -81,6 +81,26 @@ export class Container {
     return `/root/${basename(path)}`
   }
 
+  /** Copy programs and folders of this machine, which has the same Debian, with the libraries that they need. */
+  lend (...paths: readonly string[]): void {
+    const { stdout } = spawnSync('ldd', paths, { encoding: 'utf8' })
+    const libraries = [...stdout.matchAll(/=> (\/\S+)/g)].flatMap(([, path]) => path ?? [])
+    for (const path of new Set([...paths, ...libraries])) {
+      const to = join(this.#root, path)
+      if (!existsSync(to)) cpSync(path, to, { recursive: true, dereference: true })
+    }
+  }
+
+  /** End everything at once. What was written stays, since the kernel goes on. */
+  async cutPower (): Promise<void> {
+    const nspawn = this.#nspawn
+    if (nspawn === null) return
+    const ended = new Promise(resolve => { nspawn.on('exit', resolve) })
+    process.kill(this.#init, 'SIGKILL')
+    await ended
+    this.#nspawn = null
+  }
+
   /** Shut down as `systemctl poweroff` does. */
   async powerOff (): Promise<void> {
     const nspawn = this.#nspawn

@@ -19,7 +19,10 @@ import { adoptionFacts, countKept, keptImages, logAccess } from './kept/kept-gue
 import { GuestLookup } from './lookup.ts'
 import { guestMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
+import { saveSettings } from './power/settings.ts'
+import { StartPace } from './power/start-pace.ts'
 import { hypervisorProblems } from './problems.ts'
+import { StorageWatch } from './storage-watch.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
@@ -73,6 +76,7 @@ export class Hypervisor {
     directory: () => this.#directory, view: () => this.#now.view, worker: id => this.#guests?.get(id),
     services: () => this.#services(), lookup: this.lookup, images: this.images
   })
+  readonly #storageWatch = new StorageWatch()
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
   #guests: Guests | null = null
@@ -102,6 +106,7 @@ export class Hypervisor {
     // once.
     await this.#guests?.ended()
     this.#findDirectory(view, context)
+    saveSettings(config)
     await this.#drivers.load(config.drivers)
     this.images.clean()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
@@ -203,12 +208,14 @@ export class Hypervisor {
     const given = storages[name]
     if (given === undefined && name !== 'local') throw new Error(`this node has no storage "${name}"`)
     const path = given?.path ?? join(this.#directory, 'disks')
+    if (given !== undefined) this.#storageWatch.expectAnswer(path)
     this.#directories?.use(given?.path ?? this.#directory)
     mkdirSync(path, { recursive: true, mode: 0o700 })
     return { path, isShared: given?.shared ?? false }
   }
 
   #services (): NodeServices {
+    const pace = new StartPace(this.#now.view.here.values(), availableParallelism())
     return {
       self: this.#now.self.id,
       images: this.images, networks: this.#networks.node, transfer: this.#transfer,
@@ -220,6 +227,7 @@ export class Hypervisor {
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
+      mayStart: vm => pace.mayStart(vm, performance.now()),
       unknownGuests: () => this.#now.config.unknownGuests,
       shutdownMs: () => this.#now.config.shutdownSeconds * 1_000,
       keepMs: () => this.#now.config.keepRemovedDays * 86_400_000,

@@ -41,7 +41,9 @@ export function guestState (vm: Vm, view: PlacementView): GuestState {
   if (fact === undefined && vm.wanted === 'stopped') return unknown(`${host.name} has not reported it yet`)
   return {
     state: fact === undefined ? 'starting' : nextState(vm, fact), node: host.name,
-    problem: fact?.problem || vm.problem || whyNot(vm, view, capacityOf(view)),
+    // The next node of a move says how far it is.
+    problem: fact?.problem || hosts.get(vm.moveTo)?.guests.get(factName(vm.id))?.problem ||
+      vm.problem || whyNot(vm, view, capacityOf(view)),
     isSettled: fact !== undefined && isAsOrdered(vm, fact)
   }
 }

@@ -98,13 +98,16 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
   return `it cannot leave ${host.name}: ${capacity.explainRefusal(vm)}`
 }
 
+/** How the problem of a guest begins whose move was given up. */
+export const NOT_MOVED = 'it did not move'
+
 function reviseMove (vm: Vm, fact: GuestFact | undefined, target: Host | undefined): Revision | null {
   const { move, moveTo } = vm
   // It was ordered before the guest had a node.
   if (moveTo === vm.parent) return { change: { moveTo: '' }, reason: 'it is there already' }
   const other = target?.guests.get(factName(vm.id))
   const giveUp = (why: string): Revision => ({
-    change: { moveTo: '', problem: `it did not move: ${why}` },
+    change: { moveTo: '', problem: `${NOT_MOVED}: ${why}` },
     reason: why
   })
   if (target === undefined) return giveUp('the other node has left')

@@ -102,6 +102,10 @@ export const moveFact = z.object({
     /** What its driver needs to know on the next node. */
     machine: z.record(z.string(), z.int()).optional()
   }).optional(),
+  /** From the node that has the guest: the space that its disks take, and the SHA-256 of the image that they need. */
+  needs: z.object({ bytes: z.int(), image: z.string().optional() }).optional(),
+  /** From the next node: whether it has that, and the networks. */
+  prepared: z.boolean().optional(),
   /** From the next node: TCP ports at which its driver receives the guest; empty while it gets ready. */
   ports: z.record(z.string(), z.int()).optional(),
   /** From the next node: it has everything. */

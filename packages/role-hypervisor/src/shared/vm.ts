@@ -184,8 +184,11 @@ const DEFINED = Object.keys(fields.shape).slice(0, Object.keys(fields.shape).ind
 export const definedFields = (vm: Vm): Readonly<Record<string, unknown>> =>
   Object.fromEntries(DEFINED.flatMap(field => vm[field] === undefined ? [] : [[field, vm[field]]]))
 
-export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(STARTED_WITH.map(field => [field, vm[field]]))
+export const startDefinition = (vm: Vm): Readonly<Record<string, unknown>> => ({
+  ...Object.fromEntries(STARTED_WITH.map(field => [field, vm[field]])),
+  // For a node that shuts down, which has no log. Otherwise a change of it counts at once.
+  ...vm.stopSeconds === undefined ? {} : { stopSeconds: vm.stopSeconds }
+})
 
 /** A guest as it was started. Fields that the definition lacks are as they are now. */
 export function withDefinition (vm: Vm, definition: Readonly<Record<string, unknown>>): Vm {

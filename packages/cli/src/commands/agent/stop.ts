@@ -2,6 +2,7 @@
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { runningPid } from '../../agent/data-directory.ts'
 import { isLocal } from '../../agent/discovery.ts'
+import { shutDownGuests } from '../../agent/guests.ts'
 import { runOffline } from '../../agent/offline.ts'
 import { stopAgents } from '../../agent/stop.ts'
 import { defineCommand } from '../../framework/command.ts'
@@ -11,14 +12,15 @@ import { usageError } from '../../framework/options.ts'
 export const agentStop = defineCommand({
   name: 'agent stop',
   about: 'Stop the agent. The node remains a member of the cluster.',
-  details: 'A leader first transfers leadership. Roles stop with the agent. Managed processes go on, unless you add ' +
-    '--processes; the next agent starts them again. systemd then shows the service hivemind as inactive, and starts it ' +
-    'again at the next boot or with systemctl start hivemind. A service manager that restarts after every exit must ' +
-    'stop the agent itself. To remove the node from the cluster, use hivemind leave.',
+  details: 'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests go on, unless ' +
+    'you add --processes or --guests; the next agent starts them again. systemd then shows the service hivemind as ' +
+    'inactive, and starts it again at the next boot or with systemctl start hivemind. A service manager that ' +
+    'restarts after every exit must stop the agent itself. To remove the node from the cluster, use hivemind leave.',
   examples: ['hivemind agent stop --data-dir ./b', 'hivemind agent stop --processes'],
   operands: [],
   options: {
-    processes: { kind: 'flag', about: 'Stop everything: also the managed processes on this node.' },
+    processes: { kind: 'flag', about: 'Also stop the managed processes on this node.' },
+    guests: { kind: 'flag', about: 'Also shut down the virtual machines and containers on this node.' },
     wait: {
       kind: 'duration', value: 'TIME', default: '15s',
       about: 'Maximum time to wait until the agent has stopped.'
@@ -26,29 +28,40 @@ export const agentStop = defineCommand({
   },
   async run ({ options }, context) {
     const { dataDir } = context.location
-    if (options.processes && !isLocal(context.location))
-      throw usageError('--processes needs the data directory of the agent', 'Run the command on that node.')
+    const more = (['processes', 'guests'] as const).find(name => options[name])
+    if (more !== undefined && !isLocal(context.location))
+      throw usageError(`--${more} needs the data directory of the agent`, 'Run the command on that node.')
     const pid = isLocal(context.location) ? runningPid(dataDir) : null
     if (pid !== null) await stopAgents(context, [{ dataDir, pid }], options.wait, 'fail')
-    if (options.processes) return await stopProcesses(context, pid)
+    if (more !== undefined) return await stopMore(context, pid, options)
     if (pid === null) return await stopOverApi(context)
     context.output.show({ kind: 'AgentStopped', item: { pid, dataDir }, text: () => `agent stopped, pid ${pid}` })
     return EXIT.ok
   }
 })
 
-/** Stop the processes that the agent left running. */
-async function stopProcesses (context: Context, pid: number | null): Promise<ExitCode> {
+/** Stop what the agent left running. Guests come first, because they may use a process. */
+async function stopMore (
+  context: Context, pid: number | null, wanted: { readonly processes: boolean, readonly guests: boolean }
+): Promise<ExitCode> {
   const { dataDir } = context.location
-  context.progress.step('stopping the processes')
-  const processes = await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory: dataDir })
-  const agent = pid === null ? `no agent runs in ${dataDir}` : `agent stopped, pid ${pid}`
-  const pids = processes.running.map(running => `pid ${running}`).join(', ')
-  context.output.show({
-    kind: 'AgentStopped', item: { pid, dataDir, processes },
-    text: () => `${agent}\nprocesses stopped: ${processes.stopped.length}${pids === '' ? '' : `; still running: ${pids}`}`
-  })
-  return processes.running.length === 0 ? EXIT.ok : EXIT.failure
+  if (wanted.guests) context.progress.step('shutting down the guests')
+  const guests = wanted.guests ? await shutDownGuests(dataDir) : undefined
+  if (wanted.processes) context.progress.step('stopping the processes')
+  const processes = wanted.processes
+    ? await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory: dataDir })
+    : undefined
+  context.progress.clear()
+  const failed = guests?.filter(({ problem }) => problem !== '') ?? []
+  const pids = processes?.running.map(running => `pid ${running}`).join(', ') ?? ''
+  const lines = [
+    pid === null ? `no agent runs in ${dataDir}` : `agent stopped, pid ${pid}`,
+    guests && `guests shut down: ${guests.length - failed.length}`,
+    ...failed.map(({ name, problem }) => `${name}: ${problem}`),
+    processes && `processes stopped: ${processes.stopped.length}${pids === '' ? '' : `; still running: ${pids}`}`
+  ].filter(line => line !== undefined)
+  context.output.show({ kind: 'AgentStopped', item: { pid, dataDir, processes, guests }, text: () => lines.join('\n') })
+  return pids === '' && failed.length === 0 ? EXIT.ok : EXIT.failure
 }
 
 /** Pids, as the agent's program reports them. */

@@ -125,6 +125,8 @@ export interface Driver {
    * never need one.
    */
   readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
+  /** Do what would delay its start here, while it still runs on another node. It has no disks here yet. */
+  readonly prepare?: (guest: Guest) => Promise<void>
   /** Write what the guest is started with. */
   readonly define: (guest: Guest) => Promise<void>
   /** Remove it. */

@@ -17,6 +17,12 @@ export class Drivers {
 
   /** @param modules - paths by name; each module exports `driver` */
   async load (modules: Readonly<Record<string, string>>): Promise<void> {
+    await this.import(modules)
+    await this.check()
+  }
+
+  /** The same without trying them, for guests that run already. */
+  async import (modules: Readonly<Record<string, string>>): Promise<void> {
     for (const [name, driver] of Object.entries(BUILT_IN)) this.#drivers.set(name, driver)
     for (const [name, path] of Object.entries(modules)) {
       try {
@@ -25,7 +31,6 @@ export class Drivers {
         this.#drivers.set(name, driver)
       } catch (error) { this.problems[name] = (error as Error).message }
     }
-    await this.check()
   }
 
   /** Look again whether they work: somebody may have installed what was missing. */

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
 import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
+import { unlessFull } from '../full-disk.ts'
 import type { GuestReport } from './guest-report.ts'
 import { Mover } from './mover.ts'
 import { GuestFile, type GuestRecord } from './record.ts'
@@ -42,7 +43,9 @@ export class GuestActions {
     return { vm, disks, directory: this.#directory }
   }
 
-  async run (action: Exclude<Action, 'rest'>, vm: Vm, local: LocalGuest, driver: Driver): Promise<'again' | 'soon'> {
+  async run (
+    action: Exclude<Action, 'rest'> | 'prepare', vm: Vm, local: LocalGuest, driver: Driver
+  ): Promise<'again' | 'soon'> {
     const place = this.placeOf(vm)
     switch (action) {
       case 'provision': await this.#provision(place, driver); break
@@ -57,14 +60,14 @@ export class GuestActions {
         await this.#node.networks.announce(vm)
         break
       case 'stop':
-        this.file.write(vm, { asked: local.run })
+        unlessFull(() => this.file.write(vm, { asked: local.run }))
         await driver.stop(place)
         break
       case 'reboot': return await this.#shutDown(vm, local, driver, true)
       case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
       case 'refuse': this.mover.refused = vm.move; break
       case 'accept': this.file.write(vm, { install: vm.install }); break
-      default: await this.mover.run(action, place, driver)
+      default: await this.mover.run(action, place, driver, text => this.#report.show(text))
     }
     return 'again'
   }
@@ -104,7 +107,7 @@ export class GuestActions {
       vm.stopSeconds === undefined ? this.#node.shutdownMs() : vm.stopSeconds * 1_000
     )
     if (next === 'ask') {
-      this.file.write(vm, { asked: run })
+      unlessFull(() => this.file.write(vm, { asked: run }))
       await driver.shutdown(place)
     } else if (next === 'give-up') {
       if (isForced || vm.stopSeconds !== undefined) await driver.stop(place)

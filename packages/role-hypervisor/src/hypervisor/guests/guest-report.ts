@@ -67,6 +67,11 @@ export class GuestReport {
     this.complain(problem)
   }
 
+  /** Tell at once which move was given up, and why: the next round may fail before it says anything. */
+  refuse (refused: number): void {
+    if (this.#fact !== null) this.publish({ ...this.#fact, refused, problem: this.#problem.slice(0, PROBLEM_MAX) })
+  }
+
   solve (): void { this.#problem = '' }
 
   /** Show for the moment how far something is. */

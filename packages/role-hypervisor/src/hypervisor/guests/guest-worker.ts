@@ -106,8 +106,9 @@ export class GuestWorker {
           : null,
       refused: this.#actions.mover.refused
     }
-    const { action, state } = nextStep(vm, local, around)
+    const { action, state } = this.#actions.mover.preparation.before(nextStep(vm, local, around), vm, local, around)
     this.#show(place, local, around, state)
+    if (action === 'start' && !this.#node.mayStart(vm)) return 'rest'
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
     if (local.process === 'none') await this.#actions.disconnect(vm)
@@ -142,7 +143,10 @@ export class GuestWorker {
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
     this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
-    if (vm !== null && vm.moveTo !== '') this.#actions.mover.noteFailure(vm, error)
+    if (vm !== null && vm.moveTo !== '') {
+      this.#actions.mover.noteFailure(vm, error)
+      this.#report.refuse(this.#actions.mover.refused)
+    }
     return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
 
@@ -152,7 +156,7 @@ export class GuestWorker {
     if (vm.parent === around.self && state === 'stopped' && lacksDisks(vm, local)) this.#report.complain(NO_DISKS)
     else if (isSettled || this.#report.problem === NO_DISKS) this.#report.solve()
     const { ports = {}, definition = {} } = this.#actions.file.present ?? {}
-    const move = this.#actions.mover.withStart(moveFactOf(vm, local, around, ports), place, local.run)
+    const move = this.#actions.mover.complete(moveFactOf(vm, local, around, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,

@@ -1,10 +1,15 @@
-/** The long steps of a move: sends a guest, receives one, or fetches its disks, until the order changes. */
+/**
+ * The long steps of a move: prepares for a guest, sends one, receives one, or fetches its disks, until the order
+ * changes.
+ */
 import { randomInt } from 'node:crypto'
 import type { MoveFact } from '../../shared/facts.ts'
 import { startDefinition, type Vm, withDefinition } from '../../shared/vm.ts'
 import { type Driver, type Guest, type GuestPlace, MoveRefusedError } from '../drivers/driver.ts'
 import { shortDefinition } from './guest-report.ts'
-import { checkEmpty, MoveFailures } from './move-failures.ts'
+import { checkEmpty, MoveFailures } from './moves/failures.ts'
+import { checkSpace, Preparation } from './moves/preparation.ts'
+import { type Say, seldom, showCopy } from './moves/progress.ts'
 import type { GuestFile } from './record.ts'
 import type { MovePeer, NodeServices } from './services.ts'
 import type { Action } from './step.ts'
@@ -19,7 +24,11 @@ export type Prepare = (place: GuestPlace, driver: Driver, image?: string) => Pro
 /** Beside the ports in a fact: a later attempt to receive the guest may listen at the same ones. */
 const ATTEMPT = 'attempt'
 
+/** One of them, while it is done. */
+interface Work { readonly peer: MovePeer, readonly signal: AbortSignal, readonly say: Say }
+
 export class Mover {
+  readonly preparation = new Preparation()
   readonly #file: GuestFile
   readonly #node: NodeServices
   readonly #signal: AbortSignal
@@ -57,27 +66,35 @@ export class Mover {
     if (this.#failures.add(move, error, performance.now())) this.refused = move
   }
 
-  /** Tell the next node what a guest that runs was started with. */
-  withStart (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
-    if (fact?.source !== 'running') return fact
-    const driver = this.#node.driver(place.vm.driver)
+  /** Add what the other node must know besides the state of the move. @returns null while that is not known */
+  complete (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
+    const { vm } = place
+    if (fact === null) return null
+    if (vm.parent !== this.#node.self) return this.preparation.withReadiness(fact)
+    const driver = this.#node.driver(vm.driver)
     const image = driver.imageOf?.(place) ?? null
+    const told = this.preparation.withNeeds(fact, place, image, this.#isShared(vm))
+    if (told?.source !== 'running') return told
     const machine = driver.migration?.machineOf?.(place) ?? {}
     const definition = shortDefinition(this.#file.present?.definition ?? {}) ?? {}
-    return { ...fact, started: { run, definition, machine, ...image === null ? {} : { image } } }
+    return { ...told, started: { run, definition, machine, ...image === null ? {} : { image } } }
   }
 
-  async run (action: Extract<Action, 'send' | 'receive' | 'fetch'>, place: GuestPlace, driver: Driver): Promise<void> {
+  async run (
+    action: Extract<Action, 'send' | 'receive' | 'fetch'> | 'prepare', place: GuestPlace, driver: Driver,
+    say: Say = () => {}
+  ): Promise<void> {
     const { vm } = place
     const peer = this.#node.peerOf(vm)
     if (peer === null) return
     const end = new AbortController()
-    const signal = AbortSignal.any([this.#signal, end.signal])
+    const work = { peer, signal: AbortSignal.any([this.#signal, end.signal]), say }
     this.#current = { vm, end }
     try {
-      if (action === 'send') await this.#send(place, driver, peer, signal)
-      else if (action === 'fetch') await this.#fetch(place, driver, peer, signal)
-      else await this.#receive(place, driver, peer, signal)
+      if (action === 'prepare') await this.#getReady(place, driver, work)
+      else if (action === 'send') await this.#send(place, driver, work)
+      else if (action === 'fetch') await this.#fetch(place, driver, work)
+      else await this.#receive(place, driver, work)
     } catch (error) {
       if (end.signal.aborted) return
       if (error instanceof MoveRefusedError) this.refused = vm.move
@@ -85,17 +102,32 @@ export class Mover {
     } finally { this.#current = null }
   }
 
-  async #send (place: GuestPlace, driver: Driver, { fact, host }: MovePeer, signal: AbortSignal): Promise<void> {
+  async #getReady (place: GuestPlace, driver: Driver, { peer: { fact }, signal, say }: Work): Promise<void> {
+    const { vm } = place
+    const { bytes = 0, image } = fact.needs ?? {}
+    if (image !== undefined) await this.#node.images.get(image, signal, say)
+    // One that is received gets its networks as it was started, in the next step.
+    if (vm.wanted === 'running' && fact.source !== 'running') {
+      const guest = await this.#prepare(place, driver, image)
+      say('preparing the next node')
+      await driver.prepare?.({ ...guest, signal })
+    }
+    // Last, because the image takes space, too.
+    await checkSpace(place, bytes)
+    this.preparation.ready = vm.move
+  }
+
+  async #send (place: GuestPlace, driver: Driver, { peer: { fact, host }, signal, say }: Work): Promise<void> {
     // What was changed since the guest was started is not in the process that is sent.
     const vm = withDefinition(place.vm, this.#file.present?.definition ?? {})
     const guest = await this.#prepare({ ...place, vm }, driver)
     const key = await this.#keyOf(vm)
     const { [ATTEMPT]: _, ...ports } = fact.ports ?? {}
-    await driver.migration?.send({ ...guest, signal }, { host, ports, key })
+    await driver.migration?.send({ ...guest, signal }, { host, ports, key }, seldom(say))
     this.#sentTo = JSON.stringify(fact.ports)
   }
 
-  async #receive (place: GuestPlace, driver: Driver, peer: MovePeer, signal: AbortSignal): Promise<void> {
+  async #receive (place: GuestPlace, driver: Driver, { peer, signal }: Work): Promise<void> {
     const { fact, host, port } = peer
     const { run = place.vm.run, definition = {}, image, machine } = fact.started ?? {}
     const vm = { ...withDefinition(place.vm, definition), run }
@@ -109,7 +141,8 @@ export class Mover {
     this.#file.write(vm, { ports: { ...ports, [ATTEMPT]: randomInt(2 ** 47) } })
   }
 
-  async #fetch (place: GuestPlace, driver: Driver, { host, port }: MovePeer, signal: AbortSignal): Promise<void> {
+  async #fetch (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
+    const { fact, host, port } = peer
     const { vm, disks } = place
     const before = this.#file.present
     if (this.#isShared(vm)) {
@@ -122,10 +155,10 @@ export class Mover {
       await this.#clear(place, driver, 'files')
       this.#file.write(vm, { copied: vm.install })
     }
-    await this.#node.transfer.fetchDisks(vm, host, port, disks, signal)
+    await showCopy(this.#node.transfer.fetchDisks(vm, host, port, disks, signal), disks, fact.needs?.bytes ?? 0, say)
     // Before they count as complete: the other node may be the last one with the image, and deletes it afterwards.
     const image = driver.imageOf?.(place) ?? null
-    if (image !== null) await this.#node.images.get(image, signal, () => {})
+    if (image !== null) await this.#node.images.get(image, signal, say)
     this.#file.write(vm, { install: vm.install })
   }
 

@@ -60,6 +60,8 @@ export interface NodeServices {
   readonly peerOf: (vm: Vm) => MovePeer | null
   /** Whether no other node can have the guest without that this one knows it. */
   readonly isCurrent: (vm: Vm) => boolean
+  /** Whether it is its turn, after the node has booted. */
+  readonly mayStart: (vm: Vm) => boolean
   /** What happens with a running guest that no resource describes. */
   readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'
   readonly shutdownMs: () => number

@@ -8,7 +8,9 @@ import { guestState } from '../guest-state.ts'
 import { findVms, guestNames, rowsOf, } from '../lookup.ts'
 import { withProcessor } from '../orders/machines.ts'
 import { giveOrder } from '../orders/order-writes.ts'
-import { deprovision, migrate, type Order, provision, reboot, shutdown, start, stop } from '../orders/orders.ts'
+import {
+  cancelMove, deprovision, migrate, type Order, provision, reboot, shutdown, start, stop
+} from '../orders/orders.ts'
 import { awaitGuests, describeProgress, type Progress } from '../orders/progress.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
@@ -45,6 +47,7 @@ async function * carryOut (
 function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string {
   const steps = [
     after.moveTo !== '' && after.moveTo !== before.moveTo && `move to ${hosts.get(after.moveTo)?.name}`,
+    before.moveTo !== '' && after.moveTo === '' && 'stay on its node',
     before.installed && !after.installed && 'be wiped',
     after.install !== before.install && (before.installed ? 'be installed afresh' : 'be installed'),
     after.run !== before.run && (before.wanted === 'running' ? 'restart' : 'start'),
@@ -75,9 +78,12 @@ export const orderAsks: Asks = {
   'vm-reboot': orderAsk(() => reboot),
   'vm-migrate': defineAsk(z.strictObject({
     names: guestNames, to: z.string().min(1).max(128).optional().describe('Next node; by default the best one.'),
+    cancel: z.boolean().default(false).describe('End their moves: they go on where they are.'),
     ...waitOptions
-  }), ({ to, ...input }, context) => carryOut(input, context, view => migrate(to, view, capacityOf(view))),
-  WRITE_GUESTS),
+  }), ({ to, cancel, ...input }, context) => carryOut(input, context, view => {
+    if (cancel && to !== undefined) throw new Error('expected either --to or --cancel. Nothing was changed')
+    return cancel ? cancelMove(view) : migrate(to, view, capacityOf(view))
+  }), WRITE_GUESTS),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
@@ -110,7 +116,9 @@ export const orderCommands: Commands = {
   'vm reboot': { about: 'Shut guests down, and start them again.', ...progress, examples: ['hivemind vm reboot web'] },
   'vm migrate': {
     about: 'Move guests to another node, with their disks. They go on running if their driver can do that.',
-    ...progress, examples: ['hivemind vm migrate web', 'hivemind vm migrate web --to b']
+    details: 'The next node first gets the image, and checks its space and the networks.',
+    ...progress,
+    examples: ['hivemind vm migrate web', 'hivemind vm migrate web --to b', 'hivemind vm migrate web --cancel']
   },
   'vm provision': {
     about: 'Install guests afresh from their images.',

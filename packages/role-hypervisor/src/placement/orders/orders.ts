@@ -7,6 +7,7 @@ import { notFound } from '@hivemind/role'
 import { newStamp } from '../../shared/kept.ts'
 import type { Vm, VmFields } from '../../shared/vm.ts'
 import { isVolume } from '../../shared/volume.ts'
+import { NOT_MOVED } from '../revise.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -81,6 +82,15 @@ export const migrate = (to: string | undefined, { hosts }: PlacementView, capaci
     : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
   if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
   return { moveTo: target.id, move: vm.move + 1, problem: '' }
+}
+
+/**
+ * The guest goes on where it is, and a move that has failed is forgotten. A drained node tries again a minute after
+ * it has begun this move, because of the problem.
+ */
+export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => ({ moveTo, parent, problem }) => {
+  if (moveTo === '') return problem.startsWith(NOT_MOVED) ? { problem: '' } : {}
+  return { moveTo: '', problem: hosts.get(parent)?.isDraining === true ? `${NOT_MOVED}: somebody cancelled it` : '' }
 }
 
 const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>

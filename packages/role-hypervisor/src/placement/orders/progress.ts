@@ -36,6 +36,9 @@ export function failureOf (ordered: Vm, now: Vm | undefined): string {
   return 'it stopped right after its start: it shut itself down, or somebody stopped it'
 }
 
+/** What nodes say during a move is how far it is: they give up one that fails. */
+const isTroubled = ({ state, problem }: GuestState): boolean => problem !== '' && state !== 'migrating'
+
 interface Waiting { readonly ordered: Vm, message: string, sinceMs: number }
 
 export interface Watched { readonly view: PlacementView, readonly signal: AbortSignal }
@@ -70,7 +73,7 @@ export async function * awaitGuests (
           Object.assign(one, { message: progress.message, sinceMs: nowMs })
         }
         if (state.isSettled) waiting.delete(id)
-        else if (nowMs > endMs || (state.problem !== '' && nowMs - one.sinceMs > PROBLEM_MS))
+        else if (nowMs > endMs || (isTroubled(state) && nowMs - one.sinceMs > PROBLEM_MS))
           failure = state.problem || `it is still ${state.state}`
         isTriedFurther ||= failure !== ''
       }

@@ -7,11 +7,12 @@ import { join } from 'node:path'
 import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { endPause } from '../../archives/pause.ts'
+import { unlessFull } from '../../full-disk.ts'
 import { fullDisk } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { cgroupOf, readSupervision, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
-import { createDisk, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
+import { createDisk, lowerOf, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
 import { UnpackedImages } from './images/unpack.ts'
 import { attachLinks } from './links.ts'
 import { findProblem } from './node-check.ts'
@@ -47,6 +48,7 @@ export const container: Driver = {
     for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
   },
   imageOf: place => originOf(diskOf(place)),
+  async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
   async define (guest) {
     await removeContainer(guest)
     await writeBundle(guest)
@@ -86,7 +88,7 @@ async function start (guest: Guest): Promise<void> {
 async function stop (place: GuestPlace): Promise<void> {
   if (!existsSync(bundleOf(place))) return
   const last = readRun(place)
-  if (last !== null) writeRun(place, { ...last, isAsked: true })
+  if (last !== null) unlessFull(() => writeRun(place, { ...last, isAsked: true }))
   await removeContainer(place)
   await unmount(place)
   forgetRun(place)
@@ -96,7 +98,7 @@ async function stop (place: GuestPlace): Promise<void> {
 async function shutdown (place: GuestPlace): Promise<void> {
   const last = readRun(place)
   if (last === null || (await status(place)).process !== 'running') return
-  writeRun(place, { ...last, isAsked: true })
+  unlessFull(() => writeRun(place, { ...last, isAsked: true }))
   if (last.isSystem && last.stopSignal === '') return await executeInside(place, 'poweroff')
   // Many programs take a second signal as the order to end at once, or no longer handle it.
   if (last.isSignalled === true) return
@@ -104,7 +106,7 @@ async function shutdown (place: GuestPlace): Promise<void> {
   // The kernel drops signals that the first process of a container does not handle. It may still be about to do that.
   const isHandled = handlesSignal(last.pid, signal)
   await signalContainer(place, last.isAsked && !isHandled && !last.isSystem ? constants.signals.SIGKILL : signal)
-  if (isHandled && !last.isSystem) writeRun(place, { ...last, isAsked: true, isSignalled: true })
+  if (isHandled && !last.isSystem) unlessFull(() => writeRun(place, { ...last, isAsked: true, isSignalled: true }))
 }
 
 /** One that does not run has nothing mounted, so that its files and volumes can be copied. */

@@ -62,7 +62,7 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
 }
 
 /** The directories with the files of an image, the highest one first. */
-async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly string[]> {
+export async function lowerOf (guest: Guest, image: ImageFile): Promise<readonly string[]> {
   try {
     if (image.layers !== undefined) return await stackLayers(image.layers, guest.signal)
   } catch (error) { if (!(error instanceof NoWhiteoutsError)) throw error }

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram, replaceFile, run, usageOf } from '@hivemind/system'
+import { unlessFull } from '../../full-disk.ts'
 import { DisksBusyError, type Driver, type Guest, type GuestPlace, type Process } from '../driver.ts'
 import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
@@ -73,13 +74,13 @@ async function status (place: GuestPlace): Promise<Process> {
     if (processId(place) !== null) throw error
   })
   if (state === undefined) return { process: 'none', run: 0, ended, move }
-  if (state === 'shutdown') writeRun(place, { ended: run })
+  if (state === 'shutdown') unlessFull(() => writeRun(place, { ended: run }))
   // Its start was interrupted, it shut itself down, or the processor of the node refused to go on.
   if (state === 'prelaunch' || state === 'shutdown' || state === 'internal-error') {
     await endProcess(place)
     return { process: 'none', run: 0, ended: state === 'shutdown' ? run : ended, move }
   }
-  limitConsoleLog(place)
+  unlessFull(() => limitConsoleLog(place))
   const running = { process: MOVE_STATES[state] ?? 'running', run, ended: 0, move }
   if (state !== 'io-error') return running
   // It tries again to write, and pauses again if that fails.

@@ -1,6 +1,6 @@
 /** Why a move has no chance. */
 import { readdirSync } from 'node:fs'
-import { DisksBusyError, type GuestPlace, MoveRefusedError } from '../drivers/driver.ts'
+import { DisksBusyError, type GuestPlace, MoveRefusedError } from '../../drivers/driver.ts'
 
 /**
  * A node whose role has ended, or the guest that it was receiving, gets ready again within seconds. Until then, each

@@ -1,0 +1,64 @@
+/**
+ * What happens before a guest is touched for a move: its node says what it needs, and the next one gets the image,
+ * checks its space and tries the networks. A guest that cannot move while it runs is only shut down after that.
+ */
+import { statfs } from 'node:fs/promises'
+import { formatSize, type ProgramError, run } from '@hivemind/system'
+import type { MoveFact } from '../../../shared/facts.ts'
+import type { Vm } from '../../../shared/vm.ts'
+import { type GuestPlace, MoveRefusedError } from '../../drivers/driver.ts'
+import { exchanged, type LocalGuest, type Step, type Surroundings } from '../step.ts'
+
+/** Then the size counts as unknown. */
+const MEASURE_MS = 30_000
+
+/** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
+export async function usedBytes (directory: string): Promise<number> {
+  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS })
+    .catch((error: ProgramError) => error)
+  return (Number.parseInt(stdout, 10) || 0) * 1_024
+}
+
+/** @throws when the disks do not fit. What is here of them already is replaced, or a part of them */
+export async function checkSpace ({ vm, disks }: GuestPlace, bytes: number): Promise<void> {
+  const { bavail, bsize } = await statfs(disks)
+  const free = bavail * bsize
+  if (bytes > free && bytes > free + await usedBytes(disks))
+    throw new MoveRefusedError(`its disks take ${formatSize(bytes)}, and the next node has ${formatSize(free)} free ` +
+      `in the storage ${vm.storage}`)
+}
+
+export interface PreparedStep extends Pick<Step, 'state'> { readonly action: Step['action'] | 'prepare' }
+
+export class Preparation {
+  /** Number of the move for which this node is ready to take the guest. */
+  ready = 0
+  #measured: { readonly move: number, bytes: number | null } = { move: 0, bytes: null }
+
+  /** What to do before a step that was chosen; the same step if there is nothing. */
+  before (step: Step, vm: Vm, local: LocalGuest, around: Surroundings): PreparedStep {
+    const { self, peer, refused } = around
+    if (vm.moveTo === '' || vm.moveTo === vm.parent) return step
+    if (vm.moveTo === self) {
+      const isDue = peer?.needs !== undefined && this.ready !== vm.move && exchanged(vm, local, around) === ''
+      return isDue ? { ...step, action: refused === vm.move ? 'rest' : 'prepare' } : step
+    }
+    // A node of 0.1.1 says nothing about it, and is not waited for.
+    const isWaiting = peer === null || peer.prepared === false || refused === vm.move
+    return step.action === 'shutdown' && step.state === 'migrating' && isWaiting ? { ...step, action: 'rest' } : step
+  }
+
+  /** On the next node: add whether it is ready. */
+  withReadiness (fact: MoveFact): MoveFact { return { ...fact, prepared: this.ready === fact.move } }
+
+  /** On the node that has the guest: add what it needs. @returns null while its disks are measured */
+  withNeeds (fact: MoveFact, { disks }: GuestPlace, image: string | null, isShared: boolean): MoveFact | null {
+    if (this.#measured.move !== fact.move) {
+      const measured = { move: fact.move, bytes: isShared ? 0 : null as number | null }
+      this.#measured = measured
+      if (!isShared) void usedBytes(disks).then(bytes => { measured.bytes = bytes })
+    }
+    const { bytes } = this.#measured
+    return bytes === null ? null : { ...fact, needs: { bytes, ...image === null ? {} : { image } } }
+  }
+}

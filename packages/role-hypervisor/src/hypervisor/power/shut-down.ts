@@ -1,0 +1,72 @@
+/**
+ * Shuts down all guests of a node whose agent has stopped. It needs neither the log nor a quorum, and changes no order:
+ * the next agent starts them again.
+ */
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { restoreVm } from '../../shared/vm.ts'
+import type { Config } from '../config.ts'
+import type { Driver, GuestPlace } from '../drivers/driver.ts'
+import { Drivers } from '../drivers/drivers.ts'
+import { unlessFull } from '../full-disk.ts'
+import { Directories } from '../guests/directories.ts'
+import { GuestFile } from '../guests/record.ts'
+import { ShutdownRequests } from '../guests/shutdown.ts'
+import { readSettings } from './settings.ts'
+
+const LOOK_MS = 100
+
+/** `problem` is empty for a guest that has shut down. */
+export interface Outcome { readonly name: string, readonly problem: string }
+
+/** All at the same time, so that it takes no longer than the slowest one. @returns those that ran */
+export async function shutDownGuests (): Promise<readonly Outcome[]> {
+  const { main } = new Directories()
+  const guests = join(main, 'guests')
+  const ids = existsSync(guests) ? readdirSync(guests) : []
+  const settings = readSettings()
+  const drivers = new Drivers()
+  await drivers.import(settings.drivers)
+  const outcomes = await Promise.all(ids.map(async id => {
+    const file = new GuestFile(join(guests, id))
+    let name = id
+    try {
+      // It was never started here, as a volume never is.
+      if (file.present === null || Object.keys(file.present.definition).length === 0) return []
+      const { definition, driver, storage } = file.present
+      name = file.present.name
+      const vm = restoreVm(id, name, { ...definition, driver, storage })
+      const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
+      const problem = await shutDown({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, settings)
+      return problem === null ? [] : [{ name, problem }]
+    } catch (error) { return [{ name, problem: (error as Error).message }] }
+  }))
+  return outcomes.flat()
+}
+
+/** @returns null if it did not run, or else why its end was not clean */
+async function shutDown (place: GuestPlace, driver: Driver, file: GuestFile, settings: Config): Promise<string | null> {
+  const { process, run } = await driver.status(place)
+  if (process === 'none') return null
+  // Or it would seem to have shut itself down, and stay off.
+  unlessFull(() => file.write(place.vm, { asked: run }))
+  const seconds = place.vm.stopSeconds ?? settings.shutdownSeconds
+  const problem = process !== 'running'
+    ? 'it was stopped in the middle of a move'
+    : await askUntilEnded(place, driver, seconds * 1_000) ? '' : `it did not shut down in ${seconds} s, and was stopped`
+  await driver.stop(place)
+  return problem
+}
+
+async function askUntilEnded (place: GuestPlace, driver: Driver, limitMs: number): Promise<boolean> {
+  const requests = new ShutdownRequests()
+  for (let next = requests.next(0, limitMs); next !== 'give-up'; next = requests.next(0, limitMs)) {
+    try {
+      if (next === 'ask') await driver.shutdown(place)
+      if ((await driver.status(place)).process === 'none') return true
+    } catch {} // It may be ending just now, or be slow: that is no reason to cut its time.
+    await delay(LOOK_MS)
+  }
+  return false
+}

@@ -1,0 +1,30 @@
+/** Lets the guests of a node that has booted start a few at a time, so that they do not starve each other. Pure. */
+import type { ResourceRow } from '@hivemind/role'
+import type { Vm } from '../../shared/vm.ts'
+
+/** How long a guest counts as one that boots. Nothing tells when it is ready. */
+const BOOT_MS = { machine: 5_000, other: 1_000 } as const
+const AT_ONCE = { least: 2, most: 8 } as const
+
+export class StartPace {
+  /** Number of the start that each guest was running for, by its id. */
+  readonly #returning = new Map<string, unknown>()
+  readonly #atOnce: number
+  #bootsEndMs: number[] = []
+
+  /** @param rows - the guests of this node when the role begins */
+  constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number) {
+    for (const { id, definition } of rows) this.#returning.set(id, definition['run'])
+    this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
+  }
+
+  /** Whether it is its turn. A guest that somebody has started since does not wait. */
+  mayStart ({ id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>, nowMs: number): boolean {
+    if (this.#returning.get(id) !== run) return true
+    this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)
+    if (this.#bootsEndMs.length >= this.#atOnce) return false
+    this.#bootsEndMs.push(nowMs + (driver === 'qemu' ? BOOT_MS.machine : BOOT_MS.other))
+    this.#returning.delete(id)
+    return true
+  }
+}
