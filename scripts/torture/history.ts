@@ -14,7 +14,7 @@ import { expectOk, until } from '../../test/fleet.ts'
 import { newLedger } from '../../test/writers.ts'
 import type { Cycle, Fault } from './fault.ts'
 
-const DISASTERS = ['restore', 'recover', 'lose', 'rejoin'] as const
+const DISASTERS = ['lose', 'rejoin', 'restore', 'recover'] as const
 const CONTAINERS_MAX = 4
 const SETTLED_MS = 300_000
 /** Answers like the demo guest. */

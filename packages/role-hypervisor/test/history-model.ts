@@ -109,7 +109,7 @@ export class HistoryModel extends Model {
     const known = this.#bound.get(storage)
     const { action } = this.isGuarded ? judge(vm, version, disks, known?.binding ?? null, log) : { action: 'bind' }
     if (action === 'unbind' && known) this.#bound.set(storage, { ...known, binding: { ...known.binding, log: '' } })
-    if (action === 'keep' || action === 'unbind') return this.#keep(node, disks, lineage)
+    if (action !== 'use' && action !== 'bind') return this.#keep(node, disks, lineage)
     if (this.#isShared) this.#dropPaused(node, bindingName(log, true, vm))
     if (action === 'use' || (this.#isShared && !(vm.parent === node.id && hasCaughtUp && !node.isFenced))) return true
     const binding = bind(vm, version, disks, known?.binding ?? null, log)
@@ -117,6 +117,7 @@ export class HistoryModel extends Model {
       node.running = null
       Object.assign(node.record, { copy: '', ports: {} })
     }
+    if (binding.log !== known?.binding.log && node.running === null) node.record.asked = node.ended
     this.#bound.set(storage, { binding, saved: vm })
     this.#holder = node
     return true

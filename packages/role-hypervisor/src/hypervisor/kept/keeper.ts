@@ -86,6 +86,8 @@ export class Keeper {
     const { disks, file, known } = found
     const verdict = judge(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
     this.marks = { lineage: log.lineage }
+    if (verdict.action === 'wait')
+      throw new Error(`another node has begun to install it. If that has ended, delete ${found.place.disks}.install`)
     if (verdict.action === 'use' || verdict.action === 'bind') {
       this.saved = null
       if (disks.isShared) await this.#dropPaused(found.place, bindingName(log, true, vm))
@@ -107,6 +109,7 @@ export class Keeper {
     const isOtherLog = binding.log !== known?.binding.log
     const isUnfinished = isOtherLog && disks.install === 0 && !disks.isShared && this.#actions.file.present !== null
     if (isUnfinished) await this.#dropCopy(place)
+    if (isOtherLog && known !== null) await this.#forgetEnd(place)
     const isSame = binding.version === known?.binding.version && binding.stamp === known.binding.stamp &&
       rows.length === this.#rows.length && rows.every((one, at) => one === this.#rows[at])
     if (isOtherLog || !isSame || !file.isSaved) {
@@ -138,6 +141,13 @@ export class Keeper {
     const isOutdated = record.followedLog !== undefined && process !== 'running'
     if (isOutdated && process !== 'none') await driver.stop(place)
     this.#actions.file.write(place.vm, { followedLog, ...isOutdated ? { copy: '', ports: {} } : {} })
+  }
+
+  /** Another log may order a start with the number of one after which the guest has shut itself down. */
+  async #forgetEnd (place: GuestPlace): Promise<void> {
+    if (this.#actions.file.present === null) return
+    const { process, ended } = await this.#node.driver(place.vm.driver).status(place)
+    if (process === 'none' && ended > 0) this.#actions.file.write(place.vm, { asked: ended })
   }
 
   /** A copy that was begun for another log must not be continued: the same number may be that of another move. */

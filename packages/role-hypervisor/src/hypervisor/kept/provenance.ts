@@ -5,7 +5,13 @@ import * as z from 'zod'
 import { savedGuest } from '../../shared/kept.ts'
 
 const provenance = z.object({
-  binding: z.object({ log: z.string(), version: z.int(), stamp: z.string(), disks: z.array(z.string()).readonly() }),
+  binding: z.object({
+    log: z.string(),
+    version: z.int(),
+    stamp: z.string(),
+    isInstalled: z.boolean(),
+    disks: z.array(z.string()).readonly()
+  }),
   saved: savedGuest,
   /** When the resource was found removed by an order, and until when its disks were promised to stay. */
   removal: z.object({ at: z.int(), until: z.int() }).optional()

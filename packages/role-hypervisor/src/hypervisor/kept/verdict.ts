@@ -47,6 +47,8 @@ export interface Binding {
   readonly version: number
   /** Of the installation; empty if it has none. */
   readonly stamp: string
+  /** Whether it said that the guest has disks, or gets them. */
+  readonly isInstalled: boolean
   /** Names of the disks that the guest has used. */
   readonly disks: readonly string[]
 }
@@ -56,6 +58,8 @@ export type Verdict =
   | { readonly action: 'bind' }
   /** Follow it: it orders nothing that harms them. */
   | { readonly action: 'use' }
+  /** Another node may still be making them, for another log. */
+  | { readonly action: 'wait' }
   /** Change nothing. `unbind`: also not later, when the numbers of this log have caught up. */
   | { readonly action: 'keep' | 'unbind', readonly why: string }
 
@@ -70,10 +74,12 @@ export const bindingName = (log: Log, isShared: boolean, { adopted = '' }: Vm): 
 /** @param binding - null for disks of release 0.1.1 */
 export function judge (vm: Vm, version: number, disks: Disks, binding: Binding | null, log: Log): Verdict {
   const isParent = vm.parent === log.self
-  if (disks.install === 0) return { action: 'bind' }
+  const isOtherLog = binding?.log !== bindingName(log, disks.isShared, vm)
+  if (disks.install === 0)
+    return { action: isParent && !disks.isHolder && isOtherLog && binding?.isInstalled === true ? 'wait' : 'bind' }
   if (!disks.isHolder && !isParent) return { action: 'use' }
   const why = differenceOf(vm, disks, binding, log)
-  if (binding?.log !== bindingName(log, disks.isShared, vm))
+  if (binding === null || isOtherLog)
     return why === null ? { action: isParent ? 'bind' : 'use' } : { action: 'keep', why }
   if (version >= binding.version && !contradicts(vm, disks, log.self)) return { action: 'bind' }
   // It was put back without a recovery, or this node has not read all of it yet.
@@ -113,5 +119,8 @@ function differenceOf (vm: Vm, disks: Disks, binding: Binding | null, { self, li
 export function bind (vm: Vm, version: number, disks: Disks, before: Binding | null, log: Log): Binding {
   // While another installation is only ordered, the disks are still those of the last one.
   const stamp = disks.install === vm.install || disks.install === 0 ? vm.stamp ?? '' : before?.stamp ?? ''
-  return { log: bindingName(log, disks.isShared, vm), version, stamp, disks: vm.disks.map(({ name }) => name) }
+  return {
+    log: bindingName(log, disks.isShared, vm), version, stamp, isInstalled: vm.installed,
+    disks: vm.disks.map(({ name }) => name)
+  }
 }
