@@ -107,7 +107,7 @@ t.test('after a reboot the agent waits for its address', async t => {
   await container.boot()
   await until('the agent to wait', async () => /Status: "waiting/.test(container.try('systemctl status hivemind')))
   t.equal(container.try('systemctl is-active hivemind'), 'activating')
-  t.equal(container.try('systemctl is-active hivemind-guests'), 'active')
+  await until('the service for guests', async () => container.try('systemctl is-active hivemind-guests') === 'active')
   addAddress()
   await until('the agent', isHealthy)
   t.equal(container.run('systemctl show --property=NRestarts --value hivemind'), '0')

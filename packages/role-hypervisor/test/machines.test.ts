@@ -106,7 +106,10 @@ t.test('a guest keeps its processor, its other disks and the variables of UEFI w
   await driver.snapshots?.create(from, 'one')
   t.ok(variablesOf(join(from.disks, 'snapshots', 'one')).includes(name), 'a snapshot has them')
   t.match((await move(from, to)).join('\n'), /copying its memory: .* left in round/)
-  t.equal(await ask(to, 'qom-get', { path: '/machine/unattached/device[0]', property: 'avx2' }), true)
+  const processor = async (property: string) =>
+    await ask(to, 'qom-get', { path: '/machine/unattached/device[0]', property })
+  t.equal(await processor('avx2'), true)
+  t.equal(await processor('level'), 13, 'CPUID has the leaf that describes the registers of AVX')
   await driver.stop(to)
   t.ok(variablesOf(to.disks).includes(name))
   t.match(execFileSync('qemu-img', ['info', join(to.disks, 'data.qcow2')]).toString(), /virtual size: 8 MiB/)

@@ -14,6 +14,7 @@ import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { role } from '../src/hypervisor/index.ts'
 import { shutDownGuests } from '../src/hypervisor/power/shut-down.ts'
 import { type GuestFact, MOVES, type MoveFact } from '../src/shared/facts.ts'
+import { resourceNameOf, volumeDefinition } from '../src/shared/volume.ts'
 import { imageFile, tarArchive } from './tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
@@ -58,10 +59,12 @@ const DEFINITION = {
 }
 const guests = new Map<string, { readonly parent: string, readonly definition: Record<string, unknown> }>()
 
+const nameOf = (id: string): string => id === 'data' ? resourceNameOf(id) : id
+
 function order (id: string, change: object, parent = 'A'): void {
   guests.set(id, { parent, definition: { ...(guests.get(id)?.definition ?? DEFINITION), ...change } })
   node.apply({
-    resources: [image, ...[...guests].map(([id, guest]) => ({ ...ROW, id, kind: 'vm', name: id, ...guest }))]
+    resources: [image, ...[...guests].map(([id, guest]) => ({ ...ROW, id, kind: 'vm', name: nameOf(id), ...guest }))]
   })
 }
 
@@ -127,6 +130,20 @@ t.test('the next node is prepared when it has the image, the space and the netwo
   await until(() => fact('db')?.problem.includes('nowhere') === true)
   t.match(move('db'), { move: 3, prepared: false })
   order('db', { moveTo: '' }, 'B')
+})
+
+t.test('the next node is prepared for a container only while it has space for its volumes', async t => {
+  const offer = (move: number, bytes: number): void => {
+    hear({ app: { move: 1, needs: { bytes: 0, image: sha256 } }, data: { move, needs: { bytes } } })
+    order('data', { ...volumeDefinition(16, 'local'), image: '', wanted: 'stopped', moveTo: 'A', move }, 'B')
+  }
+  offer(1, 1_000)
+  order('app', { volumes: [{ name: 'data', path: '/data' }], moveTo: 'A', move: 1 }, 'B')
+  await until(() => move('app')?.prepared === true)
+  offer(2, 2 ** 32)
+  await until(() => fact('data')?.refused === 2 && move('app')?.prepared === false)
+  t.match(fact('data')?.problem, /its disks take 4/)
+  for (const id of ['app', 'data']) order(id, { moveTo: '' }, 'B')
 })
 
 t.test('a guest shuts down with its node, and comes back with it', async t => {

@@ -1,5 +1,6 @@
 /** Which processor, firmware and disks `placement` gives to a virtual machine, and which nodes can have it then. */
 import t from 'tap'
+import { candidatesFor } from '../src/hypervisor/drivers/qemu/accelerator.ts'
 import { restoreVm, startDefinition, withDefinition } from '../src/shared/vm.ts'
 import { Cluster } from './placement-cluster.ts'
 
@@ -52,6 +53,11 @@ t.test('a guest moves as it was started, whatever was defined since', async t =>
     started
   )
   t.same([firmware, processor], [undefined, undefined])
+})
+
+t.test('only inside of a virtual machine does KVM have to be faster than the emulation', async t => {
+  t.same(candidatesFor('processor\t: 0\nflags\t\t: fpu vmx rdrand lahf_lm\n'), ['kvm'])
+  t.same(candidatesFor('processor\t: 0\nflags\t\t: fpu vmx rdrand hypervisor lahf_lm\n'), ['kvm', 'tcg'])
 })
 
 t.test('disks are added and grown by name, and only removed while they have no data', async t => {

@@ -26,7 +26,7 @@ import { StorageWatch } from './storage-watch.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
-import { findVolume } from './volumes/local-volumes.ts'
+import { areVolumesPrepared, findVolume } from './volumes/local-volumes.ts'
 
 export type HypervisorContext = Context<Config, View>
 
@@ -222,6 +222,7 @@ export class Hypervisor {
       driver: name => this.#drivers.get(name),
       storage: name => this.#storage(name),
       volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
+      areVolumesPrepared: vm => areVolumesPrepared(vm, this.#now.view.vms.values(), this.#guests, this.#now.self.id),
       find: id => this.lookup.find(id),
       clusterLog: logAccess(() => this.#now, () => this.#hasCaughtUp),
       peerOf: vm => this.lookup.peerOf(vm),

@@ -23,7 +23,10 @@ export const PROCESSORS = {
   broadwell: intel('Broadwell-v4'),
   haswell: intel('Haswell-v4'),
   // What Intel, AMD and the emulation have in common: level 3 of the x86-64 psABI.
-  'x86-64-v3': { model: 'Westmere-v1', flags: ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave'] },
+  // Only with `xsaveopt` does QEMU raise the last leaf of CPUID to 13, without which guests turn AVX off.
+  'x86-64-v3': {
+    model: 'Westmere-v1', flags: ['abm', 'avx', 'avx2', 'bmi1', 'bmi2', 'f16c', 'fma', 'movbe', 'xsave', 'xsaveopt']
+  },
   ivybridge: intel('IvyBridge-v2'),
   sandybridge: intel('SandyBridge-v2'),
   westmere: { model: 'Westmere-v1', flags: [] }

@@ -70,7 +70,8 @@ export class Mover {
   complete (fact: MoveFact | null, place: GuestPlace, run: number): MoveFact | null {
     const { vm } = place
     if (fact === null) return null
-    if (vm.parent !== this.#node.self) return this.preparation.withReadiness(fact)
+    if (vm.parent !== this.#node.self)
+      return { ...fact, prepared: this.preparation.ready === fact.move && this.#node.areVolumesPrepared(vm) }
     const driver = this.#node.driver(vm.driver)
     const image = driver.imageOf?.(place) ?? null
     const told = this.preparation.withNeeds(fact, place, image, this.#isShared(vm))

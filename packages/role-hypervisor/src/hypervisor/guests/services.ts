@@ -54,6 +54,8 @@ export interface NodeServices {
   readonly storage: (name: string) => Storage
   /** @throws unless the volume is complete on this node, and stays there */
   readonly volume: (name: string) => VolumeFile
+  /** For a guest that moves to this node. */
+  readonly areVolumesPrepared: (vm: Vm) => boolean
   /** The newest state of a guest in the log; null when it was removed. */
   readonly find: (id: string) => Vm | null
   readonly clusterLog: LogAccess

@@ -6,7 +6,6 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreVm } from '../../shared/vm.ts'
-import type { Config } from '../config.ts'
 import type { Driver, GuestPlace } from '../drivers/driver.ts'
 import { Drivers } from '../drivers/drivers.ts'
 import { unlessFull } from '../full-disk.ts'
@@ -16,6 +15,8 @@ import { ShutdownRequests } from '../guests/shutdown.ts'
 import { readSettings } from './settings.ts'
 
 const LOOK_MS = 100
+/** Besides the time that a guest has to shut down. A storage that hangs must not keep the node from rebooting. */
+const STOP_MS = 120_000
 
 /** `problem` is empty for a guest that has shut down. */
 export interface Outcome { readonly name: string, readonly problem: string }
@@ -38,7 +39,11 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
       name = file.present.name
       const vm = restoreVm(id, name, { ...definition, driver, storage })
       const disks = join(settings.storages[storage]?.path ?? join(main, 'disks'), id)
-      const problem = await shutDown({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, settings)
+      const seconds = vm.stopSeconds ?? settings.shutdownSeconds
+      const problem = await Promise.race([
+        shutDown({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
+        delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
+      ])
       return problem === null ? [] : [{ name, problem }]
     } catch (error) { return [{ name, problem: (error as Error).message }] }
   }))
@@ -46,12 +51,11 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
 }
 
 /** @returns null if it did not run, or else why its end was not clean */
-async function shutDown (place: GuestPlace, driver: Driver, file: GuestFile, settings: Config): Promise<string | null> {
+async function shutDown (place: GuestPlace, driver: Driver, file: GuestFile, seconds: number): Promise<string | null> {
   const { process, run } = await driver.status(place)
   if (process === 'none') return null
   // Or it would seem to have shut itself down, and stay off.
   unlessFull(() => file.write(place.vm, { asked: run }))
-  const seconds = place.vm.stopSeconds ?? settings.shutdownSeconds
   const problem = process !== 'running'
     ? 'it was stopped in the middle of a move'
     : await askUntilEnded(place, driver, seconds * 1_000) ? '' : `it did not shut down in ${seconds} s, and was stopped`

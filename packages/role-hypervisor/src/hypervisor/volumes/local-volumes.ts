@@ -1,6 +1,6 @@
 /** Finds the volumes that a container of this node may mount. */
 import type { ResourceRow } from '@hivemind/role'
-import { readVm } from '../../shared/vm.ts'
+import { readVm, type Vm } from '../../shared/vm.ts'
 import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
@@ -26,4 +26,18 @@ export function findVolume (
     return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm) }
   const failure = worker?.report.failure ?? ''
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
+}
+
+/** Whether this node has its volumes, or has found space for them. One that has no disk yet needs none. */
+export function areVolumesPrepared (
+  { volumes = [] }: Vm, rows: Iterable<ResourceRow>, guests: Pick<Guests, 'get'> | null, self: string
+): boolean {
+  if (volumes.length === 0) return true
+  const names = new Set(volumes.map(({ name }) => resourceNameOf(name)))
+  return [...rows].filter(({ name }) => names.has(name)).map(readVm).every(vm => {
+    if (typeof vm === 'string' || !vm.installed || vm.parent === '' || vm.parent === self) return true
+    const { move, fact } = guests?.get(vm.id) ?? {}
+    // One that was copied before this role began is not prepared again.
+    return vm.moveTo === self && move?.move === vm.move && (move.prepared === true || Boolean(fact?.exchanged))
+  })
 }

@@ -1,9 +1,9 @@
 /**
  * Decides whether guests run with KVM. Inside of some virtual machines it exists, but is many times slower than
- * emulation, so both boot a disk that only ends QEMU, and the first one is used.
+ * emulation, so there both boot a disk that only ends QEMU, and the first one is used.
  */
 
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ProgramError, run } from '@hivemind/system'
@@ -29,6 +29,15 @@ export function canOpen (path: string): boolean {
   } catch { return false }
 }
 
+/**
+ * A real machine has no such race: the emulation could win it by chance while the node boots, and guests would not find
+ * the processor that they had before.
+ *
+ * @param cpuInfo - as in /proc/cpuinfo
+ */
+export const candidatesFor = (cpuInfo: string): readonly Accelerator[] =>
+  /^flags\s*:.* hypervisor( |$)/m.test(cpuInfo) ? ['kvm', 'tcg'] : ['kvm']
+
 export const chooseAccelerator = once(choose)
 
 async function choose (): Promise<Accelerator> {
@@ -43,7 +52,8 @@ async function choose (): Promise<Accelerator> {
   const end = new AbortController()
   const timer = setTimeout(() => end.abort(), BOOT_MS)
   try {
-    return await Promise.any((['kvm', 'tcg'] as const).map(one => boot(one, disk, end.signal)))
+    const candidates = candidatesFor(readFileSync('/proc/cpuinfo', 'utf8'))
+    return await Promise.any(candidates.map(one => boot(one, disk, end.signal)))
   } catch { return 'tcg' } finally {
     clearTimeout(timer)
     end.abort()

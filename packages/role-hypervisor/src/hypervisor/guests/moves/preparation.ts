@@ -48,9 +48,6 @@ export class Preparation {
     return step.action === 'shutdown' && step.state === 'migrating' && isWaiting ? { ...step, action: 'rest' } : step
   }
 
-  /** On the next node: add whether it is ready. */
-  withReadiness (fact: MoveFact): MoveFact { return { ...fact, prepared: this.ready === fact.move } }
-
   /** On the node that has the guest: add what it needs. @returns null while its disks are measured */
   withNeeds (fact: MoveFact, { disks }: GuestPlace, image: string | null, isShared: boolean): MoveFact | null {
     if (this.#measured.move !== fact.move) {
