@@ -110,7 +110,7 @@ export function uncheckedProblems (
   return found === undefined || portCheck === 'off' ? [] : [{
     type: 'machine-not-reached', object: `pool/${name}`, severity: 'warning',
     cause: `machine ${found.name} gets clients, who may not get through: ${found.unchecked}`,
-    remedy: `If your firewall admits clients and not the voters: hivemind pool change ${name} --port-check off. ` +
+    remedy: 'If your firewall admits clients and not the voters, give the pool --port-check off. ' +
       `Otherwise remove the cause, set --port-check on, and replace the machines: hivemind pool refresh ${name}`
   }]
 }
