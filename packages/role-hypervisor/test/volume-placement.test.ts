@@ -1,7 +1,8 @@
 /** Containers and their volumes get one node, and stay together. */
 import t from 'tap'
 import { factName } from '../src/shared/facts.ts'
-import { formatMount, parseMount } from '../src/shared/volume.ts'
+import { savedFacts } from '../src/shared/kept.ts'
+import { formatMount, parseMount, volumeDefinition } from '../src/shared/volume.ts'
 import { Cluster } from './placement-cluster.ts'
 import { randomFrom } from './random.ts'
 
@@ -82,10 +83,23 @@ t.test('nothing arrives before all volumes are copied, and all stay if one canno
   t.match(cluster.vm('web').problem, /did not move: volume.cache: no space/)
 })
 
+t.test('a move is cancelled with any container of the group', async t => {
+  const from = nodesOf(GROUP)
+  const to = otherThan(from)
+  cluster.more[to] = { [factName(cluster.vm('volume.cache').id)]: { state: 'migrating' } }
+  await cluster.run('migrate', { names: ['web'], to, detach: true })
+  await settle()
+  await cluster.run('migrate', { names: ['app'], cancel: true, detach: true })
+  await settle()
+  delete cluster.more[to]
+  t.same(GROUP.map(name => [cluster.vm(name).parent, cluster.vm(name).moveTo]), GROUP.map(() => [from, '']))
+})
+
 t.test('a volume outlives its containers, and draws the next one to its node', async t => {
   const node = nodesOf(GROUP)
   await cluster.run('stop', { names: ['*'] })
   await t.rejects(cluster.role.ask('volume-remove', { name: 'files' }), /used by .*app/)
+  await t.rejects(cluster.run('undefine', { names: ['volume.files'] }), /used by .*app/)
   await cluster.run('undefine', { names: ['*'] })
   await cluster.run('define', { name: 'next', driver: 'container', volume: ['files:/srv'], hint: otherThan(node) })
   await cluster.run('start', { names: ['next'] })
@@ -119,4 +133,62 @@ t.test('vm define names the directories in which an image keeps data, unless the
     volume: ['files:/srv']
   })) as { note: string }
   t.match(note, /^its image keeps data in [^;]*; to keep it: --volume NAME:.var.lib.db$/)
+})
+
+/** Let the node `c` keep disks. */
+function keep (id: string, name: string, definition: Record<string, unknown>): void {
+  const kept = { id, name, why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0 }
+  const saved = savedFacts({ row: { id, kind: 'vm', name, definition, tags: {} }, needs: [] })
+  cluster.more['c'] = { ...cluster.more['c'], ...Object.fromEntries(saved), [factName(id)]: { state: 'stopped', kept } }
+  cluster.update()
+}
+
+async function adopt (input: Record<string, unknown>): Promise<void> {
+  const before = cluster.rows.length
+  const timer = setInterval(() => {
+    if (cluster.rows.length > before) delete cluster.more['c']
+    cluster.update()
+  }, 10)
+  await cluster.run('adopt', input).finally(() => clearInterval(timer))
+}
+
+t.test('a container is adopted with its own volumes, also when another one has taken a name', async t => {
+  keep('K1', 'shop', { driver: 'container', volumes: ['orders:/orders', 'files:/srv'].map(parseMount) })
+  keep('K2', 'volume.orders', volumeDefinition(16, 'local'))
+  keep('K3', 'volume.files', volumeDefinition(16, 'local'))
+  await adopt({ names: ['shop'] })
+  t.same(cluster.vm('shop').volumes?.map(formatMount), ['orders:/orders', 'shop-files:/srv'])
+  t.same(['volume.orders', 'volume.shop-files'].map(name => cluster.vm(name).id), ['K2', 'K3'])
+})
+
+t.test('a new volume mentions a kept one of its name, which can be adopted as another volume', async t => {
+  keep('K4', 'volume.logs', volumeDefinition(16, 'local'))
+  t.match(await define('logger', 'logs:/logs'), { note: /c keeps an earlier one of that name/ })
+  await adopt({ names: ['volume.logs'], as: 'old-logs' })
+  t.match(await cluster.role.ask('volume-show', { name: 'old-logs' }), { id: 'K4' })
+})
+
+t.test('a volume is not made afresh while a node keeps what was written since the backup', async t => {
+  keep(cluster.vm('volume.logs').id, 'volume.logs', volumeDefinition(16, 'local'))
+  await cluster.run('start', { names: ['logger'], detach: true })
+  await settle()
+  t.match([cluster.vm('logger'), cluster.vm('volume.logs')], [{ installed: true }, { installed: false }])
+})
+
+t.test('on a shared storage, a container restarts elsewhere with its volume when its node is off', async t => {
+  await cluster.run('define', {
+    name: 'mail', driver: 'container', volume: ['spool:/spool'], storage: 'san', 'when-lost': 'restart', hint: 'b'
+  })
+  await cluster.run('start', { names: ['mail'] })
+  await settle()
+  t.equal(nodesOf(['mail', 'volume.spool']), 'b')
+  cluster.nodes[1]!.reachable = false
+  await settle()
+  t.equal(nodesOf(['mail', 'volume.spool']), 'b', 'not while it may still write')
+  const definition = { node: 'b', isOff: true }
+  const fence = { id: 'F1', kind: 'fence', name: 'b', definition, tags: {}, parent: '', keys: [], version: 1 }
+  cluster.role.apply({ resources: [...cluster.role.resources.filter(({ kind }) => kind !== 'fence'), fence] })
+  await settle()
+  t.match(nodesOf(['mail', 'volume.spool']), /^[ac]$/)
+  t.match(cluster.vm('volume.spool'), { install: 1, move: 0 })
 })

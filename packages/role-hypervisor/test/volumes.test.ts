@@ -5,7 +5,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { copyContainer } from '../src/hypervisor/archives/containers.ts'
+import { whilePaused } from '../src/hypervisor/archives/pause.ts'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
+import { findContainer } from '../src/hypervisor/drivers/container/runtime.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
 import { canGrowMounted, deviceOf } from '../src/hypervisor/volumes/file-system.ts'
@@ -99,11 +102,33 @@ t.test('two containers share a volume, which is not given away while one of them
   const moving = changed(shared, { moveTo: 'b', move: 1 })
   await execute(writer, 'true')
   t.match(await volume.status(moving), { process: 'sending' })
+  await t.rejects(volume.stop(shared), /a container still uses it/)
   await t.rejects(volume.deprovision(shared), /a container still uses it/)
   await execute(writer, 'touch /out/done')
   while ((await container.status(waiter)).process !== 'none') await delay(10)
   while (deviceOf(volumeFile(shared)) !== null) await delay(10)
   t.match(await volume.status(moving), { process: 'none' })
+})
+
+t.test('a stopped container is exported with its changes and volumes, and keeps nothing mounted', async t => {
+  const saved = await makeVolume('saved')
+  const guest = await makeContainer('stopped', 'saved:/data')
+  await execute(guest, 'echo own-$((6 * 7)) > /note; echo row-$((6 * 7)) > /data/table')
+  const target = mkdtempSync(join(directory, 'archive-'))
+  await copyContainer(guest, ['saved'], [], target)
+  t.ok(readFileSync(join(target, 'root.tar')).includes('own-42'))
+  t.ok(readFileSync(join(target, 'volume-saved.tar')).includes('row-42'))
+  while (deviceOf(volumeFile(saved)) !== null) await delay(10)
+})
+
+t.test('a container that an export has left paused goes on when it is next looked at', async t => {
+  const guest = await makeContainer('paused')
+  await begin(guest, 'sleep 600')
+  await t.rejects(whilePaused([guest], async () => {
+    t.match(await findContainer(guest), { status: 'paused' })
+    await container.status(guest) // As the next process of the role does after a crash.
+    t.match(await findContainer(guest), { status: 'running' })
+  }), /went on while its files were copied/)
 })
 
 t.test('a full volume takes no more of the node, is reported, and grows', async t => {

@@ -27,6 +27,10 @@ export async function makeVolume (place: GuestPlace, fill: (content: string) => 
   })
 }
 
+function expectUnmounted (file: string): void {
+  if (deviceOf(file) !== null) throw new Error('a container still uses it')
+}
+
 interface Measured {
   readonly found: Pick<Process, 'problem' | 'usedPercent'>
   readonly atMs: number
@@ -47,10 +51,16 @@ class VolumeDriver implements Driver {
     const file = volumeFile(place)
     await unmountAt(pointOf(place))
     await inTurn(file, async () => {
-      if (deviceOf(file) !== null) throw new Error('a container still uses it')
+      expectUnmounted(file)
       for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
     })
     this.#measured.delete(file)
+  }
+
+  /** It comes before a deletion. One that is refused only later would be finished when the container stops. */
+  async stop (place: GuestPlace): Promise<void> {
+    await unmountAt(pointOf(place))
+    expectUnmounted(volumeFile(place))
   }
 
   async undefine (place: GuestPlace): Promise<void> { await unmountAt(pointOf(place)) }
@@ -83,7 +93,6 @@ class VolumeDriver implements Driver {
   }
 
   async define (): Promise<void> {}
-  async stop (): Promise<void> {}
   async shutdown (): Promise<void> {}
   async resume (): Promise<void> {}
   async start (): Promise<never> { throw new Error('a volume does not run; a container mounts it') }

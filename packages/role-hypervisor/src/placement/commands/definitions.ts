@@ -9,7 +9,7 @@ import { undefine } from '../kept/undefine.ts'
 import { expectVm, findVms, guestName, guestNames, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
-import { unprotectedPaths } from '../volumes/checks.ts'
+import { expectUnused, unprotectedPaths } from '../volumes/checks.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
   type DefinitionOptions,
@@ -88,6 +88,7 @@ export const definitionAsks: Asks = {
     const { view } = context
     const vms = findVms(names, view)
     for (const vm of vms) expectStopped(vm, view)
+    expectUnused(vms, view)
     const notes = await undefine(vms, context)
     return vms.map(({ name }, at) => ({ name, state: 'undefined', note: notes[at] ?? '' }))
   }, WRITE_GUESTS)

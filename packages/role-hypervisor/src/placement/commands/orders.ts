@@ -15,6 +15,7 @@ import { awaitGuests, describeProgress, type Progress } from '../orders/progress
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import type { PlacementView } from '../view.ts'
+import { leadersOf } from '../volumes/groups.ts'
 import { type Asks, type Commands, type PlacementAsk, type PlacementAskContext, WRITE_GUESTS } from './asks.ts'
 
 const waitOptions = {
@@ -80,10 +81,14 @@ export const orderAsks: Asks = {
     names: guestNames, to: z.string().min(1).max(128).optional().describe('Next node; by default the best one.'),
     cancel: z.boolean().default(false).describe('End their moves: they go on where they are.'),
     ...waitOptions
-  }), ({ to, cancel, ...input }, context) => carryOut(input, context, view => {
-    if (cancel && to !== undefined) throw new Error('expected either --to or --cancel. Nothing was changed')
-    return cancel ? cancelMove(view) : migrate(to, view, capacityOf(view))
-  }), WRITE_GUESTS),
+  }), ({ to, cancel, ...input }, context) => {
+    const { view } = context
+    const leaders = cancel ? leadersOf(findVms(input.names, view), view) : []
+    return carryOut({ ...input, names: [...input.names, ...leaders] }, context, view => {
+      if (cancel && to !== undefined) throw new Error('expected either --to or --cancel. Nothing was changed')
+      return cancel ? cancelMove(view) : migrate(to, view, capacityOf(view))
+    })
+  }, WRITE_GUESTS),
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions

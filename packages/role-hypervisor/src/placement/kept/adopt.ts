@@ -45,7 +45,9 @@ const NEW = { parent: '', keys: [], version: 1 }
 export interface Adopted { readonly name: string, readonly node: string, readonly note: string }
 
 /** @param wanted - its name from now on */
-export async function adopt (kept: Kept, wanted: string | undefined, context: PlacementAskContext): Promise<Adopted> {
+export async function adopt (
+  kept: Kept, wanted: string | undefined, context: PlacementAskContext, change: Partial<VmFields> = {}
+): Promise<Adopted> {
   const { id, host } = kept
   const saved = savedOf(kept)
   const present = context.view.rows.get(id)
@@ -57,7 +59,7 @@ export async function adopt (kept: Kept, wanted: string | undefined, context: Pl
   const vm = expectVm({ ...saved.row, ...NEW, id, name })
   const order = adoptionOrder(kept, vm, view.vms.get(id), view.lineage ?? '')
   const networks = vm.networks.map(card => isTaken(card, id, view) ? { network: card.network } : card)
-  const definition = { ...saved.row.definition, ...order, ...networks.length === 0 ? {} : { networks } }
+  const definition = { ...saved.row.definition, ...change, ...order, ...networks.length === 0 ? {} : { networks } }
   const keys = vmKeys(present ?? { keys: [], definition: {} }, definition)
   const body = { id, name, parent: host.id, tags: saved.row.tags, definition, keys }
   const fact: RoleFact = present === undefined

@@ -14,6 +14,16 @@ export const resourceOf = (volume: string, { vms }: Pick<PlacementView, 'vms'>):
 export const containersOf = (volume: Vm, view: Pick<PlacementView, 'vms'>): readonly Vm[] =>
   groupOf(volume, view).filter(({ volumes = [] }) => volumes.some(({ name }) => name === volumeNameOf(volume)))
 
+/** @throws when one of them is the volume of a container that is not removed with it */
+export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
+  const ids = new Set(removed.map(({ id }) => id))
+  for (const volume of removed.filter(isVolume)) {
+    const users = containersOf(volume, view).filter(({ id }) => !ids.has(id)).slice(0, 10).map(({ name }) => name)
+    if (users.length > 0)
+      throw new Error(`the volume ${volumeNameOf(volume)} is used by ${users.join(', ')}. Nothing was changed`)
+  }
+}
+
 const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
 
 /** @returns null for other resources, and those that can be written */

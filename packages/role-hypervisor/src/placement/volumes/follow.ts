@@ -7,6 +7,7 @@
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { isVolume } from '../../shared/volume.ts'
+import { keeperOf } from '../kept/kept-disks.ts'
 import { nextInstallation } from '../orders/orders.ts'
 import { type Revision, reviseVm } from '../revise.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
@@ -36,7 +37,7 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
   const situation = { group, view, alone }
   if (vm.id === leader.id) return lead(vm, situation)
   if (isPlaced(vm)) return follow(vm, leader, situation)
-  return isVolume(vm) ? install(vm, leader, group) : alone(vm)
+  return isVolume(vm) ? install(vm, leader, situation) : alone(vm)
 }
 
 const hasArrived = (revision: Revision | null): boolean => revision?.change.moved !== undefined
@@ -84,8 +85,10 @@ function canLeaveLostNode (vm: Vm, { hosts }: View): boolean {
 }
 
 /** A volume gets its disk when a container needs it. */
-function install (volume: Vm, leader: Vm, group: Group): Revision | null {
+function install (volume: Vm, leader: Vm, { group, view }: Situation): Revision | null {
   if (leader.moveTo !== '' || !group.some(({ wanted }) => wanted === 'running')) return null
+  // The log is older than its content. An empty one would only hide that.
+  if (volume.parent === '' && keeperOf(volume, view.hosts.values()) !== undefined) return null
   const { parent } = leader
   return {
     change: { ...nextInstallation({ ...volume, parent }), moveTo: '', problem: '' }, parent,

@@ -57,3 +57,7 @@ export function leaderOf (group: Group, view: View): Vm | undefined {
     containers.find(({ parent }) => group.some(vm => isVolume(vm) && vm.parent === parent)) ??
     containers[0]
 }
+
+/** Names of the containers that these follow. The move of a group only ends with theirs. */
+export const leadersOf = (vms: readonly Vm[], view: View): readonly string[] =>
+  vms.filter(isFollowing).flatMap(vm => leaderOf(groupOf(vm, view), view)?.name ?? [])

@@ -6,6 +6,7 @@ import { factName } from '../../../shared/facts.ts'
 import { type Adopted, adopt } from '../../kept/adopt.ts'
 import { allKept, findKept, type Kept } from '../../kept/kept-disks.ts'
 import { guestName, guestNames } from '../../lookup.ts'
+import { type Adoption, planAdoptions } from '../../volumes/adoptions.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS } from '../asks.ts'
 
 const LOOK_MS = 50
@@ -26,13 +27,11 @@ async function awaitNodes (all: readonly Kept[], context: PlacementAskContext): 
   while (performance.now() < endMs && all.some(isKept)) await delay(LOOK_MS, undefined, { signal: context.signal })
 }
 
-async function adoptAll (
-  all: readonly Kept[], name: string | undefined, context: PlacementAskContext
-): Promise<readonly Adopted[]> {
+async function adoptAll (all: readonly Adoption[], context: PlacementAskContext): Promise<readonly Adopted[]> {
   const done = new Map<Kept, Adopted>()
   const failures: string[] = []
-  for (const kept of all) {
-    try { done.set(kept, await adopt(kept, name, context)) } catch (error) {
+  for (const { kept, name, change } of all) {
+    try { done.set(kept, await adopt(kept, name, context, change)) } catch (error) {
       if (all.length === 1) throw error
       failures.push(`${kept.name}: ${(error as Error).message.slice(0, 300)}`)
     }
@@ -53,7 +52,7 @@ export const keptAsks: Asks = {
     await context.refresh()
     const all = findKept(names, node, context.view)
     if (as !== undefined && all.length > 1) throw new Error('--as needs one guest. Nothing was changed')
-    return await adoptAll(all, as, context)
+    return await adoptAll(planAdoptions(all, as, context.view), context)
   }, { ...WRITE_GUESTS, needs: 'admin' }),
   'vm-discard': defineAsk(z.strictObject({
     guest: guestName.describe('Name or id of the guest.'), node,

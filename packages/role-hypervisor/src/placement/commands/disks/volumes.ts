@@ -9,10 +9,11 @@ import {
 } from '../../../shared/volume.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { guestState, stateWithoutHolder } from '../../guest-state.ts'
+import { allKept } from '../../kept/kept-disks.ts'
 import { undefine } from '../../kept/undefine.ts'
 import { expectVm } from '../../lookup.ts'
 import type { PlacementView } from '../../view.ts'
-import { containersOf, resourceOf } from '../../volumes/checks.ts'
+import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
 import { parseMiB } from '../definition-options.ts'
 
@@ -48,6 +49,8 @@ export async function createMissingVolumes (
     if (await context.resources.find(VM_KIND, resourceNameOf(name)) !== null) continue
     await create(name, SIZE_DEFAULT_MIB, storage, context)
     made.push(`the volume ${name} is new, and has ${sizeText(SIZE_DEFAULT_MIB)}`)
+    const earlier = allKept(context.view).find(one => one.name === resourceNameOf(name))
+    if (earlier !== undefined) made.push(`${earlier.host.name} keeps an earlier one of that name: hivemind vm disks`)
   }
   return made
 }
@@ -115,10 +118,7 @@ export const volumeAsks: Asks = {
       await context.refresh()
       const { view } = context
       const volume = find(name, view)
-      const users = containersOf(volume, view)
-        .map(vm => vm.name)
-        .slice(0, 10)
-      if (users.length > 0) refuse(`the volume ${name} is used by ${users.join(', ')}`)
+      expectUnused([volume], view)
       const [note = ''] = await undefine([volume], context)
       return { name, state: 'removed', note }
     },
