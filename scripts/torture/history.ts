@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { draw, type RandomSource } from '@hivemind/base'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
 import { guestsUnavailable, HOSTS, VmHosts } from '../../test/faults/vm-hosts.ts'
-import { expectOk, until } from '../../test/fleet.ts'
+import { expectOk, isAlive, until } from '../../test/fleet.ts'
 import { newLedger } from '../../test/writers.ts'
 import type { Cycle, Fault } from './fault.ts'
 
@@ -75,8 +75,7 @@ class HistoryTrial {
     if (disaster === 'rejoin') await this.#rejoin(HOSTS[1 + draw(this.#chance, 2)] ?? 'b')
     else await this.#replaceLog(disaster, backup)
     const adopted = await this.#adopt()
-    const errors: string[] = []
-    for (const name of this.#writes.keys()) errors.push(...await this.#write(name))
+    const errors = (await Promise.all([...this.#writes.keys()].map(async name => await this.#write(name)))).flat()
     return { summary: `${changes.join(', ')}; ${disaster}; adopted ${adopted.join(', ') || 'none'}`, errors }
   }
 
@@ -135,6 +134,10 @@ class HistoryTrial {
   async #rejoin (node: string): Promise<void> {
     await this.#run('a', `cp remove ${node} --yes`)
     await this.#repeat(`node remove ${node} --yes --force --reason torture`)
+    // It ends by itself, so there may be nothing to kill.
+    const agent = this.#cluster.fleet.agent(node)
+    await until(`the end of ${node}`, async () => !isAlive(agent.pid))
+    agent.pid = 0
     await this.#reset(node)
     await this.#join(node, 'a')
   }
@@ -142,7 +145,8 @@ class HistoryTrial {
   async #replaceLog (disaster: 'restore' | 'recover' | 'lose', backup: string): Promise<void> {
     const { fleet } = this.#cluster
     const first = disaster === 'recover' ? 'c' : 'a'
-    for (const node of HOSTS) if (node !== 'c' || disaster !== 'recover') await this.#reset(node)
+    const lost = HOSTS.filter(node => node !== 'c' || disaster !== 'recover')
+    await Promise.all(lost.map(async node => await this.#reset(node)))
     const { dataDir, address } = fleet.agent(first)
     if (disaster === 'restore') await this.#run('a', `backup restore ${backup} --name a --listen ${address}`)
     if (disaster === 'recover') {

@@ -111,7 +111,7 @@ t.test('an undefined guest is listed, and comes back with all of its definition'
   const disk = await cluster.install('web', { image: 'tools', 'user-data': 'x'.repeat(11_000), tags: ['app=shop'] })
   t.match(await cluster.run('undefine', { names: ['web'] }), [{ note: /for 7 days; to undo: hivemind vm adopt web/ }])
   t.match(await cluster.kept(1), [{ name: 'web', node: 'a', why: 'it was undefined', expiresAt: /^20/ }])
-  t.same(await cluster.log.problems(), [])
+  t.same([await cluster.log.problems(), cluster.node.observed['A']], [[], undefined])
   await cluster.run('define', { name: 'web' })
   await t.rejects(cluster.run('adopt', { names: ['web'] }), /there is another guest "web"; choose a name with --as/)
   await cluster.run('adopt', { names: ['web'], as: 'shop' })
@@ -127,6 +127,7 @@ t.test('a new cluster adopts the guests of a node, also stopped ones and shared 
   await replaceLog('second', [], 0)
   t.match(await cluster.kept(2), [{ name: 'db', state: 'running', expiresAt: null }, { name: 'shop', expiresAt: null }])
   t.match(await cluster.log.problems(), [{ type: 'kept-disks' }, { type: 'kept-disks' }])
+  t.same((cluster.node.observed['A'] as { data: string[] }).data.toSorted(), ['vm/db', 'vm/shop'], 'the node must stay')
   await cluster.run('adopt', { names: ['*'] })
   t.match(cluster.row('tools'), image)
   await cluster.run('start', { names: ['db', 'shop'] })
@@ -181,6 +182,32 @@ t.test('disks of release 0.1.1 are used if the log describes them, and kept if i
   await cluster.run('stop', { names: ['*'] })
   for (const id of ['V1', 'V2', 'V3']) t.equal(text(join(directory, 'disks', id, 'root')), id)
 })
+
+for (const [name, isRestored] of [['lost', false], ['restored', true]] as const) {
+  t.test(`shared guests of release 0.1.1 stay when their node has another id, and the log is ${name}`, async t => {
+    const [up, down] = [`${name}-up`, `${name}-down`]
+    for (const guest of [up, down]) await cluster.install(guest, { storage: 'san' })
+    await cluster.run('start', { names: [up] })
+    const rows = [up, down].map(guest => ({ ...cluster.row(guest), parent: '' }))
+    const others = cluster.log.resources.filter(one => !rows.some(({ id }) => id === one.id))
+    await cluster.stop()
+    for (const { id } of rows) {
+      const path = join(directory, 'guests', id, 'guest.json')
+      writeFileSync(path, JSON.stringify({ ...JSON.parse(text(path)), claimedAs: undefined, followedLog: undefined }))
+      writeFileSync(join(directory, 'san', `${id}.install`), '1 FORMER')
+      rmSync(join(directory, 'san', `${id}.json`))
+    }
+    cluster = new Cluster('third', isRestored ? [...others, ...rows] : others)
+    t.match(await cluster.kept(2), [{ name: down, state: 'stopped' }, { name: up, state: 'running' }])
+    await cluster.run('adopt', { names: [up] })
+    const refusal = /the id FORMER has used the shared disks of .* last, and may still write/
+    await t.rejects(cluster.run('adopt', { names: [down] }), refusal)
+    await t.rejects(cluster.run('discard', { guest: down, name: down }), refusal)
+    await cluster.run('adopt', { names: [down], force: true })
+    await cluster.run('stop', { names: [up] })
+    t.same(rows.map(({ id }) => text(join(directory, 'san', id, 'root'))), [`rows of ${up}`, `rows of ${down}`])
+  })
+}
 
 t.test('a node that lacks the disks of a guest makes no empty ones', async t => {
   await replaceLog('third', cluster.log.resources)

@@ -1,19 +1,36 @@
 /** Keeps a node in the cluster while it has data, such as guests. */
 import { HivemindError } from '@hivemind/base'
 import { type Control, dataOn } from '@hivemind/control'
+import type { FactsView } from '@hivemind/feed'
 import { errorOf } from '../errors.ts'
+import { readObservations } from '../roles/observation-feed.ts'
 
 type Registry = Pick<Control, 'roles' | 'resources' | 'children'>
+type Facts = Pick<FactsView, 'facts'> | null
 
 const NAMES_SHOWN = 10
 
-/** As `vm/db`, in order. */
-export const dataNames = (control: Registry, node: string): string[] =>
-  [...dataOn(control, node)].map(({ kind, name }) => `${kind}/${name}`).sort()
+/**
+ * As `vm/db`, in order: what the log has on a node, and what its roles keep there besides.
+ *
+ * @param said - the facts of that node
+ */
+export function dataNames (control: Registry, node: string, said: Facts = null): string[] {
+  const described = [...dataOn(control, node)].map(({ kind, name }) => `${kind}/${name}`)
+  return [...new Set([...described, ...observedData(node, said)])].sort()
+}
+
+function observedData (node: string, said: Facts): readonly string[] {
+  const own = said === null ? [] : readObservations(said.facts).filter(({ resource }) => resource === node)
+  return own.flatMap(({ value }) => {
+    const names = (value as { readonly data?: unknown } | null)?.data
+    return Array.isArray(names) ? names.filter(name => typeof name === 'string') : []
+  })
+}
 
 /** @throws {HivemindError} HIVE_MEMBER_DATA */
-export function expectNoData (control: Registry, { id, name }: Record<'id' | 'name', string>): void {
-  const names = dataNames(control, id)
+export function expectNoData (control: Registry, { id, name }: Record<'id' | 'name', string>, said?: Facts): void {
+  const names = dataNames(control, id, said)
   if (names.length === 0) return
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
   const found = `"${name}" has the data of ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`

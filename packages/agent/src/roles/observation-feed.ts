@@ -24,12 +24,13 @@ const PREFIX = 'seen/'
 const keyOf = (role: string, resource: string): string =>
   `${PREFIX}${role}/${resource.replace(/[A-Z]/g, letter => `:${letter.toLowerCase()}`)}`
 
-/** Keep observations of existing resources whose kinds the role declared. */
+/** Keep observations of existing resources whose kinds the role declared, and that of its own node. */
 export const declaredObservations = (
-  { resources }: Pick<Control, 'resources'>, observes: readonly string[], seen: Readonly<Record<string, unknown>>
+  { resources }: Pick<Control, 'resources'>, observes: readonly string[], seen: Readonly<Record<string, unknown>>,
+  self: string
 ): Readonly<Record<string, unknown>> => Object.fromEntries(Object.entries(seen).filter(([id]) => {
   const kind = resources.get(id)?.kind
-  return kind !== undefined && (observes.includes(kind) || observes.includes('*'))
+  return id === self || (kind !== undefined && (observes.includes(kind) || observes.includes('*')))
 }))
 
 export class ObservationFeed {

@@ -62,7 +62,7 @@ export class RoleMessages {
     const { observes = [] } = role
     if (observes.length === 0) return 'it sent observations, and its manifest declares none'
     if (!isWorking) return null
-    const problem = this.#needs.observe(declaredObservations(control, observes, seen))
+    const problem = this.#needs.observe(declaredObservations(control, observes, seen, this.#needs.self.id))
     if (problem !== null) this.#needs.log.warn({ role: role.id }, problem)
     return null
   }

@@ -13,8 +13,7 @@ import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MA
 
 export type Rows = FromAgent & { readonly type: 'rows' }
 export type WatchedState = Pick<
-  Control, 'members' | 'failures' | 'resources' | 'changedResources' | 'children' | 'roles' | 'grants' | 'epoch' |
-  'lineage'
+  Control, 'members' | 'failures' | 'resources' | 'changedResources' | 'children' | 'roles' | 'grants' | 'lineage'
 >
 /** Facts on a topic that are known here, by the member that published them. */
 export type Topics = (topic: string) => ReadonlyMap<string, StoredContents>
@@ -52,7 +51,7 @@ export class StateUpdates {
     const members = watches.members ? this.#memberChanges(control, watches.feeds ?? []) : { put: [], drop: [] }
     const resources = this.#resourceChanges(control, watches.resources)
     const feeds = this.#feedChanges(topics, watches.feeds ?? [])
-    const lineage = watches.resources.length === 0 ? '' : `${control.epoch}.${control.lineage}`
+    const lineage = watches.resources.length === 0 ? '' : String(control.lineage)
     if (lineage !== this.#lineage) {
       this.#lineage = lineage
       return { type: 'rows', lineage, members, resources, feeds }

@@ -1,5 +1,5 @@
 /** State updates: a role gets all rows that it watches, then only those that changed, whatever else is written. */
-import { type Index, wallMs } from '@hivemind/base'
+import { epoch, type Index, wallMs } from '@hivemind/base'
 import { type Control, type Resource, recordChange, start } from '@hivemind/control'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import fc from 'fast-check'
@@ -66,4 +66,12 @@ t.test('after any writes, and after a snapshot, the role has exactly the watched
       return rows.size === wanted.length && wanted.every(one => rows.get(one.id)?.version === one.version)
     })
   }), { seed: 3, numRuns: 500 })
+})
+
+t.test('a recovery begins another log, and a new epoch does not', async t => {
+  const [control, updates] = [start(), new StateUpdates()]
+  const next = (change: Partial<Control>) => updates.next({ ...control, ...change }, () => new Map(), WATCHES)
+  t.equal(next({})?.lineage, '0')
+  t.equal(next({ epoch: epoch(7) }), null)
+  t.equal(next({ lineage: 5 })?.lineage, '5')
 })

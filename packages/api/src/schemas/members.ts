@@ -46,7 +46,7 @@ export const memberShown = member.extend({
     description: 'Facts about its host; null if unknown.'
   }),
   observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' }),
-  data: z.array(z.string()).optional().meta({ description: 'Resources whose data it has, such as vm/db.' })
+  data: z.array(z.string()).optional().meta({ description: 'What it has the data of, such as vm/db.' })
 }).meta({ id: 'MemberShown' })
 export type MemberShown = z.output<typeof memberShown>
 

@@ -15,7 +15,7 @@ import { Directories } from './guests/directories.ts'
 import { Guests } from './guests/guests.ts'
 import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
-import { adoptionFacts, countKept, keptImages, logAccess } from './kept/kept-guests.ts'
+import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './kept/kept-guests.ts'
 import { GuestLookup } from './lookup.ts'
 import { guestMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
@@ -241,7 +241,7 @@ export class Hypervisor {
     this.#telling ??= setTimeout(() => {
       this.#telling = null
       if (this.#guests === null) return
-      const { publish, observe, log } = this.#now
+      const { publish, observe, log, self } = this.#now
       try {
         publish(MOVES, {
           [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes),
@@ -249,7 +249,7 @@ export class Hypervisor {
         })
         publish(GUESTS, { ...this.#guests.facts(), ...adoptionFacts(this.#guests.all) })
         if (countKept(this.#guests.all, this.#now.view) !== this.#keptCount) this.publishOffer(this.#now)
-        observe(this.#guests.observations())
+        observe({ ...this.#guests.observations(), ...keptData(this.#guests.all, self.id) })
         this.#networks.publish()
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
     }, TELL_MS)

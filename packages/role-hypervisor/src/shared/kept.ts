@@ -30,13 +30,19 @@ export const keptFact = z.object({
   origin: z.int().min(0),
   /** Number of the start that the guest runs for; null if it does not run. */
   run: z.int().min(0).nullable(),
+  /** A container has mounted this volume. */
+  isMounted: z.boolean().optional(),
   isShared: z.boolean(),
+  /** For shared disks that another node may have used since: the id that their last user had then. */
+  holder: z.string().max(128).optional(),
   /** No other guest gets them by itself. */
   addresses: z.array(z.string().max(15)).max(8),
   /** When the node deletes them, in milliseconds since 1970; 0 for never. */
   deleteAt: z.int().min(0).max(8e15)
 })
 export type KeptFact = z.output<typeof keptFact>
+
+export const isInUse = ({ run, isMounted }: KeptFact): boolean => run !== null || isMounted === true
 
 const savedRow = z.object({
   id: z.string(), kind: z.string(), name: z.string(),

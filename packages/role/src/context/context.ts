@@ -112,7 +112,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
   /**
    * Publish the observed state of resources, as JSON by resource id. It replaces all earlier observations, and is shown
-   * beside the desired state of each resource. It has no history, and needs no quorum.
+   * beside the desired state of each resource. It has no history, and needs no quorum. Under the id of this node,
+   * `{ data: ['vm/db'] }` names data that no resource describes, which keeps the node from being removed.
    *
    * @throws {HivemindError} HIVE_ROLE_FACTS when it exceeds the limits, or `observes` is empty
    */

@@ -23,7 +23,7 @@ export const showMember: Handler<'member-show'> = async call => {
   const facts = said === null ? null : readHostFacts(said, Date.now())
   return one(call, 'Member', {
     ...memberOf(call)(found), facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
-    observed: observationsBy(call, said), data: dataNames(call.node.control(), found.id)
+    observed: observationsBy(call, said), data: dataNames(call.node.control(), found.id, said)
   })
 }
 
@@ -60,9 +60,14 @@ function evidenceOf (
   return { id, name: nameOf(id), missed, denied, silentMs: silentTicks * tickMs, connected }
 }
 
+async function checkNoData ({ node, deadlineMs }: Call<RouteName>, member: MemberView): Promise<void> {
+  const said = await node.hostFacts(member.id, deadlineMs)
+  expectNoData(node.control(), member, said)
+}
+
 export const removeMember: Handler<'member-remove'> = async call => {
   const member = await memberNamed(call, call.params.name)
-  if (call.query.force !== 'true' && member.raft === 'none') expectNoData(call.node.control(), member)
+  if (call.query.force !== 'true' && member.raft === 'none') await checkNoData(call, member)
   const processes = processesOf(call.node.control(), member.id)
   // The log refuses to remove a voter, and gives a better reason than this check.
   if (processes.length > 0 && member.raft === 'none') {
@@ -105,7 +110,7 @@ export const leave: Handler<'leave'> = async call => {
   const { self } = call.node.view()
   const member = findMember(call, self)
   if (member === undefined) throw unknownMember(call, self)
-  if (call.body.force !== true) expectNoData(call.node.control(), member)
+  if (call.body.force !== true) await checkNoData(call, member)
   if (member.raft === 'voter') await call.node.handOverSecrets()
   return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, call.body.reason), 'linearizable')
 }

@@ -39,10 +39,12 @@ export const nodeDrain = defineCommand({
     const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
     context.output.show(resultOf(reply, style => `${sentence}\n${processPositionText(style, position)}`))
     if (undo || position === null) return EXIT.ok
+    const began = performance.now()
     const stay = await handedOver(context, client, member.id, roles, wait ?? WAIT_MS.roles)
     if (stay.length > 0)
       context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
-    const left = options.detach ? [] : await dataMoved(context, client, member.id, wait ?? WAIT_MS.data)
+    const restMs = (wait ?? WAIT_MS.data) - (performance.now() - began)
+    const left = options.detach ? [] : await dataMoved(context, client, member.id, restMs)
     for (const one of left) context.progress.failed(one)
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }

@@ -10,6 +10,8 @@ export const discardAsk = (find: (id: string) => GuestWorker | undefined): Ask =
     const worker = find(vm)
     const kept = worker?.fact?.kept
     if (worker === undefined || kept === undefined) throw notFound(`${self.name} keeps no disks of ${vm}`)
+    if (kept.isMounted === true)
+      throw new Error(`a container on ${self.name} uses ${kept.name}; stop or discard it first. Nothing was changed`)
     if (kept.run !== null && !force)
       throw new Error(`${kept.name} runs on ${self.name}; add --force to stop it. Nothing was changed`)
     if (dryRun) return yield { message: `${kept.name}: would delete its disks on ${self.name}` }

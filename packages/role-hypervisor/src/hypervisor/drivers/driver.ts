@@ -140,6 +140,8 @@ export interface Driver {
   /** Let a held guest go on. */
   readonly resume: (place: GuestPlace) => Promise<void>
   readonly status: (place: GuestPlace) => Promise<Process>
+  /** Whether something else than its own process uses the disks, as a container does with a volume. */
+  readonly isInUse?: (place: GuestPlace) => boolean
   /** Its console: what is written to it is typed. It ends with the guest, and closing it changes nothing. */
   readonly console: (place: GuestPlace) => Promise<GuestConsole>
   /** Where its output is, also while it does not run. The driver limits their size. */

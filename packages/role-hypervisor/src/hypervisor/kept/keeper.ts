@@ -6,13 +6,14 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ResourceRow } from '@hivemind/role'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
-import type { KeptFact, SavedGuest, SavedRow } from '../../shared/kept.ts'
+import { isInUse, type KeptFact, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
 import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
 import type { GuestActions } from '../guests/guest-actions.ts'
-import { type GuestReport, NO_FACT, shortDefinition } from '../guests/guest-report.ts'
+import type { GuestReport } from '../guests/guest-report.ts'
 import type { NodeServices } from '../guests/services.ts'
 import { claimDisks, forgetInstallation, readInstallation, writeInstallation } from '../guests/shared-disks.ts'
+import { guestFactOf } from './kept-fact.ts'
 import { type Provenance, ProvenanceFile } from './provenance.ts'
 import { neededNames } from './tracked-log.ts'
 import { bind, bindingName, type Disks, judge, type Log, logName } from './verdict.ts'
@@ -20,6 +21,8 @@ import { bind, bindingName, type Disks, judge, type Log, logName } from './verdi
 interface Found {
   readonly place: GuestPlace
   readonly disks: Disks
+  /** Id of the node that has used shared disks last. */
+  readonly holder: string
   readonly file: ProvenanceFile
   readonly known: Provenance | null
 }
@@ -170,16 +173,24 @@ export class Keeper {
     const log = this.#node.clusterLog.now()
     this.marks = { lineage: log.lineage }
     if (isDiscarded) return await this.#delete(found)
-    if (disks.install === 0 || !disks.isHolder) return log.hasCaughtUp ? await this.#leave(found) : 'rest'
+    if (disks.install === 0 || (await this.#isElsewhere(found)))
+      return log.hasCaughtUp ? await this.#leave(found) : 'rest'
     const isRemoved = known !== null && isOrdered(known) && known.binding.log.startsWith(logName(log, disks.isShared))
     if (isRemoved && known.removal === undefined && log.hasCaughtUp) {
       file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
-    const { deleteAt, run } = await this.#show(found, known?.removal ? 'it was undefined' : NOT_IN_LOG, null)
-    if (deleteAt === 0 || Date.now() < deleteAt || run !== null) return 'rest'
+    const kept = await this.#show(found, known?.removal ? 'it was undefined' : NOT_IN_LOG, null)
+    if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  /** Whether another node has the disks, and nothing of the guest runs here. */
+  async #isElsewhere ({ place, disks }: Found): Promise<boolean> {
+    if (disks.isHolder || disks.mayBeHolder === true) return false
+    const driver = this.#node.driver(disks.driver)
+    return (await driver.status(place)).process !== 'running' && driver.isInUse?.(place) !== true
   }
 
   /** The guest as this node has started it. */
@@ -211,20 +222,23 @@ export class Keeper {
       throw new Error(`the storage ${storage} was shared: set that again. If it is not, delete ${place.disks}.install`)
     // Without a mark, it was installed before its storage was shared.
     const isOwn = !isShared || marked.node === ''
-    const disks = {
-      driver, storage, isShared, origin, install: isOwn ? install : marked.install,
-      isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs
-    }
     const path = isShared ? `${place.disks}.json` : join(place.directory, FILE)
     if (this.#file?.path !== path) this.#file = new ProvenanceFile(path, isShared)
-    return { place, disks, file: this.#file, known: this.#file.read() }
+    const known = this.#file.read()
+    const disks = {
+      driver, storage, isShared, origin, install: isOwn ? install : marked.install,
+      isHolder: isOwn || marked.node === this.#node.self || marked.node === claimedAs,
+      mayBeHolder: record !== null && claimedAs === undefined && known === null
+    }
+    return { place, disks, holder: marked.node, file: this.#file, known }
   }
 
-  async #show ({ place, disks, known }: Found, why: string, vm: Vm | null): Promise<KeptFact> {
-    const { self, keepMs, unknownGuests } = this.#node
+  async #show ({ place, disks, holder, known }: Found, why: string, vm: Vm | null): Promise<KeptFact> {
+    const { keepMs } = this.#node
     const { install, origin, isShared } = disks
     const record = this.#actions.file.present
-    const status = record === null ? null : await this.#node.driver(disks.driver).status(place)
+    const driver = this.#node.driver(disks.driver)
+    const status = record === null ? null : await driver.status(place)
     const run = status?.process === 'running' ? status.run : null
     const id = this.#id
     const name = vm?.name ?? known?.saved.row.name ?? place.vm.name
@@ -233,23 +247,15 @@ export class Keeper {
     const definition = { ...record?.definition, driver: disks.driver, storage: disks.storage }
     const saved = known?.saved ?? { row: { id, kind: VM_KIND, name, definition, tags: {} }, needs: [] }
     const addresses = restoreVm(id, name, saved.row.definition).networks.map(({ address }) => address)
-    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt }
+    const isHolder = disks.isHolder || (disks.mayBeHolder === true && run !== null)
+    const users = { ...driver.isInUse?.(place) === true && { isMounted: true }, ...!isHolder && { holder } }
+    const kept = { id, name, why, install, origin, run, isShared, addresses, deleteAt, ...users }
     const stamp = known?.binding.stamp || undefined
     this.saved = { ...saved, row: { ...saved.row, definition: { ...saved.row.definition, stamp } } }
     this.#report.name = name
     this.#report.solve()
     this.#report.publishMove(null)
-    const fact = { ...NO_FACT, ...this.marks, kept }
-    if (vm !== null) {
-      const isAsked = vm.parent === self || vm.moveTo === self
-      const problem = isAsked ? `its disks on this node are kept, because ${why}; see hivemind vm disks` : ''
-      this.#report.publish({ ...fact, state: 'unknown', problem, refused: isAsked && vm.moveTo !== '' ? vm.move : 0 })
-    } else if (run !== null) {
-      const started = shortDefinition(record?.definition ?? {})
-      const unknown = { id, name, definition: started ?? {}, adopt: unknownGuests() === 'adopt' && started !== null }
-      const more = unknownGuests() === 'ignore' ? {} : { unknown }
-      this.#report.publish({ ...fact, state: 'running', install, origin, run, ...more })
-    } else this.#report.publish(fact)
+    this.#report.publish({ ...guestFactOf(kept, vm, record?.definition ?? {}, this.#node), ...this.marks })
     return kept
   }
 

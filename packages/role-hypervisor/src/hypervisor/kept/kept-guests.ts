@@ -2,12 +2,15 @@
 import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
 import { savedFacts } from '../../shared/kept.ts'
+import { VM_KIND } from '../../shared/vm.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { View } from '../view.ts'
 import type { LogAccess } from './verdict.ts'
 
 /** Of the 1 MiB that a node may tell about its guests. The rest is told when others are adopted or deleted. */
 const SAVED_LENGTH_MAX = 400_000
+/** Observations are small, and one name is enough to keep the node in the cluster. */
+const NAMES_MAX = 12
 
 export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: () => boolean): LogAccess => ({
   now () {
@@ -25,6 +28,12 @@ export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: ()
 /** Also those that were not looked at yet, or cannot be. */
 export const countKept = (workers: Iterable<GuestWorker>, { here }: View): number =>
   [...workers].filter(({ id, fact }) => fact?.kept !== undefined || !here.has(id)).length
+
+/** The observation of this node itself, which keeps it from being removed. Disks that expire are not wanted. */
+export function keptData (workers: Iterable<GuestWorker>, self: string): Readonly<Record<string, unknown>> {
+  const names = [...workers].flatMap(({ fact }) => fact?.kept?.deleteAt === 0 ? [`${VM_KIND}/${fact.kept.name}`] : [])
+  return names.length === 0 ? {} : { [self]: { data: names.slice(0, NAMES_MAX) } }
+}
 
 /** What adoptions need. Guests that were not undefined come first. */
 export function adoptionFacts (workers: Iterable<GuestWorker>): Readonly<Record<string, string>> {

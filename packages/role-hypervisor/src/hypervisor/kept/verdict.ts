@@ -37,6 +37,8 @@ export interface Disks extends Pick<Vm, 'driver' | 'storage'> {
   readonly isShared: boolean
   /** Whether this node used them last. Only shared ones can have another holder. */
   readonly isHolder: boolean
+  /** Only release 0.1.1 has used them, also here. It did not note the id that this node had then. */
+  readonly mayBeHolder?: boolean
 }
 
 /** What is remembered of the log that disks belong to. */
@@ -77,7 +79,7 @@ export function judge (vm: Vm, version: number, disks: Disks, binding: Binding |
   const isOtherLog = binding?.log !== bindingName(log, disks.isShared, vm)
   if (disks.install === 0)
     return { action: isParent && !disks.isHolder && isOtherLog && binding?.isInstalled === true ? 'wait' : 'bind' }
-  if (!disks.isHolder && !isParent) return { action: 'use' }
+  if (!disks.isHolder && !isParent && !(disks.mayBeHolder === true && vm.parent === '')) return { action: 'use' }
   const why = differenceOf(vm, disks, binding, log)
   if (binding === null || isOtherLog)
     return why === null ? { action: isParent ? 'bind' : 'use' } : { action: 'keep', why }

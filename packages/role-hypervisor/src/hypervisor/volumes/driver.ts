@@ -45,6 +45,8 @@ class VolumeDriver implements Driver {
 
   async problem (): Promise<string | null> { return fileSystemProblem() }
 
+  isInUse (place: GuestPlace): boolean { return deviceOf(volumeFile(place)) !== null }
+
   async provision (guest: Guest): Promise<void> { await makeVolume(guest, async () => {}) }
 
   async deprovision (place: GuestPlace): Promise<void> {

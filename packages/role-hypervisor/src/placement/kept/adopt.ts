@@ -2,15 +2,17 @@
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { IMAGE_KIND } from '../../shared/image.ts'
-import { type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
+import { isInUse, type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../../shared/network.ts'
 import { VM_KIND, type Vm, type VmFields } from '../../shared/vm.ts'
+import { isVolume } from '../../shared/volume.ts'
 import { expectStopped } from '../checks/installations.ts'
 import { resourceProblem } from '../checks/resources.ts'
 import type { PlacementAskContext } from '../commands/asks.ts'
 import { expectVm } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
+import { containersOf } from '../volumes/checks.ts'
 import type { Kept } from './kept-disks.ts'
 
 /**
@@ -93,8 +95,20 @@ function checkFree ({ id, host }: Kept, name: string, view: PlacementView): void
   if (vm === undefined || vm.parent === '' || vm.parent === host.id) return
   const parent = view.hosts.get(vm.parent)
   const fact = parent?.reachable === true ? parent.guests.get(factName(id)) : undefined
-  const isIdle = fact?.kept === undefined ? fact?.install === 0 && fact.state === 'stopped' : fact.kept.run === null
-  if (!isIdle) expectStopped(vm, view)
+  const isIdle = fact?.kept === undefined ? fact?.install === 0 && fact.state === 'stopped' : !isInUse(fact.kept)
+  if (!isIdle) for (const user of isVolume(vm) ? [...containersOf(vm, view), vm] : [vm]) expectStopped(user, view)
+}
+
+/** @throws when the guest is in order on another node: these disks are then probably an old copy */
+export function expectNoRollback ({ id, name, host, isShared }: Kept, { vms, hosts }: PlacementView): void {
+  const vm = vms.get(id)
+  const parent = hosts.get(vm?.parent ?? '')
+  if (vm?.installed !== true || parent === undefined || parent.id === host.id) return
+  const fact = parent.guests.get(factName(id))
+  if (fact?.kept !== undefined || fact?.install !== vm.install) return
+  if (isShared && parent.offer?.storages[vm.storage]?.shared === true) return
+  throw new Error(`${name} has its disks on ${parent.name}. To use the copy on ${host.name} instead, which may be ` +
+    `older: hivemind vm adopt ${name} --node ${host.name}`)
 }
 
 /** A node may have got one before the disks were reported. It gets another one, which is easier for it. */

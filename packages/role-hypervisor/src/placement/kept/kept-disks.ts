@@ -1,7 +1,7 @@
 /** The disks that nodes keep, because the log does not describe them: how they are found, and their problems. Pure. */
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
-import type { KeptFact } from '../../shared/kept.ts'
+import { isInUse, type KeptFact } from '../../shared/kept.ts'
 import { matcherOf } from '../../shared/names.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Host, PlacementView } from '../view.ts'
@@ -58,12 +58,28 @@ function choose (copies: readonly Kept[], all: readonly Kept[]): Kept {
     throw new Error(`several disks of ${name} are kept: ${list}. Use an id, or --node. Nothing was changed`)
   }
   if (!host.reachable) throw new Error(`${host.name}, which keeps ${name}, is unreachable. Nothing was changed`)
-  const user = all.find(other => other.id === id && other.host !== host && other.isShared && other.run !== null)
+  const user = all.find(other => other.id === id && other.host !== host && other.isShared && isInUse(other))
   if (user !== undefined) throw new Error(`${name} runs with these disks on ${user.host.name}. Nothing was changed`)
   return one
 }
 
-const rank = ({ run, host }: Kept): number => 2 * Number(run !== null) + Number(host.reachable)
+const rank = (kept: Kept): number =>
+  4 * Number(isInUse(kept)) + 2 * Number(kept.host.reachable) + Number(kept.holder === undefined)
+
+/** @throws when the node that has used these shared disks last may still write to them */
+export function expectNoWriter ({ id, name, holder }: Kept, { hosts }: Hosts): void {
+  if (holder === undefined) return
+  const isIdle = ({ reachable, guests }: Host): boolean => {
+    const kept = guests.get(factName(id))?.kept
+    return reachable && kept?.isShared === true && kept.holder === undefined && !isInUse(kept)
+  }
+  const last = hosts.get(holder)
+  if ([...hosts.values()].some(isIdle) || (last?.reachable === false && last.fence?.isOff === true)) return
+  const who = last?.name ?? `a node that had the id ${holder}`
+  const ways = last === undefined ? 'Let it join again' : `Bring it back, or run hivemind vm fence ${last.name}`
+  throw new Error(`${who} has used the shared disks of ${name} last, and may still write to them. ${ways}; ` +
+    'or add --force if you know that it does not. Nothing was changed')
+}
 
 /** Those that wait for a decision. */
 export const keptProblems = (view: Hosts): readonly Problem[] => allKept(view)

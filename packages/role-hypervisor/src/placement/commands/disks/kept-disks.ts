@@ -3,8 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { defineAsk, incomplete } from '@hivemind/role'
 import * as z from 'zod'
 import { factName } from '../../../shared/facts.ts'
-import { type Adopted, adopt } from '../../kept/adopt.ts'
-import { allKept, findKept, type Kept } from '../../kept/kept-disks.ts'
+import { isInUse } from '../../../shared/kept.ts'
+import { type Adopted, adopt, expectNoRollback } from '../../kept/adopt.ts'
+import { allKept, expectNoWriter, findKept, type Kept } from '../../kept/kept-disks.ts'
 import { guestName, guestNames } from '../../lookup.ts'
 import { type Adoption, planAdoptions } from '../../volumes/adoptions.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS } from '../asks.ts'
@@ -14,10 +15,11 @@ const WAIT_MS = 10_000
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
-const describe = ({ id, name, host, run, why, deleteAt }: Kept) => ({
-  name, id, node: host.name, state: !host.reachable ? 'unknown' : run === null ? 'stopped' : 'running', why,
-  expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString()
-})
+function describe (kept: Kept) {
+  const { id, name, host, run, why, deleteAt } = kept
+  const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
+  return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
+}
 
 /** So that the next command finds them in use. */
 async function awaitNodes (all: readonly Kept[], context: PlacementAskContext): Promise<void> {
@@ -27,11 +29,16 @@ async function awaitNodes (all: readonly Kept[], context: PlacementAskContext): 
   while (performance.now() < endMs && all.some(isKept)) await delay(LOOK_MS, undefined, { signal: context.signal })
 }
 
-async function adoptAll (all: readonly Adoption[], context: PlacementAskContext): Promise<readonly Adopted[]> {
+async function adoptAll (
+  all: readonly Adoption[], check: (kept: Kept) => void, context: PlacementAskContext
+): Promise<readonly Adopted[]> {
   const done = new Map<Kept, Adopted>()
   const failures: string[] = []
   for (const { kept, name, change } of all) {
-    try { done.set(kept, await adopt(kept, name, context, change)) } catch (error) {
+    try {
+      check(kept)
+      done.set(kept, await adopt(kept, name, context, change))
+    } catch (error) {
       if (all.length === 1) throw error
       failures.push(`${kept.name}: ${(error as Error).message.slice(0, 300)}`)
     }
@@ -47,17 +54,24 @@ export const keptAsks: Asks = {
     allKept(view).map(describe).sort((one, other) => one.name.localeCompare(other.name)), { reads: true }),
   // It writes commands, environments and images, which only admins may.
   'vm-adopt': defineAsk(z.strictObject({
-    names: guestNames, node, as: guestName.optional().describe('Another name for the guest.')
-  }), async ({ names, node, as }, context: PlacementAskContext) => {
+    names: guestNames, node, as: guestName.optional().describe('Another name for the guest.'),
+    force: z.boolean().default(false).describe('Take shared disks although another node may still write to them.')
+  }), async ({ names, node, as, force }, context: PlacementAskContext) => {
     await context.refresh()
     const all = findKept(names, node, context.view)
     if (as !== undefined && all.length > 1) throw new Error('--as needs one guest. Nothing was changed')
-    return await adoptAll(planAdoptions(all, as, context.view), context)
+    const check = (kept: Kept): void => {
+      if (!force) expectNoWriter(kept, context.view)
+      const isChosen = node !== undefined && (names.includes(kept.name) || names.includes(kept.id))
+      if (!isChosen) expectNoRollback(kept, context.view)
+    }
+    return await adoptAll(planAdoptions(all, as, context.view), check, context)
   }, { ...WRITE_GUESTS, needs: 'admin' }),
   'vm-discard': defineAsk(z.strictObject({
     guest: guestName.describe('Name or id of the guest.'), node,
     name: guestName.optional().describe('Its name again, to confirm that its data is deleted.'),
-    force: z.boolean().default(false).describe('Stop the guest if it runs with these disks.')
+    force: z.boolean().default(false)
+      .describe('Stop the guest if it runs with these disks, and delete shared ones that another node used last.')
   }), ({ guest, node, name, force }, { view }: PlacementAskContext) => {
     const [kept, ...others] = findKept([guest], node, view)
     if (kept === undefined || others.length > 0) throw new Error(`"${guest}" matches several guests; name one`)
@@ -65,6 +79,7 @@ export const keptAsks: Asks = {
       throw new Error(`this deletes all data of ${kept.name} on ${kept.host.name}. To confirm it, add: ` +
         `--name ${kept.name}. Nothing was changed`)
     }
+    if (!force) expectNoWriter(kept, view)
     return { on: kept.host.id, vm: kept.id, force }
   }, { reads: true, dryRun: true })
 }
