@@ -75,3 +75,21 @@ t.test('a date alone is said to end when it begins, and 24:00 includes it', t =>
   t.same(plan('name,expires\nada,2026-12-25 24:00').notes, [])
   t.end()
 })
+
+t.test('the key of a bad row goes to nobody else', async t => {
+  t.match(plan(`name,key,expires\nada,${ADA},soon\nfay,${ADA},`), {
+    steps: { length: 0 }, refused: [{ line: 2 }, { line: 3, problem: /line 2 has the same key/ }]
+  })
+})
+
+t.test('an unknown column of ticks stops the import, in any language', async t => {
+  for (const column of ['Gone\nada;yes', 'Gesperrt\nada;WAHR\nbob;'])
+    t.throws(() => plan(`name;${column}`), { message: 'may be about access' })
+})
+
+t.test('a quota may have a decimal comma, but no separator that could be one of thousands', async t => {
+  const planOf = (quota: string) => plan(`name;Monthly quota (GB)\nada;${quota}`)
+  t.same(planOf('1,5').steps[0]?.fields, planOf('1.5').steps[0]?.fields)
+  t.equal(planOf('1,5').steps.length, 1)
+  for (const quota of ['1.000', '1,000']) t.match(planOf(quota).refused, [{ problem: /thousands or decimals/ }])
+})

@@ -45,10 +45,26 @@ export function readUserFile (text: string, name?: string, ignored: readonly str
   if (name !== undefined) throw new Error('--name is for files with keys only; this one is a table with names')
   const table = readUserTable(text, ignored)
   const read = collect(table.rows, row => row.fields.name.toLowerCase(), row => fieldsOf(row, table))
-  return { ...wholeUsers(read), addsKeys: false, isByComment: false, notes: table.notes }
+  return { ...wholeUsers(withoutKeysOfBadRows(read, table.rows)), addsKeys: false, isByComment: false, notes: table.notes }
 }
 
 type Collected = Pick<UserFile, 'users' | 'problems'>
+
+/** Otherwise a key that two rows share by mistake would go to the user whose row can be read. */
+function withoutKeysOfBadRows ({ users, problems }: Collected, rows: readonly UserRow[]): Collected {
+  const bad = new Map(problems.map(problem => [problem.line, problem]))
+  const held = new Map(rows.flatMap(({ line, fields: { key } }) => blobsIn(key).map(blob => [blob, line] as const))
+    .filter(([, line]) => bad.has(line)))
+  const shared = users.flatMap(({ line, name, fields: { keys = [], enabled } }) => {
+    const other = keys.flatMap(blobsIn).map(blob => held.get(blob)).find(at => at && bad.get(at)?.name !== name)
+    if (other === undefined || enabled === false) return []
+    return [{ line, name, problem: `line ${other} has the same key for another user` }]
+  })
+  const refused = new Set(shared.map(({ name }) => name))
+  return { users: users.filter(({ name }) => !refused.has(name)), problems: [...problems, ...shared] }
+}
+
+const blobsIn = (text: string): string[] => text.match(/AAAA\S+/g) ?? []
 
 /** Without its bad row, a user would lose the key or miss the limit that is in it. */
 function wholeUsers ({ users, problems }: Collected): Collected {

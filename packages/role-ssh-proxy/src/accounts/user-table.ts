@@ -22,8 +22,11 @@ export type UserRow = TableRow<Column>
 const PLAIN_WIDTH = 6
 
 /** Headings that may be about access: to skip their column could admit somebody, or take a key away. */
-const IMPORTANT =
-  /expir|valid|until|\bends?\b|quota|limit|abled|activ|status|block|lock|suspend|banned|revok|cancel|delet|key|group/i
+const IMPORTANT = new RegExp(String.raw`expir|valid|until|\bends?\b|quota|limit|abled|activ|status|block|lock|suspend|` +
+  'banned|revok|cancel|delet|key|group|offboard|terminat', 'i')
+
+/** A column that is a tick or its absence may be about access whatever its heading says, and in any language. */
+const FLAG = /^(?:|yes|no|y|n|true|false|x|ja|nein|nee|wahr|falsch|oui|non|vrai|faux|s[ií]|verdadero|falso)$/i
 
 export interface UserTable {
   readonly rows: readonly UserRow[]
@@ -44,8 +47,9 @@ export function readUserTable (text: string, ignored: readonly string[]): UserTa
   const read = new Set(Object.values(COLUMNS).map(form => headings.findIndex(heading => form.test(heading))))
   const skipped = [...headings.entries()]
     .filter(([at]) => !read.has(at) && rows.some(({ cells }) => (cells[at] ?? '') !== ''))
-  const important = skipped.find(([, heading]) =>
-    IMPORTANT.test(heading) && !ignored.some(one => one.toLowerCase() === heading.toLowerCase()))
+  const important = skipped.find(([at, heading]) =>
+    (IMPORTANT.test(heading) || (heading !== '' && rows.every(({ cells }) => FLAG.test(cells[at] ?? '')))) &&
+    !ignored.some(one => one.toLowerCase() === heading.toLowerCase()))
   if (important !== undefined) {
     throw new Error(`the column ${shown(...important)} may be about access, and is unknown or repeats another one. ` +
       `Name it as one of ${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`)
@@ -69,10 +73,13 @@ function checkPlain ({ rows }: Table<Column>): void {
     throw new Error('expected lines of authorized_keys, or a table with a header such as "name,key,groups,expires,quota"')
 }
 
-/** Complete `50` or `50GB` with what a heading such as `Monthly quota (GB)` says. */
+/** Complete `50` or `50GB` with what a heading such as `Monthly quota (GB)` says. Decimal commas work. */
 export function withHeading (quota: string, heading: string): string {
+  if (/^[1-9]\d{0,2}(?:\.\d{3}$|,\d{3}(?!\d))/.test(quota))
+    throw new SyntaxError(`a quota whose separator is clear; "${quota.slice(0, 40)}" may have thousands or decimals`)
   const [unit] = new RegExp(`(?<![a-z])${UNIT}(?![a-z])`, 'i').exec(heading) ?? []
   const [period] = /daily|day|week|month/i.exec(heading) ?? []
   const size = unit !== undefined && /^[\d.,]+$/.test(quota) ? `${quota}${unit}` : quota
-  return period !== undefined && /^[\d.,]+\s*[a-z]*$/i.test(size) ? `${size}/${period}` : size
+  const whole = period !== undefined && /^[\d.,]+\s*[a-z]*$/i.test(size) ? `${size}/${period}` : size
+  return whole.replace(/^(\d+),(?=\d)/, '$1.')
 }
