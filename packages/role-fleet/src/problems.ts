@@ -5,7 +5,7 @@ import type { BudgetUse } from './budgets/budget-notices.ts'
 import { amountText, monthOf } from './budgets/spending.ts'
 import type { Condition } from './fleet.ts'
 import { REFUSED } from './machines/provisioner.ts'
-import type { MachineRow, PoolRow } from './pool.ts'
+import { type MachineRow, type PoolRow, PROVIDERS } from './pool.ts'
 import type { InvalidPool } from './view.ts'
 
 /** Why the machines at a provider did not advance the last time. */
@@ -49,7 +49,7 @@ export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): read
 
 /** Causes come before their effects. */
 export function poolProblems (pool: PoolSituation, now: number): readonly Problem[] {
-  const causes = [...refusals(pool), ...lateMachines(pool, now)]
+  const causes = [...refusals(pool), ...lateMachines(pool, now), ...undeletedMachines(pool, now)]
   const obstacle = causes[0]?.cause ?? pool.failure?.message ?? null
   return [...causes, ...shortage(pool, obstacle), ...unreachableMachines(pool)]
 }
@@ -58,10 +58,11 @@ function refusals ({ name, provider, machines, failure }: PoolSituation): readon
   const waiting = machines.filter(({ state }) => state === 'wanted')
   const message = failure?.isProviders === true ? failure.message
     : waiting.find(({ reason }) => reason.startsWith(REFUSED))?.reason.slice(REFUSED.length)
+  const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
   return message === undefined ? [] : [{
     type: 'provider-refuses', object: `pool/${name}`, severity: waiting.length > 0 ? 'critical' : 'warning',
     cause: `requests to ${provider} fail: ${message}`,
-    remedy: `Check the account at ${provider}, its token (hivemind secret set ${provider}-token), and the size, ` +
+    remedy: `Check the account at ${provider}, its token (hivemind secret set ${secret}), and the size, ` +
       `region and image: hivemind pool show ${name}`
   }]
 }
@@ -78,6 +79,15 @@ function lateMachines ({ name, machines, startFailure }: PoolSituation, now: num
     remedy: 'Read /var/log/cloud-init-output.log on the machine. It must reach the voters and the package, its ' +
       'firewalls must let the voters reach its ports (or set --port-check off), and it must run a role that reports ' +
       'its connections.'
+  }]
+}
+
+function undeletedMachines ({ name, provider, machines }: PoolSituation, now: number): readonly Problem[] {
+  const left = machines.find(({ state, since }) => state === 'deleting' && now - since >= LATE_MINUTES * 60_000)
+  return left === undefined ? [] : [{
+    type: 'machine-not-deleted', object: `pool/${name}`, severity: 'warning',
+    cause: `machine ${left.name} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
+    remedy: `Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`
   }]
 }
 

@@ -72,6 +72,7 @@ if (process.env['HIVEMIND_TEST_NETWORK'] === undefined) {
     t.equal(new Set(calls.map(([, address]) => address)).size, 2)
     t.not(hostname(), 'px-1')
     t.notOk(existsSync('/etc/hivemind-test'))
+    t.ok(existsSync(join(directory, 'px-1', 'system', 'etc', 'hivemind-test')), 'the agent does not close this /etc')
     const [first = '', second = ''] = ['px-1', 'px-2'].map(name =>
       readFileSync(join(directory, name, 'pid'), 'utf8').trim())
     t.ok(isRunning(first) && isRunning(second))

@@ -18,6 +18,11 @@ const linesOf = (pools: readonly PoolSituation[], budgets: readonly BudgetUse[])
 
 const POOLS: ReadonlyArray<readonly [string, Partial<PoolSituation>, RegExp]> = [
   ['a ready machine', { machines: [machine('ready', 60)] }, /^$/],
+  ['a machine that is being deleted', { minimum: 0, machines: [machine('deleting')] }, /^$/],
+  [
+    'a machine that the provider does not delete', { machines: [machine('deleting', 6)] },
+    /^warning machine-not-deleted .*\ncritical below-minimum .*px-deleting is still there/
+  ],
   ['a machine that boots', { machines: [machine('booting')] }, /^$/],
   [
     'a revoked token', { machines: [machine('ready')], failure },
@@ -63,4 +68,11 @@ t.test('each step of a budget has its type', async t => {
   ]
   for (const [over, expected] of budgets)
     t.match(linesOf([], [{ pool: 'px', budget: 1_000, spent: 0, isExhausted: false, ...over }]), expected)
+})
+
+t.test('the remedy names the secret of a shipped provider, and of a module', async t => {
+  const remedyOf = (provider: string): string | undefined =>
+    fleetProblems({ pools: [{ ...POOL, provider, failure }], invalid: [], budgets: [], now: NOW })[0]?.remedy
+  t.match(remedyOf('hetzner'), 'secret set hetzner-token')
+  t.match(remedyOf('acme'), 'secret set fleet-provider-acme')
 })

@@ -49,10 +49,12 @@ ip address add "$address/24" dev eth0
 ip link set eth0 up
 ip route add default via "$gateway"
 hostname "$name"
-cp -a /etc "$home/etc"
-echo "$name" > "$home/etc/hostname"
-echo "$address $name" >> "$home/etc/hosts"
-mount --bind "$home/etc" /etc
+# Not directly in the data directory, whose entries the agent closes to other accounts.
+mkdir "$home/system"
+cp -a /etc "$home/system"
+mount --bind "$home/system/etc" /etc
+echo "$name" > "$home/system/etc/hostname"
+echo "$address $name" >> "$home/system/etc/hosts"
 "$@"
 mkfifo "$home/on"
 read -r _ <> "$home/on"

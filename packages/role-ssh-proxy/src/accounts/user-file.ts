@@ -44,8 +44,17 @@ export function readUserFile (text: string, name?: string, ignored: readonly str
   if (KEY_LINE.test(first.trim())) return readAuthorizedKeys(text, name)
   if (name !== undefined) throw new Error('--name is for files with keys only; this one is a table with names')
   const table = readUserTable(text, ignored)
-  const read = collect(table.rows, row => row.fields.name.toLowerCase(), row => fieldsOf(row, table))
-  return { ...wholeUsers(withoutKeysOfBadRows(read, table.rows)), addsKeys: false, isByComment: false, notes: table.notes }
+  const read = collect(
+    table.rows,
+    row => row.fields.name.toLowerCase(),
+    row => fieldsOf(row, table)
+  )
+  return {
+    ...wholeUsers(withoutKeysOfBadRows(read, table.rows)),
+    addsKeys: false,
+    isByComment: false,
+    notes: table.notes
+  }
 }
 
 type Collected = Pick<UserFile, 'users' | 'problems'>
