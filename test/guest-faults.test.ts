@@ -46,7 +46,7 @@ t.test('a node with a guest is not removed before a drain has moved it', async t
   await t.rejects(fleet.agent('a').client.call('member-remove', { params: { name: 'd' } }), {
     code: 'HIVE_MEMBER_DATA'
   })
-  t.match(await hivemind('node drain d --wait 1s'), { code: 10, stderr: /vm\/db is still on d/ })
+  t.match(await hivemind('node drain d --wait-guests 1s'), { code: 10, stderr: /vm\/db is still on d/ })
   t.match(await hivemind('agent reset --yes', 'd'), { code: 6, stderr: /an agent is running/ })
 
   expectOk(await hivemind('node remove d --yes --force --reason burnt'))

@@ -8,7 +8,6 @@ import { dryRunOption, processPositionText } from '../process/process-options.ts
 import { dataMoved } from './node-data.ts'
 
 const POLL_MS = 100
-const WAIT_MS = { roles: 5_000, data: 600_000 } as const
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
@@ -21,8 +20,12 @@ export const nodeDrain = defineCommand({
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
     undo: { kind: 'flag', about: 'Cancel the drain. Roles that have moved do not return.' },
-    wait: {
-      kind: 'duration', value: 'TIME', about: 'Maximum time to wait. The default is 5s for roles, and 10m for guests.'
+    wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
+    'wait-guests': {
+      kind: 'duration',
+      value: 'TIME',
+      default: '10m',
+      about: 'Maximum time to wait for guests after that.'
     },
     detach: { kind: 'flag', about: 'Do not wait for guests.' },
     'dry-run': dryRunOption,
@@ -39,12 +42,10 @@ export const nodeDrain = defineCommand({
     const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
     context.output.show(resultOf(reply, style => `${sentence}\n${processPositionText(style, position)}`))
     if (undo || position === null) return EXIT.ok
-    const began = performance.now()
-    const stay = await handedOver(context, client, member.id, roles, wait ?? WAIT_MS.roles)
+    const stay = await handedOver(context, client, member.id, roles, wait)
     if (stay.length > 0)
       context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
-    const restMs = (wait ?? WAIT_MS.data) - (performance.now() - began)
-    const left = options.detach ? [] : await dataMoved(context, client, member.id, restMs)
+    const left = options.detach ? [] : await dataMoved(context, client, member.id, options['wait-guests'])
     for (const one of left) context.progress.failed(one)
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }
