@@ -32,7 +32,7 @@ export function isolationRules (table: string, cluster: string, networks: readon
   const routed = networks.filter(({ network }) => network.gateway !== '')
   const closed = networks.filter(one => !routed.includes(one))
   const open = networks.filter(isOpen)
-  // A VXLAN believes whoever sends to its port, so a guest could put frames into any network.
+  // A VXLAN accepts frames from any sender, so a guest could put frames into any network.
   const noVxlan = `iifname ${ours} udp dport ${VXLAN_PORT} drop`
   const chain = (name: string, hook: string, rules: readonly string[]): readonly string[] => [
     `add chain ip ${table} ${name} { type filter hook ${hook} priority filter; policy accept; }`,

@@ -22,7 +22,7 @@ export function clearNetworkProblems (
     return nodes.length < 2 || exposed.length === 0 ? [] : [{
       type: 'network-unencrypted', object: `network/${name}`, severity: 'warning',
       cause: `network ${name} is not encrypted, and crosses the public addresses of ${exposed.slice(0, 5).join(', ')}` +
-        `${exposed.length > 5 ? ' and others' : ''}: whoever is on the way can read and forge its frames`,
+        `${exposed.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
       remedy: 'Move its guests to an encrypted one: hivemind network add NAME SUBNET --encrypted'
     }]
   })
