@@ -11,7 +11,7 @@ import { runProgram } from './program.js'
  * - Other parties: pebble (a certificate authority), knot (a secondary name server), unbound (a resolver), prometheus,
  *   docker-registry.
  * - Clients and tools: ansible-core, buildah, skopeo, chromium, curl, iputils-ping, knot-dnsutils, openssl, tcpdump,
- *   fish and zsh (completion scripts).
+ *   bind9-dnsutils and jq (examples of the manual), fish and zsh (completion scripts).
  * - Faults: iproute2 and nftables (partitions), mount, e2fsprogs, xfsprogs and btrfs-progs (power cuts, full disks),
  *   faketime (wrong clocks), strace (failing syncs).
  * - `npm run test:system`: debootstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
@@ -23,7 +23,7 @@ const PACKAGES = `
   iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
   openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
   ovmf systemd-container unbound xfsprogs zsh
-  tcpdump wireguard-go wireguard-tools
+  bind9-dnsutils jq tcpdump wireguard-go wireguard-tools
 `.trim().split(/\s+/)
 
 /** Guests boot any kernel in /boot. Containers have none. */

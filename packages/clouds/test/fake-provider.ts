@@ -21,6 +21,8 @@ export class FakeProvider implements AsyncDisposable {
   readonly soldOut = new Set<string>()
   /** Those whose order is accepted, and whose action fails then, as at Hetzner. */
   readonly soldOutLate = new Set<string>()
+  /** Answers by path, in place of those of the API's catalogue. */
+  readonly catalogue: Record<string, unknown> = {}
   /** Tags whose droplets the firewall protects. */
   readonly firewallTags: string[] = []
   readonly #tags = new Set<string>()
@@ -63,7 +65,7 @@ export class FakeProvider implements AsyncDisposable {
     if (headers.authorization !== `Bearer ${TOKEN}`) return { status: 401, body: { error: 'unauthorized' } }
     const { pathname, searchParams } = new URL(url, this.url)
     const { path, order, page, created, deleted, catalogue, soldOut, refusal } = this.#api
-    const listed = catalogue(searchParams)[pathname.slice('/v1'.length)]
+    const listed = { ...catalogue(searchParams), ...this.catalogue }[pathname.slice('/v1'.length)]
     if (method === 'GET' && listed !== undefined) return { status: 200, body: listed }
     const other = this.#answerOther(`${method} ${pathname.slice('/v1'.length)}`, text)
     if (other !== null) return other

@@ -32,12 +32,12 @@ function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0 }: TarEntry): 
   return Buffer.concat([header, content, Buffer.alloc(-content.length & BLOCK - 1)])
 }
 
-/** What `docker save` writes. */
-export function dockerArchive (config: object, layers: ReadonlyArray<readonly TarEntry[] | Buffer>): Buffer {
+/** What `docker save` writes. @param more - further fields of the image's configuration */
+export function dockerArchive (config: object, layers: ReadonlyArray<readonly TarEntry[] | Buffer>, more = {}): Buffer {
   const names = layers.map((_, at) => `layer-${at}/layer.tar`)
   return tarArchive([
     { type: 'file', name: 'manifest.json', text: JSON.stringify([{ Config: 'config.json', Layers: names }]) },
-    { type: 'file', name: 'config.json', text: JSON.stringify({ config }) },
+    { type: 'file', name: 'config.json', text: JSON.stringify({ config, ...more }) },
     ...layers.map((layer, at) =>
       ({ type: 'file' as const, name: names[at] ?? '', text: Buffer.isBuffer(layer) ? layer : tarArchive(layer) }))
   ])

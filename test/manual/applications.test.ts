@@ -1,0 +1,4 @@
+import { followSessions } from './reader.ts'
+import { SESSIONS } from './sessions.ts'
+
+await followSessions(SESSIONS.applications)

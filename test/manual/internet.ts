@@ -1,0 +1,101 @@
+/**
+ * What the manual's machines reach beyond each other: a name server, and under their real names Docker Hub, Let's
+ * Encrypt, Hetzner Cloud and a webhook. All are local. Call `enterOwnNetwork` first.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { request as plainRequest, type IncomingMessage, type ServerResponse } from 'node:http'
+import { createServer, request, type Server } from 'node:https'
+import { join } from 'node:path'
+import { FakeProvider } from '../../packages/clouds/test/fake-provider.ts'
+import { push, type Registry, startRegistry } from '../../packages/role-hypervisor/test/registry.ts'
+import { runSystem } from '../faults/cleanup.ts'
+import { Pebble } from '../pebble.ts'
+import { writeNginxImage } from './nginx-image.ts'
+
+export const BRIDGE = 'lan'
+export const GATEWAY = '10.0.0.254'
+const HOSTS = {
+  registry: 'registry-1.docker.io', ca: 'acme-v02.api.letsencrypt.org', cloud: 'api.hetzner.cloud',
+  webhook: 'hooks.example.org'
+} as const
+const priced = (gross: string): object =>
+  ({ prices: [{ location: 'fsn1', price_monthly: { gross }, price_hourly: { gross: '0.01' } }] })
+/** The size and images that the manual orders. */
+const CATALOGUE = {
+  '/pricing': {
+    pricing: { server_types: [{ name: 'cx23', ...priced('4.00') }], primary_ips: [{ type: 'ipv4', ...priced('0.50') }] }
+  },
+  '/images': { images: [{ id: 1 }] }
+}
+
+export class Internet {
+  /** The certificates that a machine needs to trust the servers, and what the CA issues. */
+  trusted = ''
+  readonly #directory: string
+  readonly #ca: Pebble
+  readonly #cloud = new FakeProvider('hetzner')
+  #registry: Registry | null = null
+  #nameServer: ChildProcess | null = null
+  #front: Server | null = null
+
+  constructor (directory: string) {
+    this.#directory = directory
+    this.#ca = new Pebble(directory)
+    Object.assign(this.#cloud.catalogue, CATALOGUE)
+  }
+
+  async start (): Promise<void> {
+    const bridge = `link add ${BRIDGE} up address 02:00:00:00:00:fe type bridge`
+    for (const line of ['link set lo up', bridge, `address add ${GATEWAY}/24 dev ${BRIDGE}`])
+      runSystem('ip', ...line.split(' '))
+    this.#startNameServer()
+    await Promise.all([this.#ca.start(80, `${GATEWAY}:53`), this.#cloud.listen()])
+    const [key, cert] = [join(this.#directory, 'front.key'), join(this.#directory, 'front.crt')]
+    const names = `subjectAltName=${Object.values(HOSTS).map(host => `DNS:${host}`).join()}`
+    const kind = ['-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=internet']
+    runSystem('openssl', 'req', ...kind, '-addext', names, '-keyout', key, '-out', cert)
+    this.trusted = readFileSync(cert, 'utf8') + await this.#ca.root()
+    this.#front = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, this.#forward.bind(this))
+    await once(this.#front.listen(443, GATEWAY), 'listening')
+  }
+
+  /** The reader's domain leads to `a`. No other names exist. */
+  #startNameServer (): void {
+    this.#nameServer = spawn('dnsmasq', [
+      '--keep-in-foreground', '--conf-file=/dev/null', '--pid-file=', '--no-resolv', '--no-hosts', '--local=/#/',
+      '--address=/example.com/10.0.0.1', '--local=/example.com/', `--address=/${Object.values(HOSTS).join('/')}/${GATEWAY}`
+    ], { stdio: 'ignore' })
+  }
+
+  /** Only some pages need the registry, and its image takes seconds to build. */
+  async offerImages (): Promise<void> {
+    if (this.#registry !== null) return
+    this.#registry = await startRegistry(this.#directory)
+    const image = `docker-archive:${writeNginxImage(this.#directory)}`
+    await push(image, this.#registry, 'library/nginx:alpine')
+  }
+
+  #forward (asked: IncomingMessage, answer: ServerResponse): void {
+    const { method, headers, url = '' } = asked
+    const servers: Readonly<Record<string, string>> = {
+      [HOSTS.ca]: this.#ca.url, [HOSTS.cloud]: this.#cloud.url,
+      [HOSTS.registry]: `http://127.0.0.1:${this.#registry?.port ?? 1}`
+    }
+    const server = servers[headers.host ?? '']
+    if (server === undefined) return void asked.resume().on('end', () => answer.end())
+    const target = new URL(url === '/directory' ? server : url, server)
+    const send = target.protocol === 'https:' ? request : plainRequest
+    const onward = send(target, { method, headers, rejectUnauthorized: false }, found =>
+      found.pipe(answer.writeHead(found.statusCode ?? 502, found.headers)))
+    asked.pipe(onward).on('error', () => answer.destroy())
+  }
+
+  async stop (): Promise<void> {
+    this.#nameServer?.kill('SIGKILL')
+    this.#registry?.stop()
+    this.#front?.close().closeAllConnections()
+    await Promise.all([this.#ca.stop(), this.#cloud[Symbol.asyncDispose]()])
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Types the commands of pages as they stand, on new machines. `PAGE=dns` chooses the session with that page, and
+ * `SHOW=1` prints what the commands print. Creates namespaces as root.
+ */
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { TOKEN } from '../../packages/clouds/test/fake-provider.ts'
+import { lacksForRegistry } from '../../packages/role-hypervisor/test/registry.ts'
+import { appsUnavailable } from '../applications/app-hosts.ts'
+import { unavailable } from '../faults/cleanup.ts'
+import { enterOwnNetwork } from '../faults/host-network.ts'
+import { Internet } from './internet.ts'
+import { Machine, type Surroundings } from './machine.ts'
+import { patternOf, stepsOf } from './page.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
+/** What the pages ask the reader to bring. */
+const BELONGINGS = { 'hetzner.token': TOKEN }
+
+const textOf = (page: string): string => readFileSync(join(ROOT, page), 'utf8')
+
+class Session {
+  readonly #surroundings: Surroundings
+  readonly #machines = new Map<string, Machine>()
+
+  constructor (surroundings: Surroundings) {
+    this.#surroundings = surroundings
+    const home = join(surroundings.directory, 'home')
+    chmodSync(surroundings.directory, 0o755)
+    mkdirSync(home, { mode: 0o700 })
+    for (const [name, text] of Object.entries(BELONGINGS)) writeFileSync(join(home, name), text)
+  }
+
+  #on (name: string): Machine {
+    const machine = this.#machines.get(name) ?? new Machine(name, this.#surroundings)
+    this.#machines.set(name, machine)
+    return machine
+  }
+
+  async follow (t: Test, page: string): Promise<void> {
+    let printed = ''
+    for (const step of stepsOf(textOf(page))) {
+      if (step.type === 'file') await this.#on('a').type(`cat > '${step.path}' <<'END OF FILE'\n${step.text}END OF FILE`)
+      else if (step.type === 'output') for (const line of step.lines) t.match(printed, patternOf(line), line)
+      else {
+        printed = await this.#on(step.machine).type(step.code)
+        t.pass(`${step.machine}: ${step.code.split('\n')[0]}`)
+        if (process.env['SHOW'] === '1') t.comment(`${step.code}\n\n${printed}`)
+      }
+    }
+  }
+
+  journals (): string { return [...this.#machines].map(([name, one]) => `${name}:\n${one.journal()}`).join('\n') }
+
+  async end (): Promise<void> { await Promise.all([...this.#machines.values()].map(one => one.powerOff())) }
+}
+
+export async function followSessions (sessions: ReadonlyArray<readonly string[]>): Promise<void> {
+  const skip = appsUnavailable() || lacksForRegistry() || unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq')
+  if (skip !== false) return void await t.test('the manual', { skip }, async () => {})
+  enterOwnNetwork()
+  const directory = mkdtempSync(join(tmpdir(), 'hm-'))
+  chmodSync(directory, 0o755)
+  const internet = new Internet(directory)
+  t.teardown(async () => {
+    await internet.stop()
+    rmSync(directory, { recursive: true, force: true })
+  })
+  await internet.start()
+  const wanted = process.env['PAGE']
+  for (const pages of sessions.filter(pages => wanted === undefined || pages.join().includes(`${wanted}.md`))) {
+    if (pages.some(page => textOf(page).includes('nginx:alpine'))) await internet.offerImages()
+    const session = new Session({ directory: mkdtempSync(join(directory, 's')), trusted: internet.trusted })
+    for (const page of pages) {
+      await t.test(page, async t => { await session.follow(t, page) })
+      if (t.passing()) continue
+      t.comment(session.journals())
+      break
+    }
+    await session.end()
+  }
+}

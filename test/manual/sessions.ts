@@ -1,0 +1,29 @@
+/** The pages that one reader follows on one set of machines, in order. A page says which earlier ones it needs. */
+
+const installed = (...names: readonly string[]): readonly string[] =>
+  ['install', ...names].map(name => name === 'README' ? 'README.md' : `docs/${name}.md`)
+
+export const SESSIONS = {
+  cluster: [
+    installed('access', 'console', 'secrets', 'monitoring', 'troubleshooting', 'why', 'upgrades', 'nodes'),
+    installed('configuration', 'backups', 'recovery'),
+    installed('write-a-role', 'roles', 'tasks', 'processes')
+  ],
+  applications: [
+    ['docs/tutorial.md'],
+    installed('README'),
+    installed('applications', 'releases')
+  ],
+  guests: [
+    installed('vms'),
+    installed('containers', 'images', 'guest-data', 'guest-networks')
+  ],
+  traffic: [
+    installed(
+      'traffic', 'load-tests', 'shadows', 'route-access', 'rate-limits', 'cache', 'tcp-routes', 'https',
+      'wildcard-certificates', 'floating-ip', 'clusters'
+    ),
+    installed('dns', 'ssh-proxy'),
+    installed('fleet', 'capacity', 'autoscaling')
+  ]
+} as const satisfies Readonly<Record<string, ReadonlyArray<readonly string[]>>>
