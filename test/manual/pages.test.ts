@@ -1,0 +1,32 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { patternOf, stepsOf } from './page.ts'
+import { SESSIONS } from './sessions.ts'
+
+const block = (opening: string, ...lines: readonly string[]): string => [`\`\`\`${opening}`, ...lines, '```\n'].join('\n')
+
+t.test('every how-to page is in a session', async t => {
+  const index = readFileSync(join(import.meta.dirname, '../../docs/README.md'), 'utf8')
+  const listed = [...(/## How-to([^]*?)\n## /.exec(index)?.[1] ?? '').matchAll(/\((\S+\.md)\)/g)]
+  const typed = Object.values(SESSIONS).flat(2)
+  t.ok(listed.length > 30)
+  t.same(listed.map(([, name]) => `docs/${name}`).filter(page => !typed.includes(page)), [])
+})
+
+t.test('commands go to the machine that their block or their comment names', async t => {
+  t.same(stepsOf(`${block('sh', 'one \\', '  more', 'two   # on b')}\n<!-- on b, c -->\n${block('sh', 'three')}`), [
+    { type: 'commands', machine: 'a', code: 'one \\\n  more' }, { type: 'commands', machine: 'b', code: 'two   # on b' },
+    { type: 'commands', machine: 'b', code: 'three' }, { type: 'commands', machine: 'c', code: 'three' }
+  ])
+})
+
+t.test('a block is skipped only with a reason', async t => {
+  t.same(stepsOf(`<!-- not run: needs NFS -->\n${block('sh', 'mount')}`), [])
+  t.throws(() => stepsOf(`<!-- not run -->\n${block('sh', 'mount')}`), /unknown mark/)
+})
+
+t.test('expected output is text, apart from dots and the width of columns', async t => {
+  t.match('web   (3/3)  up 5 s', patternOf('web (3/3) ... s'))
+  t.notMatch('version 1x', patternOf('version 1.'))
+})
