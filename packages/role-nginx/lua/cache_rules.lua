@@ -1,4 +1,9 @@
 --- What a shared cache may keep, for whom, and how long (RFC 9111 3 and 4.2).
+--
+-- These do not make a request personal: the cookie of `--sticky`, cookies sent to a bucket, the request ids of large
+-- CDNs, and headers that `--request-header` replaces, unless a directive uses a variable.
+-- An answer that arrived with an `Age` is not served stale for that many seconds after it expires. After a 304, an
+-- answer is fresh again with its old headers.
 
 local M = {}
 

@@ -4,6 +4,10 @@
 -- some away (CUSUM, Page 1954). So requests that fail everywhere eject nobody. Instances are judged for each route, in
 -- memory that all workers share. If two of them write a record at once, one answer is not counted. Times are
 -- seconds since the machine has started.
+--
+-- Errors are 5xx statuses, missing answers, and clients that give up after an unusually long wait. With `--sticky`,
+-- 404s do not count, and one client's consecutive failures count once. An instance that returns regains its share
+-- within 10 seconds.
 
 local ffi = require 'ffi'
 

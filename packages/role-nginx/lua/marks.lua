@@ -2,6 +2,7 @@
 --
 -- The signature (HMAC-SHA256) also covers method, host and path, so the secret is never sent, and a mark fits no other
 -- request. The client is last, since nginx takes the last word for the address. `src/clusters/marks.ts` makes the same.
+-- A request with an invalid signature gets status 421.
 
 local ffi = require 'ffi'
 

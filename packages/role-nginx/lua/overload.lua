@@ -3,6 +3,7 @@
 -- A route is slow for some seconds after its answers were measured to be. While it is, each request is judged by the
 -- time that it would take: so the instances stay busy, only the excess leaves, and nothing has to be switched back.
 -- Means are geometric, since a few long answers say nothing about the others.
+-- The other clusters are probed every second. A request that one refuses tries one more balancer, and then waits here.
 
 local balancer = require 'balancer'
 local cells = require 'cells'

@@ -3,6 +3,7 @@
 -- Each worker counts answers in a tally, and merges that into the record of the route once a second. An answer is
 -- `long` if the instance has worked long on it, `behind` if it has only waited for a long one, and otherwise `short`.
 -- Moments are seconds since the machine has started. Pure.
+-- A path with less than about one request in three minutes is forgotten before it counts as slow.
 
 local M = {}
 

@@ -2,6 +2,7 @@
 --
 -- `path_record.lua` judges the answers, and `separation.lua` decides. Most requests are only counted: a path is read
 -- for long answers, for a sample of the others, and for all requests of a route whose slow ones hold up others.
+-- Retries go to either side.
 
 local cjson = require 'cjson.safe'
 local time = require 'resty.core.time'

@@ -1,5 +1,6 @@
 --- Spreads the websockets of a route over its instances: a new one goes to the instance with the fewest, and each
 -- second a few are closed at instances that have too many or have left the pool. Their clients connect again.
+-- None is closed shortly after an instance has failed, nor are those that were opened before the route had `--spread`.
 
 local ffi = require 'ffi'
 local base = require 'resty.core.base'

@@ -1,6 +1,8 @@
 /**
  * Finds out when the CA may check a challenge: it can ask any server of the zone, so those that copy it from us must
  * have the records too. Sends DNS queries to the secondaries in `transfer.notify`, and to the server of `driver`.
+ * A secondary that is down or refuses the query is skipped. The order fails if any other of these, or a reachable name
+ * server, still lacks the records after two minutes.
  */
 import { Resolver } from 'node:dns/promises'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -6,6 +6,9 @@
  * zone, the update has no effect, and we transfer the zone again. This also makes two clients safe that both believe to
  * be the primary server. The cost: a server that changes the SOA after each update, as a signing one may, needs a
  * transfer for every change.
+ *
+ * The first reachable name server, by name, sends the updates. It checks the zone every minute, and retries errors with
+ * backoff.
  */
 import { randomInt } from 'node:crypto'
 import { backoffMs } from '@hivemind/system'

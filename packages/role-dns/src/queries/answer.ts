@@ -1,5 +1,5 @@
 /**
- * The authoritative answer to a query, from the zones.
+ * The authoritative answer to a query, from the zones. Other zones get REFUSED, and incoming updates NOTIMP.
  *
  * Source: RFC 1034 4.3.2 (lookup), RFC 2308 (negative answers), RFC 8482 (ANY), RFC 6891 6.1.3 (EDNS versions), RFC
  * 2782 (additional records of SRV).

@@ -72,7 +72,10 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
 export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   'scale status': {
     about: 'Show what each pool decides now, why, and from what.',
-    details: 'With -o json, inputs has the policy, and each machine with its report and the age of that.',
+    details: 'With -o json, inputs has the policy, and each machine with its report and the age of that. Free ' +
+      'connections are counted on machines that are ready or on their way, unless they are drained or report ' +
+      '"accepting: false". Nodes outside the pool count only for growth, and only if they report "accepting: true" ' +
+      'and a single pool follows connections. The log records a spare as ready.',
     examples: ['hivemind scale status', 'hivemind scale status --explain'], notes: 'notes',
     columns: ['pool', 'machines', 'connections', 'capacity', 'reported', 'missing', 'change', 'reason', 'problem']
   },
@@ -86,7 +89,9 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Show how a pool would follow connections, also with other limits. Nothing is changed.',
     details: 'New connections go to the machine with the most free ones. It starts with no machines. For a pool with a ' +
       'service, the numbers are requests a second. With --every, machines take time to start, the pool learns their ' +
-      'capacity and forecasts, and the notes have the time above the target and the cost.',
+      'capacity and forecasts, and the notes have the time above the target and the cost. That replays up to 1,000 ' +
+      'numbers, and computes for at most 20 seconds. Each machine is a queue with four servers that answers at most ' +
+      '--capacity requests a second, and takes twice its baseline at 83 % of that. Clients give up after 30 seconds.',
     examples: [
       'hivemind scale simulate web 10,60,200,20', 'hivemind scale simulate web --capacity 60',
       'hivemind scale simulate web 100,200,400,800,200 --every 10m --capacity 80'

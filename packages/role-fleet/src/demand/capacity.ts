@@ -3,7 +3,8 @@
  *
  * Pure. A measure is kept as work, which is requests a second times their baselines, so that it still holds when the
  * mix of routes changes. A service that is slow for another reason, such as its database, must not pass for a small
- * capacity: then the capacity is in doubt, and the pool follows response times alone.
+ * capacity: then the capacity is in doubt, and the pool follows response times alone. The same goes for a
+ * service that is slow while its machines would be idle half of the time.
  */
 import type { RouteReport } from '@hivemind/contracts'
 import * as z from 'zod'

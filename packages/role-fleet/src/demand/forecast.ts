@@ -2,6 +2,10 @@
  * Forecasts the load a few minutes ahead: from its trend, and from the same time of earlier days and weeks.
  *
  * Pure. Each method is scored against the naive forecast, "the same as now", and counts only while it is better.
+ * The score covers about half an hour for the trend, and a day for the others. Forecasts are made every minute:
+ * - trend: the line through the last ten minutes continues.
+ * - days: the load changes as it usually did at this time in the last seven days.
+ * - weeks: the load changes as on this weekday in the last two weeks, whichever change was smaller.
  */
 import * as z from 'zod'
 import { DAY_MS, type LoadHistory, MINUTE_MS, meanOf, medianOf, rounded } from './load-history.ts'

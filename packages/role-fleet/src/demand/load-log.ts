@@ -1,6 +1,7 @@
 /**
  * Keeps the history of each pool, and what was learned from it, for the next holder of the role: as one resource for
- * each pool and day, which is written every half hour.
+ * each pool and day, which is written every half hour. So a new holder loses at most that much. A day has five-minute
+ * means, and at most 12 KB.
  */
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'

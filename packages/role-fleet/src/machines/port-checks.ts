@@ -1,4 +1,9 @@
-/** Connects to the ports of new machines, so that none gets clients who would be stopped by a firewall. */
+/**
+ * Connects to the ports of new machines, so that none gets clients who would be stopped by a firewall.
+ *
+ * For single TCP ports in the pool's `ports`, a refused connection is enough. If the pool has no `portCheck`, or the
+ * holder cannot load a role, the machine gets clients after 90 seconds anyway, with the problem `machine-not-reached`.
+ */
 import { setTimeout } from 'node:timers/promises'
 import type { Instance } from '@hivemind/clouds'
 import type { NeedsOfRoles } from '@hivemind/role'

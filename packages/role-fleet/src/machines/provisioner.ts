@@ -1,4 +1,9 @@
-/** Provisioning at one provider: brings each of its machines one step further. */
+/**
+ * Provisioning at one provider: brings each of its machines one step further.
+ *
+ * An order whose answer was lost is given up within two minutes, unless its machine is found by its label. If that
+ * appears in the next 15 minutes, it is deleted, and its first hour counts towards the budgets.
+ */
 
 import { type Instance, type Order, type Provider, ProviderError } from '@hivemind/clouds'
 import { isUnreached, type MachineState } from '@hivemind/contracts'

@@ -1,4 +1,9 @@
-/** Sends the test request of a route to one instance, several times, and measures how long it takes to answer. */
+/**
+ * Sends the test request of a route to one instance, several times, and measures how long it takes to answer.
+ *
+ * The test has `X-Forwarded-Proto: https` unless the route has `--https off`, and is repeated with `http` after a wrong
+ * status below 500. Its host is `www.example.com` for `*.example.com`, and the instance's address for `*`.
+ */
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -265,7 +265,12 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     details:
       'limited-by names the other nodes whose reports have counted against the last client that was limited. ' +
       'sent-away and received count requests to and from other clusters. ' +
-      'kept-apart says how many instances get the slow paths, or why all do.',
+      'kept-apart says how many instances get the slow paths, or why all do. ' +
+      'Times last until the end of the response, and percentiles are estimates. The history for --last is on the ' +
+      'disk of each balancer, and the ask route-history returns it in five-minute slots. A restart loses up to 30 ' +
+      'seconds of it, and requests are not counted while the role is down. The problem server-errors means that at ' +
+      'least three, and a tenth, of the recent requests have a 5xx status; from half of them it is critical. A route ' +
+      'in maintenance reports no problems.',
     examples: ['hivemind route stats --on all']
   }
 }

@@ -1,4 +1,7 @@
-/** Publishes what nginx does with the routes that have groups, for the roles that change those. */
+/**
+ * Publishes what nginx does with the routes that have groups, for the roles that change those: the state of each
+ * instance, and each group's requests, errors and times in its last 60 busy seconds.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { type GroupsReport, groupsFacts, isStream, isUdp, ROUTE_GROUPS } from '@hivemind/contracts'
 import { countConnections } from '../listeners/sockets.ts'

@@ -1,4 +1,9 @@
-/** The instances that nodes offer, without the balancers themselves. Pure. */
+/**
+ * The instances that nodes offer, without the balancers themselves. Pure.
+ *
+ * So a service may share its name with the balancers, and routes never lead to a balancer. DNS returns both; on a node
+ * that has both, it returns the application.
+ */
 import { publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
 import {
   addressesOf,

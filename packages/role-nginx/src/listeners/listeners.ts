@@ -1,4 +1,9 @@
-/** All that nginx listens on: HTTP, gRPC, HTTPS, and the ports of TCP and UDP routes. */
+/**
+ * All that nginx listens on: HTTP, gRPC, HTTPS, and the ports of TCP and UDP routes.
+ *
+ * The address and the ports can change while nginx runs. With an address that the node lacks, the update of the role
+ * fails after a minute, and nginx continues as before.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { isStream, isUdp, streamPortOf } from '@hivemind/contracts'

@@ -1,6 +1,9 @@
 /**
  * Judges the candidate's answer to one request. An old answer is taken before it and one after it, so that whatever
  * changes with time differs between those two, and counts as noise (the method of Twitter's Diffy).
+ *
+ * If the candidate gets no credentials, neither do the old instances, and a copy that they refuse counts as dropped.
+ * Near a write, only repeatable differences and failures count.
  */
 import { NO_ANSWER_FIELD, type ShadowDefinition } from '@hivemind/contracts'
 import type { TappedRequest } from '../taps/tap-queue.ts'

@@ -2,6 +2,9 @@
  * PostgreSQL starts from a copy as after a crash, and skips some numbers of each sequence. So the rows that a clone
  * makes have ids that are all higher by the same amount. That amount is learnt only from a row that is known to be new,
  * and excuses only numbers that are named as ids of the same thing, from that row on. Pure.
+ *
+ * A new row shows in the `Location` of a POST, the `id` in its answer with status 201, or the `id` that is read at a
+ * new random address.
  */
 import { type Differences, isWhole, type Values } from './comparison/differences.ts'
 

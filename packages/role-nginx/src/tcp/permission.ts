@@ -1,4 +1,9 @@
-/** Which ports and targets TCP and UDP routes may use. An admin decides that, and an operator writes routes. Pure. */
+/**
+ * Which ports and targets TCP and UDP routes may use. An admin decides that, and an operator writes routes. Pure.
+ *
+ * Balancers also skip an instance that another node has registered at a local address, unless that node advertises it
+ * as its own. They skip those with an IPv6 zone too, and those that lead back to the balancer.
+ */
 import { BlockList } from 'node:net'
 import { isStream, permissionAdvice, streamPortProblem } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'

@@ -1,6 +1,8 @@
 /**
  * The role `accounts`: one node of the cluster manages the users of the proxies, which only read them. It runs their
  * commands, and compares what they have moved with their quotas. See docs/ssh-proxy.md.
+ *
+ * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
 
 import { logSchemas, USER } from '@hivemind/contracts'

@@ -3,6 +3,8 @@
  *
  * Nodes publish their usage, and those facts end with the node. So the role `accounts` also writes them to the log:
  * seldom while a node works, and at once when it is gone. When many nodes are gone, their usage is added up.
+ * Each further 80 users on a node lengthen the time between its saves by one interval. Unknown usage never lifts a
+ * suspension, and a new user does not inherit the usage of an earlier one with the same name.
  *
  * Pure.
  */

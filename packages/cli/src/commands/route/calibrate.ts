@@ -19,8 +19,13 @@ export const routeCalibrate = defineCommand({
   role: 'nginx',
   permission: shippedPermission('nginx', REQUEST.ask),
   about: 'Raise the load on one instance until it is slow, and keep what it carries as the capacity of the route.',
-  details: 'Meanwhile the balancers send users to the other instances. It stops if users reach the instance, or get ' +
-    'slower answers. If the limit was not that of the instance, nothing is kept, and the exit code is 1.',
+  details: 'It measures the median without load, which counts as at least 5 ms. It then doubles the load until the ' +
+    'median exceeds --multiplier times that, requests pile up, or more than 1 % fail or get status 429. Further ' +
+    'steps narrow the result down to a tenth. The balancers first send users to the other instances, and wait up to ' +
+    '30 seconds for open requests. The instance gets users again at the end, or ten seconds after a crash or Ctrl-C. ' +
+    'It stops if users reach the instance or get slower answers, or if a balancer is silent for seven seconds. ' +
+    'If the limit is --max-rate or the sender (it is 80 % busy, sends late, or runs out of connections), nothing is ' +
+    'kept, and the exit code is 1.',
   examples: [
     'hivemind route calibrate shop.example.com',
     'hivemind route calibrate shop.example.com monday.ndjson --instance px-3 --multiplier 3'

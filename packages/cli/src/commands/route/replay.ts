@@ -27,7 +27,12 @@ export const routeReplay = defineCommand({
   permission: shippedPermission('nginx', ASK),
   about: 'Send the requests of recordings or access logs to a route, and sum up statuses and times.',
   details: 'Each request is sent at its time, whether or not earlier ones are answered. Several files are sent on top ' +
-    'of each other. The exit code is 1 if a request failed, and 10 if the load was less than that of the files.',
+    'of each other; to send them in sequence, pipe them to -. Times are those to the first byte, and a request is ' +
+    'given up after 60 seconds. "changed" counts answers with another status than in the file. It skips and counts ' +
+    'lines that it cannot read or that are more than a minute out of order, requests of other sites or routes, ' +
+    'those that got 401 or 403, and those whose body was not recorded. Method overrides need --all-methods. ' +
+    'The exit code is 1 if a request failed or got a status of 500 or more, or if there was none to send. It is 10 ' +
+    'if requests were dropped, or the sender fell more than 5 % behind.',
   examples: [
     'hivemind route replay staging.example.com monday.ndjson --speed 10',
     'hivemind route replay shop.example.com access.log.2.gz nightly-job.ndjson@10m --for 30m',

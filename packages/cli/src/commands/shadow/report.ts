@@ -15,7 +15,19 @@ export const shadowReport = defineCommand({
   role: ROLE,
   permission: shippedPermission(ROLE, 'shadow-report'),
   about: 'Show where the answers of a candidate differ, the times of both sides, and the verdict.',
-  details: 'It exits with 0 only if the verdict is "same".',
+  details: 'It exits with 0 only if the verdict is "same". ' +
+    'If the status differs, nothing else is compared. Bodies are decompressed, and compared as JSON by path, as text ' +
+    'word by word, or otherwise and above 512 KiB as a whole. The order of a list counts, but not that of keys. ' +
+    'White space is ignored, and timestamps may differ by 5 seconds. The compared headers are Content-Type, ' +
+    'Location, Cache-Control, Content-Disposition, Content-Language, WWW-Authenticate and ' +
+    'Access-Control-Allow-Origin. A candidate must answer within 10 seconds plus three times what the client waited. ' +
+    'If only the candidate differs, the request is repeated up to six times. Each difference adds 1 to the score of ' +
+    'its field, a repeatable one adds 4, and noise subtracts 3. The verdict is "different" when a field or path ' +
+    'reaches 10, or differences in changing fields do. It is "too little traffic" while a field is at 3 or more, ' +
+    'too few answers were compared, most copies were dropped, or a balancer has no candidate. ' +
+    'A place in a text is named by its tag and a checksum of the word before it, as in `(text in <p> #3fa2)`. ' +
+    '"(more)" after a field means that the candidate differs in more of its places, such as table cells, than the ' +
+    'old answers do.',
   examples: ['hivemind shadow report shop.example.com', 'hivemind shadow report shop.example.com --examples'],
   operands: [{ name: 'SHADOW', about: 'Name of the shadow, or its route.' }],
   options: { examples: { kind: 'flag', about: 'Show a request and both values for each difference; for operators.' } },

@@ -62,7 +62,10 @@ export const importCommand: CommandInput = {
   details: 'A table has the columns name, key, groups, expires, quota, and enabled or disabled; only the name is ' +
     'required. What the file does not have, and empty cells, change nothing: write "none" to clear a field. Users that ' +
     'are not in the file stay, and a repeated import changes nothing. A table replaces the keys of its users, and ' +
-    'authorized_keys add to them. Lines that cannot be used are listed, and the others imported.',
+    'authorized_keys add to them. Lines that cannot be used are listed, and the others imported. ' +
+    'One bad row leaves its user unchanged, and if any row lacks a valid name, no key is removed. Ambiguous names ' +
+    'and numbers, such as 1,000, are refused. An unknown column is skipped, unless it seems to be about access: then ' +
+    'nothing is imported until you rename or --ignore it.',
   arguments: ['file'], files: ['file'], columns: ['created', 'changed', 'unchanged', 'refused'], problems: 'problems',
   notes: 'notes',
   examples: [

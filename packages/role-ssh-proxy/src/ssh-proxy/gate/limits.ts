@@ -25,6 +25,7 @@ export type Entry<One> = { readonly refusal: string } | { readonly displaces: On
 /**
  * Decide about a new connection. When there is no room, it displaces the oldest one of the site that has most
  * without a login. So hosts that only hold connections open cannot keep out another one.
+ * A site is an IPv4 address or an IPv6 /48.
  *
  * @param clients - the oldest first
  */
