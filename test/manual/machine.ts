@@ -11,7 +11,7 @@ import { until } from '../fleet.ts'
 import { BRIDGE, GATEWAY } from './internet.ts'
 import { Shell } from './shell.ts'
 
-const PROGRAMS = join(import.meta.dirname, '../../packages/cli/bin')
+const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 /** The last byte of their addresses. */
 const MACHINES: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4, laptop: 9 }
@@ -43,8 +43,8 @@ export class Machine {
     this.#install('/etc/hosts', `127.0.0.1 localhost\n127.0.1.1 ${name}\n`)
     this.#install('/etc/resolv.conf', `nameserver ${GATEWAY}\n`)
     this.#install(CERTIFICATES, trusted)
-    for (const program of ['hivemind', 'hivemind-lite'])
-      this.#install(`/usr/local/bin/${program}`, `#!/bin/sh\nexec '${process.execPath}' '${PROGRAMS}/${program}.js' "$@"\n`)
+    // The machines share a few cores with other tests.
+    this.#install('/usr/local/bin/hivemind', `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' --timeout 60s "$@"\n`)
     const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc']
     const boot = [join(import.meta.dirname, 'boot.sh'), name, this.#folder]
     this.#unshare = spawn('unshare', [...spaces, ...boot], { env: this.#env, cwd: '/' })
@@ -76,7 +76,7 @@ export class Machine {
       ip route add default via ${GATEWAY}`)
     this.#unshare.stdin.write('\n')
     if (this.#name !== 'laptop')
-      await until(`the service of ${this.#name}`, async () => existsSync(join(this.#folder, 'disk/agent.sock')))
+      await until(`the service of ${this.#name}`, async () => this.journal().includes('waiting for a cluster'))
     return shell
   }
 
