@@ -1,4 +1,8 @@
-/** The end of the agent process: the reason on the standard error, and an exit that no disk can delay. */
+/**
+ * The end of the agent process: the reason on the standard error, and an exit that no disk can delay.
+ *
+ * If I/O hangs in the kernel, the process cannot end, but it still disconnects within a second.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ErrorDetails } from '@hivemind/base'
 import { commitThread } from '@hivemind/wal'

@@ -3,6 +3,8 @@
  *
  * Copy-on-write file systems (btrfs, ZFS) need free space to overwrite a preallocated file too, so every write of an
  * open log goes through here. Uses a timer while the disk is full.
+ *
+ * btrfs frees the space of deleted files up to 30 s late.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'

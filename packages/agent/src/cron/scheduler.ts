@@ -2,6 +2,10 @@
  * The scheduler of cron jobs: the leader's agent proposes a tick for each job that is due.
  *
  * The log accepts each tick once, so two agents that both believe they lead do no harm.
+ *
+ * A clock that is off by less than ten seconds shifts runs by that much; larger steps are ignored for up to ten minutes
+ * (kernel/steady-clock.ts). If a clock that was wrong for longer has postponed a job by over an hour, the leader
+ * recreates the job, without its history.
  */
 import { randomBytes } from 'node:crypto'
 import { HivemindError, type WallMs } from '@hivemind/base'

@@ -2,6 +2,10 @@
  * Authentication: callers open the unix socket, or show a token.
  *
  * The owner, the group and the mode 0660 of the socket decide who can open it.
+ *
+ * A token on the socket does not reduce the rights of the account. The log names the owner of an admin's token. It
+ * names the owner of an operator's token for calls that operators may make, even if their content needed the rights of
+ * the account. Otherwise it names the account.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -88,6 +92,7 @@ export function callerResolver (
   return request => wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request)
 }
 
+/** A read-only console sends it. Even root on the socket is then a viewer, and so cannot download a backup. */
 const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
 
 /** Neither the rights of root on this node are left, nor a token with which a voter would do more. */

@@ -1,4 +1,9 @@
-/** Refused calls go to the audit log. */
+/**
+ * Refused calls go to the audit log.
+ *
+ * A call with an unknown or revoked token has the actor `nobody`. With an expired one, or from the wrong network, it
+ * has `token:NAME`.
+ */
 import type { ErrorDetails } from '@hivemind/base'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Caller } from './authentication.ts'

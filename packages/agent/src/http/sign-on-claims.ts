@@ -1,4 +1,9 @@
-/** What an OpenID provider says: who a person is, and why it failed. Pure. */
+/**
+ * What an OpenID provider says: who a person is, and why it failed. Pure.
+ *
+ * The name of a new person comes from `preferred_username` or `email`: `ann@example.org` becomes `ann-example.org`,
+ * with a suffix if that name is taken.
+ */
 import { hash } from 'node:crypto'
 import { type Control, groupsIn, nameKey, PERSON_KIND, type Resource, type SignOnProvider } from '@hivemind/control'
 

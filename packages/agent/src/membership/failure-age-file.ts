@@ -1,6 +1,8 @@
 /**
  * Saves for how long members have been unreachable, so that the count goes on after a restart of this agent
  * (kernel/membership/failure-age.ts). A crash loses the time since the last save.
+ *
+ * Only the time in which the leader's agent was running counts, so a wrong clock removes no node.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

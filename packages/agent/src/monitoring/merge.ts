@@ -1,4 +1,8 @@
-/** Merges what the nodes report into the problems of the cluster. Pure. */
+/**
+ * Merges what the nodes report into the problems of the cluster. Pure.
+ *
+ * What a non-voter reports about other nodes, or about roles that it does not hold, is ignored.
+ */
 import type { NodeId } from '@hivemind/base'
 import { type Control, fenceOf } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'

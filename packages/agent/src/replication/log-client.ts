@@ -3,6 +3,8 @@
  *
  * It trusts nothing that the peer sends: it checks the order and the hash chain of entries, and the digest of a
  * snapshot, before it uses them. From a relay it takes only frames that a voter signed.
+ *
+ * A member changes its voter after two seconds of silence, or up to 16 if several voters fall silent in a row.
  */
 import { hash, randomBytes } from 'node:crypto'
 import {

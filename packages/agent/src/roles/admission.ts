@@ -2,6 +2,10 @@
  * Whether the instances that an updated role offers on this node pass the tests of the balancers, and get traffic.
  *
  * Unknown is not zero: a balancer that the log has as reachable must answer, unless another one knows of no test.
+ *
+ * Without a balancer or a test, nothing waits. An instance that answers 503 or refuses connections counts as still
+ * starting. One that keeps its address gets requests meanwhile. One that a balancer ejected during its restart delays
+ * the update by up to 35 seconds.
  */
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, holdersOf } from '@hivemind/control'

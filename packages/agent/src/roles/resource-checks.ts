@@ -3,6 +3,9 @@
  *
  * A role that does not work on this node is asked in a standby process.
  * When nobody can be asked, the resource is written unchecked: the log only checks its form.
+ *
+ * That includes a role whose first `reconcile` fails, or that does not answer within 5 seconds. Above 10,000 resources,
+ * nodes without the role skip comparisons with other resources.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'

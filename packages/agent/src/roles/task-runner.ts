@@ -4,6 +4,8 @@
  *
  * Assignments are read from the applied state on every call, so there is no queue that could be lost. An attempt that
  * an earlier process of this agent started was interrupted, unless its result is on disk.
+ *
+ * If the holder that was chosen for a task with `--any` does not start within two seconds, any other one does.
  */
 import { randomBytes } from 'node:crypto'
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'

@@ -1,6 +1,9 @@
 /**
  * Tells how an object came to its state: each story begins with a change, and follows the causes back to a person or a
  * measurement. It knows the entries of the log, but no role: their words come from the reasons of their writes.
+ *
+ * Limit: entries that an earlier release wrote may tell less. Without a quorum the log gets no entries, so a story can
+ * note that a node does not answer, but not since when.
  */
 import type { Explanation, Story } from '@hivemind/api'
 import { timeText } from '../http/service.ts'

@@ -1,4 +1,9 @@
-/** `hivemind ui`. */
+/**
+ * `hivemind ui`.
+ *
+ * Browsers warn about the certificate that an agent makes for itself. This command needs none from a CA: it accepts
+ * only the certificate that its context knows. Its sessions end with it, so a new start needs the new link.
+ */
 import { once } from 'node:events'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { credentialsFor } from '../agent/credentials.ts'

@@ -1,4 +1,9 @@
-/** Which releases, revisions and images nobody needs any more. Pure. */
+/**
+ * Which releases, revisions and images nobody needs any more. Pure.
+ *
+ * Built and pulled images are named `app-APPLICATION.HASH`. They are removed with the last release that uses them, or
+ * after an hour if none does.
+ */
 import { appOfImage } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { type Application, readRow, servicesOf } from '../applications.ts'

@@ -1,6 +1,8 @@
 /**
  * Finds out whether a storage answers, before this process uses it. When an NFS server is gone, each call waits for it
  * without an end, and one such call would stop the work on all guests. So a thread for each storage goes first.
+ *
+ * Limit: a storage that hangs can still stall the copying and cleanup of images on its node.
  */
 import { Worker } from 'node:worker_threads'
 

@@ -70,10 +70,16 @@ const definition = z.strictObject({
   }).optional(),
   /**
    * The answer is a terminal: a stream that begins with `{ id, title }`, and goes on with text, which is shown as it
-   * is. What the user types is sent with the ask `input`, as `{ id, text }`, to the node that answers.
+   * is. What the user types is sent with the ask `input`, as `{ id, text }`, to the node that answers. The stream
+   * ends with `{ exit }`. If its first value has `resizes: true`, `input` also gets `{ id, size: { rows, columns } }`.
    */
   terminal: z.strictObject({ input: z.string().min(1).max(64) }).optional(),
-  /** The answer is a program with stdin, stdout, stderr and an exit code. The ask `input` gets its stdin. */
+  /**
+   * The answer is a program: a stream of `{ id }`, then `{ stdout }` and `{ stderr }` in Base64, then `{ exit }`. The
+   * ask `input` gets its stdin as `{ id, data }` in Base64, and then `{ id, end: true }`. If it answers
+   * `{ full: true }`, the data is sent again. On a terminal, the request has `terminal: { rows, columns }`, and
+   * `{ id, size }` follows each resize.
+   */
   pipe: z.strictObject({ input: z.string().min(1).max(64) }).optional(),
   /**
    * A query that answers with `lines`. If a streamed answer fails, the field `explain` of its values is sent there, as

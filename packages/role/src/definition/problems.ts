@@ -1,4 +1,8 @@
-/** Problems: what a role finds wrong with the things that it manages. `hivemind problems` lists them. */
+/**
+ * Problems: what a role finds wrong with the things that it manages. `hivemind problems` lists them.
+ *
+ * `cause` and `remedy` are cut at 400 characters. While a role does not answer, its last problems stay listed.
+ */
 import * as z from 'zod'
 import { describeIssue } from './manifest.ts'
 

@@ -3,6 +3,8 @@
  *
  * The tab that holds a lock reads the stream, and passes each event on to the others. When it is closed, the browser
  * gives the lock to the next one; when it is suspended, a visible tab takes the lock away.
+ *
+ * Behind a proxy that buffers the stream, no event arrives, and the page says that the agent does not answer.
  */
 import type { Changes, Meta } from '@hivemind/api'
 import { agentFetch } from './session.ts'

@@ -1,4 +1,8 @@
-/** Buttons that change the cluster, and the question that each one asks first. */
+/**
+ * Buttons that change the cluster, and the question that each one asks first.
+ *
+ * A confirmed action cannot be cancelled, so its question stays until the answer comes, for up to 20 seconds.
+ */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Action } from '../agent/actions.ts'

@@ -1,4 +1,8 @@
-/** Lines over time. The legend has the values at the pointer, or else the latest ones. */
+/**
+ * Lines over time. The legend has the values at the pointer, or else the latest ones.
+ *
+ * A chart with less history than the chosen span shows only what it has.
+ */
 import { HISTORY_SLOT_MS } from '@hivemind/contracts/route-history'
 import type { JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'

@@ -1,4 +1,9 @@
-/** The page for somebody who is not signed in. */
+/**
+ * The page for somebody who is not signed in.
+ *
+ * The button for single sign-on is there even without a provider, and then says that there is none. A login link works
+ * once, either here or for a command.
+ */
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Failure } from '../agent/query-cache.ts'

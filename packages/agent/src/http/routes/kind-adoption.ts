@@ -1,4 +1,9 @@
-/** Lets a role take over kinds that an operator defined before, in two entries that every release knows. */
+/**
+ * Lets a role take over kinds that an operator defined before, in two entries that every release knows.
+ *
+ * `role enable --dry-run` tells whether the resources fit. If a takeover is interrupted, repeating the command
+ * completes it. An aborted update restores the old schema only if the resources that were written since match it.
+ */
 import { HivemindError } from '@hivemind/base'
 import { adoptedKind, type EntryBodies, type Kind } from '@hivemind/control'
 import type { Call } from '../service.ts'

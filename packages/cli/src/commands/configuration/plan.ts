@@ -3,6 +3,8 @@
  *
  * Each change is tried before the first write. Only a role can try what belongs to it; so what needs a role, or its
  * settings, that the same plan brings is tried when the roles are written, and before anything else is.
+ *
+ * If no reachable node has that role, its entries are skipped, and their section is not pruned.
  */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'

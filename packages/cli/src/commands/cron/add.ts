@@ -11,7 +11,11 @@ export const cronAdd = defineCommand({
   details: 'The schedule is a cron expression with five fields (minute, hour, day of month, month, day of week), ' +
     'optionally with seconds in front, or @hourly, @daily, @weekly, @monthly or @yearly, as in crontab(5). Each run adds one task, even if the ' +
     'leader changes. With -l, the tags are evaluated at each run. A run that is more than a minute late counts as ' +
-    'missed. Repeating the command changes nothing; to change a job, remove it first.',
+    'missed. Repeating the command changes nothing; to change a job, remove it first. ' +
+    'As in cronie, either day field may match, unless one begins with an asterisk: "0 0 13 * 5" is the 13th and ' +
+    'every Friday, and "0 0 1-7 * */7" is the first Sunday. When daylight saving time changes, a fixed time runs ' +
+    'right after the change if it is skipped, and only the first time if it repeats. A schedule whose minute or ' +
+    'hour begins with an asterisk follows the clock, so it runs in both repeated hours.',
   examples: [
     'hivemind cron add nightly "30 2 * * *" pages rebuild --zone Europe/Amsterdam',
     'hivemind cron add report "@hourly" pages report --any --jitter 5m --catch-up skip',
@@ -32,7 +36,8 @@ export const cronAdd = defineCommand({
     },
     overlap: { kind: 'flag', about: 'Add a task even if the previous one is still open.' },
     jitter: {
-      kind: 'duration', value: 'TIME', default: '0', about: 'Add a random delay of up to TIME.'
+      kind: 'duration', value: 'TIME', default: '0',
+      about: 'Add a random delay of up to TIME. A delayed run also holds up later ones.'
     },
     ...taskOptions,
     reason: reasonOption

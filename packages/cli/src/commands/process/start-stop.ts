@@ -11,7 +11,10 @@ export const processStart = defineCommand({
   about: 'Start a process or all of them, or retry one that failed.',
   details: 'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
     'means that the process failed. --all starts what process stop --all has stopped and retries what has failed, ' +
-    'each role after those that it requires; exit code 10 means that not all of them are ONLINE.',
+    'each role after those that it requires; exit code 10 means that not all of them are ONLINE. ' +
+    'A process that is not done is pending (its node has yet to act), failed or blocked (the request could not be ' +
+    'made). With -o json, items has the result for each process, and complete tells whether all are done. The same ' +
+    'goes for process stop --all.',
   examples: [
     'hivemind process start b.web-1', 'hivemind process start b.web-1 --detach', 'hivemind process start --all'
   ],

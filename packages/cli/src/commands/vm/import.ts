@@ -21,7 +21,9 @@ export const vmImport = defineCommand({
   role: 'placement',
   permission: shippedPermission('hypervisor', REQUEST.ask),
   about: 'Make a stopped guest, with its disks and volumes, from a file that vm export has written.',
-  details: 'Under another name it is a clone: it gets new addresses, and its volumes have that name in front.',
+  details: 'Under another name it is a clone: it gets new addresses, and its volumes have that name in front. ' +
+    'A clone has no aliases, services or published ports. Under its old name, the guest keeps its addresses if they ' +
+    'are free. An imported virtual machine has complete disks and no image, unless that is a kernel.',
   examples: ['hivemind vm import db.tar.gz', 'hivemind vm import db.tar.gz db-test --on b --network test'],
   operands: [
     { name: 'FILE', about: 'File on this machine.' },

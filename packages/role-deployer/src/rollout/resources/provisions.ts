@@ -1,4 +1,8 @@
-/** The networks, volumes and pools of an application. No volume is ever removed or made smaller here. Pure. */
+/**
+ * The networks, volumes and pools of an application. No volume is ever removed or made smaller here. Pure.
+ *
+ * A pool that no service names any more loses its `--sizes`, and shrinks to its minimum.
+ */
 import { GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, TAGS, volumeResource } from '../names.ts'

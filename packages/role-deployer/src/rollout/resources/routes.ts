@@ -1,4 +1,9 @@
-/** The routes of an application, which list the replicas that get requests. Pure. */
+/**
+ * The routes of an application, which list the replicas that get requests. Pure.
+ *
+ * During a rollout, a route has the test of the new revision, which an old replica that restarts must also pass. A
+ * service that takes over only some routes of another answers them with 503 until it has passed.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { isUdp, PRIVATE_NETWORKS, ROUTE, type RouteGroup, TCP_IDLE_SECONDS } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'

@@ -122,7 +122,9 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Import an image for guests from a file, an OCI layout or a URL.',
     details: 'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
       'OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, ' +
-      'without the layers that the cluster has: an operator may upload images for containers, and an admin all others.',
+      'without the layers that the cluster has: an operator may upload images for containers, and an admin all others. ' +
+      'A guest that boots a kernel gets its address in the parameter ip=. An archive with gzip or zstd is first ' +
+      'decompressed into $TMPDIR. One from a URL, or with xz or bzip2, shares no layers with other images.',
     arguments: ['name', 'file'], paths: ['file', 'initrd'],
     examples: [
       'hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2',

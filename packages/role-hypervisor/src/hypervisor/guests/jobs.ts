@@ -1,6 +1,9 @@
 /**
  * A job is a replica that is started at most once. Its node writes down that it begins before it does, so a job whose
  * end nobody saw counts as interrupted, and is not repeated.
+ *
+ * That happens when the node reboots, or the agent dies while starting it, and gives the exit code 255. Code 127 means
+ * that its program could not start.
  */
 import type { ExitFact } from '../../shared/run-options.ts'
 import type { Vm } from '../../shared/vm.ts'

@@ -1,4 +1,8 @@
-/** All kept disks of this node: what it tells about them, and the images that they need. */
+/**
+ * All kept disks of this node: what it tells about them, and the images that they need.
+ *
+ * With `unknownGuests=ignore`, a kept guest that is running makes a drain of its node wait until it times out.
+ */
 import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
 import { savedFacts } from '../../shared/kept.ts'

@@ -1,4 +1,8 @@
-/** Connects the networks of this node with the role: what they need to know, and what others learn about them. */
+/**
+ * Connects the networks of this node with the role: what they need to know, and what others learn about them.
+ *
+ * Disabling the role removes only the networks that no guest uses.
+ */
 import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
 import { type Context, type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'

@@ -3,6 +3,8 @@
  *
  * Each user mounts the file itself. `mount` gives them all the same device, which the kernel releases with the last
  * mount, so the kernel knows whether a file is in use, also after this process has crashed.
+ *
+ * Where root lacks CAP_SYS_RESOURCE, a volume grows only while its containers are stopped.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'

@@ -103,7 +103,15 @@ export const definitionAsks: Asks = {
 export const definitionCommands: Commands = {
   'vm define': {
     about: 'Define a virtual machine or container, or change its definition.',
-    details: 'A running guest uses a changed definition from its next start on, and another image when it is installed afresh.',
+    details: 'A running guest uses a changed definition from its next start on, and another image when it is ' +
+      'installed afresh. ' +
+      'Its driver and storage cannot change while it has disks. --network and --tags replace the whole list. A disk ' +
+      'without a size has that of the image, or 1 GiB. A virtual machine sees a data disk as ' +
+      '/dev/disk/by-id/virtio-NAME, with the name cut to 20 characters; NAME=none removes one only from a guest ' +
+      'that is not installed. Each of --alias, --service and --publish replaces its whole list, and applies at ' +
+      'once. A change of a published port does not affect open connections, or a UDP client that keeps sending ' +
+      'from the same port. Without --stop-timeout, only a reboot or a move cuts the shutdown of a container ' +
+      'short, after the setting shutdownSeconds.',
     arguments: ['name'], files: ['user-data'], options: definitionOptionStyles,
     columns: ['name', 'state', 'note'], notes: 'removed',
     examples: [

@@ -123,7 +123,9 @@ export const orderCommands: Commands = {
   'vm reboot': { about: 'Shut guests down, and start them again.', ...progress, examples: ['hivemind vm reboot web'] },
   'vm migrate': {
     about: 'Move guests to another node, with their disks. They go on running if their driver can do that.',
-    details: 'The next node first gets the image, and checks its space and the networks.',
+    details: 'The next node first gets the image, and checks its space and the networks. ' +
+      'It compares a container and each of its volumes with the free space separately, so together they may still ' +
+      'not fit. A moved volume reserves its space only at its next mount.',
     ...progress,
     examples: ['hivemind vm migrate web', 'hivemind vm migrate web --to b', 'hivemind vm migrate web --cancel']
   },

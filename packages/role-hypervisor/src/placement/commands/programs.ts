@@ -26,14 +26,20 @@ export const programAsks: Asks = {
 export const programCommands: Commands = {
   'vm logs': {
     about: 'Show what a guest has printed on its node, also in earlier runs.',
-    details: 'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their time.',
+    details: 'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their ' +
+      'time. A node keeps the last 1 to 4 MiB of stdout and stderr of a container, merged; each line takes 46 bytes more ' +
+      'than its text. For a virtual machine it keeps up to 2 MiB of this run and the previous one, and enforces ' +
+      'that limit only while the role runs. Colors are removed, and lines longer than 16 KiB are split.',
     arguments: ['name'], options: { follow: { short: 'f' }, tail: { short: 'n' } }, format: 'lines',
     examples: ['hivemind vm logs web --tail 50', 'hivemind vm logs web -f'],
     next: { role: 'hypervisor', ask: 'logs', reads: true }
   },
   'vm exec': {
     about: 'Run a program in a container, and exit with its code.',
-    details: 'It gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave.',
+    details: 'It gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave. ' +
+      'It then gets SIGHUP, and later SIGKILL. Stdin and stdout are copied byte for byte. Exit code 255 means that ' +
+      'it could not start. Redirect the output of background processes, or their next write fails once the command ' +
+      'has returned.',
     arguments: ['name', 'command'], options: { command: { split: false }, user: { short: 'u' } },
     examples: [
       'hivemind vm exec web -- sh', 'hivemind vm exec db -- psql -U postgres < dump.sql',

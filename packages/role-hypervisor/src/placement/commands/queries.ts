@@ -123,6 +123,10 @@ export const queryAsks: Asks = {
 export const queryCommands: Commands = {
   'vm list': {
     about: 'List guests: where they are, what they do, and why one is not as it was ordered.',
+    details: 'Like vm show, it works even while no node holds placement. ' +
+      'CPU (100% is one CPU) and memory are updated at most every 15 seconds, and only when they change by more ' +
+      'than a tenth; metrics have the exact counters. A list of more than about 4,000 guests omits them. The reason ' +
+      'for a failed move is shown for ten minutes.',
     columns: ['name', 'state', 'node', 'address', 'health', 'cpu', 'memory', 'problem'],
     options: { tags: { join: ',' } },
     examples: ['hivemind vm list -w', 'hivemind vm list --node a --state running', 'hivemind vm list --name "web-*"']

@@ -1,4 +1,9 @@
-/** Writes what runc starts a container from: its configuration, and its files. */
+/**
+ * Writes what runc starts a container from: its configuration, and its files.
+ *
+ * `/etc/hosts`, `/etc/hostname` and `/etc/resolv.conf` of a container are rewritten at each start, and are read-only
+ * with `--disk`.
+ */
 import { createHash } from 'node:crypto'
 import { chmodSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,9 @@
 /**
  * What runc is told about a container, with the limits of `docker run`. Pure.
  * See https://github.com/opencontainers/runtime-spec
+ *
+ * If neither the guest nor its image names a command, the container runs `/sbin/init` or `/bin/sh`. One with systemd
+ * gets CAP_SYS_BOOT only if its system calls are filtered.
  */
 import type { ReplicaFields } from '@hivemind/contracts'
 import type { RunFields } from '../../../shared/run-options.ts'

@@ -1,6 +1,8 @@
 /**
  * What systemd needs in a container. It gets no capability for that: all that it would mount is mounted for it, and it
  * may make control groups below its own. See https://systemd.io/CONTAINER_INTERFACE/
+ *
+ * It gets `/run` and `/tmp` in memory, and can create up to 1,024 control groups.
  */
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,8 @@
-/** The disks of a guest: qcow2 files, of which the first one begins as a copy of the image without copying it. */
+/**
+ * The disks of a guest: qcow2 files, of which the first one begins as a copy of the image without copying it.
+ *
+ * On x86, the variables of UEFI move with the guest and are part of its snapshots.
+ */
 
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,9 @@
 /**
  * Runs a dnsmasq for each scope of this node. Like guests, they go on when the role or the agent ends, and are found
  * again by their files.
+ *
+ * Virtual machines learn the address of their resolver at their first boot, and containers at each start. A guest that
+ * starts while there is none gets the name servers of its network (`--dns`) directly.
  */
 import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'

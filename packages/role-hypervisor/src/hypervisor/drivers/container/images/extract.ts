@@ -1,6 +1,8 @@
 /**
  * Extracts archives of images. GNU tar does it, because libraries for Node lose owners, links and special files that a
  * system needs. It strips absolute names, refuses `..`, and makes links that lead outside only after all files.
+ *
+ * As with Docker, layers that are compressed with lzip, lzop, lzma or `compress` do not unpack.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

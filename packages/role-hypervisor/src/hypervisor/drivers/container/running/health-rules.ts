@@ -1,4 +1,8 @@
-/** When a health check runs, and what its results mean. Defaults and counting are those of Docker. Pure. */
+/**
+ * When a health check runs, and what its results mean. Defaults and counting are those of Docker. Pure.
+ *
+ * A container that is starting is checked every second, but only one failure in each interval counts.
+ */
 import * as z from 'zod'
 import type { HealthCheck } from '../../../../shared/run-options.ts'
 
