@@ -17,7 +17,7 @@ export function copyPackages (root: string, packages: readonly string[]): void {
       path => /^\/(usr|bin|lib)\//.test(path) && !UNNEEDED.test(path) && existsSync(path) && statSync(path).isFile()
     )
   // ldd fails for scripts, and goes on with the next file.
-  const { stdout } = spawnSync('ldd', files.filter(path => /\/bin\/|\.so/.test(path)), { encoding: 'utf8' })
+  const { stdout } = spawnSync('ldd', files.filter(path => /\/s?bin\/|\.so/.test(path)), { encoding: 'utf8' })
   for (const path of new Set([...files, ...stdout.match(/(?<=[\t ])\/\S+(?= \()/g) ?? []])) {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     copyFileSync(path, join(root, path))

@@ -21,7 +21,7 @@ if [ "$name" != laptop ]; then
   until hivemind agent run --standby --data-dir /var/lib/hivemind; do
     case $? in 2 | 78 | 79) break ;; esac
     sleep 2
-  done > "$folder/journal" 2>&1 &
+  done > /var/lib/hivemind/agent.log 2>&1 &
 fi
 
 # The machine ends with the test, even if that is killed.

@@ -65,7 +65,8 @@ export class Internet {
   #startNameServer (): void {
     this.#nameServer = spawn('dnsmasq', [
       '--keep-in-foreground', '--conf-file=/dev/null', '--pid-file=', '--no-resolv', '--no-hosts', '--local=/#/',
-      '--address=/example.com/10.0.0.1', '--local=/example.com/', `--address=/${Object.values(HOSTS).join('/')}/${GATEWAY}`
+      '--address=/example.com/10.0.0.1', '--local=/example.com/',
+      `--address=/${Object.values(HOSTS).join('/')}/${GATEWAY}`
     ], { stdio: 'ignore' })
   }
 

@@ -82,8 +82,8 @@ export class Machine {
 
   /** The end of its agent's log. */
   journal (): string {
-    const file = join(this.#folder, 'journal')
-    return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(-15).join('\n') : ''
+    const file = join(this.#folder, 'disk/agent.log')
+    return existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(-8).join('\n') : ''
   }
 
   /** The kernel ends all its processes, and with them its mounts and devices. */

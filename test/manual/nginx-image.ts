@@ -6,7 +6,7 @@ import { copyPackages } from '../applications/debian-root.ts'
 import { runSystem } from '../faults/cleanup.ts'
 
 const FILES = {
-  'etc/nginx/nginx.conf': `user root; pid /tmp/nginx.pid; error_log stderr; events {}
+  'etc/nginx/nginx.conf': `user root; pid /var/lib/nginx/pid; error_log stderr; events {}
     http { access_log /dev/stdout; types { text/html html; } server { listen 80; root /usr/share/nginx/html; } }`,
   'usr/share/nginx/html/index.html': '<h1>Welcome to nginx!</h1>\n',
   'var/lib/nginx/.keep': ''

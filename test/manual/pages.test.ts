@@ -4,7 +4,8 @@ import t from 'tap'
 import { patternOf, stepsOf } from './page.ts'
 import { SESSIONS } from './sessions.ts'
 
-const block = (opening: string, ...lines: readonly string[]): string => [`\`\`\`${opening}`, ...lines, '```\n'].join('\n')
+const block = (opening: string, ...lines: readonly string[]): string =>
+  [`\`\`\`${opening}`, ...lines, '```\n'].join('\n')
 
 t.test('every how-to page is in a session', async t => {
   const index = readFileSync(join(import.meta.dirname, '../../docs/README.md'), 'utf8')

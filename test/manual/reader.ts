@@ -42,7 +42,8 @@ class Session {
   async follow (t: Test, page: string): Promise<void> {
     let printed = ''
     for (const step of stepsOf(textOf(page))) {
-      if (step.type === 'file') await this.#on('a').type(`cat > '${step.path}' <<'END OF FILE'\n${step.text}END OF FILE`)
+      if (step.type === 'file')
+        await this.#on('a').type(`cat > '${step.path}' <<'END OF FILE'\n${step.text}END OF FILE`)
       else if (step.type === 'output') for (const line of step.lines) t.match(printed, patternOf(line), line)
       else {
         printed = await this.#on(step.machine).type(step.code)
@@ -74,8 +75,8 @@ export async function followSessions (sessions: ReadonlyArray<readonly string[]>
     if (pages.some(page => textOf(page).includes('nginx:alpine'))) await internet.offerImages()
     const session = new Session({ directory: mkdtempSync(join(directory, 's')), trusted: internet.trusted })
     for (const page of pages) {
-      await t.test(page, async t => { await session.follow(t, page) })
-      if (t.passing()) continue
+      const results = await t.test(page, async t => { await session.follow(t, page) })
+      if (results?.ok === true) continue
       t.comment(session.journals())
       break
     }

@@ -16,7 +16,7 @@ export class Shell {
     this.#bash = spawn(program, [...words, 'bash'], { env })
     this.#bash.stdin.on('error', () => {}) // `type` reports the end.
     this.#bash.stdout.setEncoding('utf8').on('data', text => {
-      this.#output += text
+      this.#output += String(text).replaceAll('\r', '\n')
       this.#changed()
     })
     this.#bash.on('exit', () => {
@@ -34,7 +34,7 @@ export class Shell {
     while (!this.#output.includes(DONE) && !this.#hasEnded)
       await new Promise<void>(resolve => { this.#changed = resolve })
     clearTimeout(limit)
-    if (this.#hasEnded) throw new Error(`${code}\n\n${this.#output}`)
+    if (this.#hasEnded) throw new Error(`failed: ${code.split('\n')[0]}`, { cause: this.#output })
     return this.#output.replace(DONE, '')
   }
 }

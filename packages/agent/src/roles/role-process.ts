@@ -95,6 +95,9 @@ export class RoleProcess {
         HIVEMIND_ROLE: role,
         PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
         HOME: directory,
+        // Of the agent's environment, a role gets only which certificate authorities to trust.
+        NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
+        NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],
         ...(account === null ? {} : { USER: account.user })
       },
       ...(account === null ? {} : { uid: account.uid, gid: account.gid }),
