@@ -58,6 +58,13 @@ class Session {
   async end (): Promise<void> { await Promise.all([...this.#machines.values()].map(one => one.powerOff())) }
 }
 
+async function followPages (pages: readonly string[], session: Session): Promise<void> {
+  for (const page of pages) {
+    const results = await t.test(page, async t => { await session.follow(t, page) })
+    if (results?.ok !== true) return t.comment(session.journals())
+  }
+}
+
 export async function followSessions (sessions: ReadonlyArray<readonly string[]>): Promise<void> {
   const skip = appsUnavailable() || lacksForRegistry() || unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq')
   if (skip !== false) return void await t.test('the manual', { skip }, async () => {})
@@ -65,21 +72,16 @@ export async function followSessions (sessions: ReadonlyArray<readonly string[]>
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
   chmodSync(directory, 0o755)
   const internet = new Internet(directory)
-  t.teardown(async () => {
+  const wanted = process.env['PAGE']
+  try {
+    await internet.start()
+    for (const pages of sessions.filter(pages => wanted === undefined || pages.join().includes(`${wanted}.md`))) {
+      if (pages.some(page => textOf(page).includes('nginx:alpine'))) await internet.offerImages()
+      const session = new Session({ directory: mkdtempSync(join(directory, 's')), trusted: internet.trusted })
+      await followPages(pages, session).finally(() => session.end())
+    }
+  } finally {
     await internet.stop()
     rmSync(directory, { recursive: true, force: true })
-  })
-  await internet.start()
-  const wanted = process.env['PAGE']
-  for (const pages of sessions.filter(pages => wanted === undefined || pages.join().includes(`${wanted}.md`))) {
-    if (pages.some(page => textOf(page).includes('nginx:alpine'))) await internet.offerImages()
-    const session = new Session({ directory: mkdtempSync(join(directory, 's')), trusted: internet.trusted })
-    for (const page of pages) {
-      const results = await t.test(page, async t => { await session.follow(t, page) })
-      if (results?.ok === true) continue
-      t.comment(session.journals())
-      break
-    }
-    await session.end()
   }
 }

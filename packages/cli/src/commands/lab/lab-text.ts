@@ -1,7 +1,7 @@
 /** Shows a lab: its agents, its status, and commands to try. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { runningPid } from '../../agent/data-directory.ts'
-import { socketAddr } from '../../agent/discovery.ts'
+import { defaultLabDir, socketAddr } from '../../agent/discovery.ts'
 import { type Context, dial } from '../../framework/context.ts'
 import type { Result } from '../../output/output.ts'
 import { renderTable } from '../../output/table.ts'
@@ -64,20 +64,22 @@ async function firstStatus (context: Context, lab: Lab): Promise<Awaited<ReturnT
 }
 
 /** Commands to try next, ready to paste. */
-export function nextCommands (dir: string, lab: Lab, isDefault: boolean): string {
+export function nextCommands (dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
+  // Where npm has not installed the program, npx would fetch somebody else's package of that name.
+  const program = env['npm_execpath'] === undefined ? 'hivemind' : 'npx hivemind'
   const [first, second = first, last = second] = [lab.agents[0], lab.agents[1], lab.agents.at(-1)]
-  const more = isDefault ? '' : ` --dir ${dir}`
+  const more = dir === defaultLabDir(env) ? '' : ` --dir ${dir}`
   const rows: ReadonlyArray<readonly [command: string, about: string]> = [
     [`export HIVEMIND_DATA_DIR=${first?.dataDir}`, 'use the first agent'],
-    ['npx hivemind status', 'show the cluster'],
-    ['npx hivemind ui --write', 'see and change it in a browser'],
-    ['npx hivemind log append --type hello \'{"from":"me"}\'', 'write to the log'],
-    [`npx hivemind log tail --data-dir ${last?.dataDir}`, 'read it on another node'],
-    ['npx hivemind cp transfer', 'transfer leadership'],
+    [`${program} status`, 'show the cluster'],
+    [`${program} ui --write`, 'see and change it in a browser'],
+    [`${program} log append --type hello '{"from":"me"}'`, 'write to the log'],
+    [`${program} log tail --data-dir ${last?.dataDir}`, 'read it on another node'],
+    [`${program} cp transfer`, 'transfer leadership'],
     [`kill -9 $(cat ${first?.dataDir}/agent.pid)`, 'crash a node'],
-    [`npx hivemind status --data-dir ${second?.dataDir}`, 'see how the others react'],
-    [`npx hivemind agent start --data-dir ${first?.dataDir}`, 'start it again'],
-    [`npx hivemind lab down${more}`, 'stop the lab']
+    [`${program} status --data-dir ${second?.dataDir}`, 'see how the others react'],
+    [`${program} agent start --data-dir ${first?.dataDir}`, 'start it again'],
+    [`${program} lab down${more}`, 'stop the lab']
   ]
   const width = Math.max(...rows.map(([command]) => command.length)) + 2
   const lines = rows.map(([command, about]) => `  ${command.padEnd(width)}# ${about}`)

@@ -1,6 +1,5 @@
 /** `hivemind lab up`. */
 import { EXIT, type ExitCode, HivemindError, LIMITS } from '@hivemind/base'
-import { defaultLabDir } from '../../agent/discovery.ts'
 import { stopAgents } from '../../agent/stop.ts'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
@@ -90,7 +89,7 @@ async function leaveRunning (context: Context, dir: string, lab: Lab): Promise<E
   const { shown } = await showLab(context, dir, lab)
   context.output.show(shown)
   if (context.output.form === 'table')
-    context.progress.print(`\n${nextCommands(dir, lab, dir === defaultLabDir(context.io.env))}`)
+    context.progress.print(`\n${nextCommands(dir, lab, context.io.env)}`)
   return EXIT.ok
 }
 
@@ -100,7 +99,7 @@ async function watchLab (context: Context, dir: string, lab: Lab): Promise<ExitC
   // The hints suggest to crash the first agent.
   const { dataDir = '' } = lab.agents[1] ?? lab.agents[0] ?? {}
   const address = await openLabConsole(context, dataDir)
-  const hints = nextCommands(dir, lab, dir === defaultLabDir(io.env))
+  const hints = nextCommands(dir, lab, io.env)
   const live = output.style.width !== null
   if (!live && output.form === 'table') progress.print(`\n${hints}\n\nCtrl-C stops the lab`)
   let before = ''
