@@ -5,8 +5,10 @@ const installed = (...names: readonly string[]): readonly string[] =>
 
 export const SESSIONS = {
   cluster: [
-    installed('access', 'console', 'secrets', 'monitoring', 'troubleshooting', 'why', 'upgrades', 'nodes'),
-    installed('configuration', 'backups', 'recovery'),
+    installed(
+      'access', 'console', 'secrets', 'monitoring', 'troubleshooting', 'why', 'upgrades', 'configuration', 'nodes',
+      'recovery', 'backups'
+    ),
     installed('write-a-role', 'roles', 'tasks', 'processes')
   ],
   applications: [
