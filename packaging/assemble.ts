@@ -20,10 +20,10 @@ const isNeeded = (path: string): boolean =>
   !/\/(classic-level\/(deps|prebuilds\/(android|darwin|win32)[^/]*)|koffi\/(vendor|doc|lib\/native))$/.test(path) &&
   !/\/(tests?|fixtures?|\.[^/]+)$|\.(cc|hh|h)$/.test(path.slice(MODULES.length))
 
-/** Copy a package of this repository: its bundle if it has one, or its compiled files. */
+/** Copy a package of this repository: its bundle, and its compiled files unless the bundle has all of them. */
 export function copyPackage (name: string, to: string): void {
   const from = join(ROOT, 'packages', name)
-  const folders = ['bin', 'lua', existsSync(join(from, 'bundle')) ? 'bundle' : 'dist']
+  const folders = ['bin', 'lua', 'bundle', ...BUNDLED.includes(name) ? [] : ['dist']]
   for (const folder of folders.filter(folder => existsSync(join(from, folder))))
     cpSync(join(from, folder), join(to, folder), { recursive: true, filter: isShipped })
   cpSync(join(from, 'package.json'), join(to, 'package.json'))

@@ -3,10 +3,11 @@
  *
  * An agent needs less memory than with 600 files. There are no shared chunks (`splitting`), because an agent loads code
  * when it first needs it, and an upgrade of the package may have replaced the chunks by then.
+ * A role process starts in half the time.
  */
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { build, type Plugin } from 'esbuild'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { basename, join, relative } from 'node:path'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 
 const packages = join(import.meta.dirname, '..', 'packages')
 
@@ -31,7 +32,43 @@ const lazyBuiltins: Plugin = {
   }
 }
 
-async function bundle (name: string, entryPoints: Readonly<Record<string, string>>): Promise<void> {
+/**
+ * Gives each module of a role the URL that it has in `dist`. The workers and programs that it starts stay there, and
+ * the agent would restart a program whose path has changed.
+ */
+const urlsInDist = (root: string): Plugin => ({
+  name: 'urls-in-dist',
+  setup (bundler): void {
+    bundler.onLoad({ filter: /\.js$/, namespace: 'file' }, ({ path }) => {
+      const code = readFileSync(path, 'utf8')
+      if (/import\.meta\.(dirname|filename)/.test(code))
+        throw new Error(`${path}: a role needs import.meta.url for paths`)
+      const url = `new URL(${JSON.stringify(relative(join(root, 'bundle'), path))}, import.meta.url).href`
+      return { contents: code.replaceAll('import.meta.url', `(${url})`) }
+    })
+  }
+})
+
+/** Leaves out some packages. @param pathOf - what the bundle imports instead */
+const leaveOut = (names: RegExp, pathOf = (name: string): string => name): Plugin => ({
+  name: 'leave-out',
+  setup (bundler): void {
+    bundler.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
+      kind !== 'entry-point' && names.test(path) ? { path: pathOf(path), external: true } : undefined)
+  }
+})
+
+/** The agent and the commands contain their libraries. */
+const PROGRAM: BuildOptions = {
+  minifyWhitespace: true,
+  minifySyntax: true,
+  // Native code must stay in its package. Colours for logs are only used on a terminal.
+  external: ['classic-level', 'pino-pretty'],
+  // Libraries in CommonJS call `require`, which an ES module does not have.
+  banner: { js: "const require=process.getBuiltinModule('node:module').createRequire(import.meta.url);" }
+}
+
+async function bundle (name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
   const root = join(packages, name)
   rmSync(join(root, 'bundle'), { recursive: true, force: true })
   await build({
@@ -39,19 +76,37 @@ async function bundle (name: string, entryPoints: Readonly<Record<string, string
     entryPoints,
     outdir: 'bundle',
     bundle: true,
-    minifyWhitespace: true,
-    minifySyntax: true,
     platform: 'node',
     format: 'esm',
     target: 'node24',
     legalComments: 'linked',
     logLevel: 'warning',
-    plugins: [lazyBuiltins],
-    // Native code must stay in its package. Colours for logs are only used on a terminal.
-    external: ['classic-level', 'pino-pretty'],
-    // Libraries in CommonJS call `require`, which an ES module does not have.
-    banner: { js: "const require=process.getBuiltinModule('node:module').createRequire(import.meta.url);" }
+    ...options,
+    plugins: [lazyBuiltins, ...options.plugins ?? []]
   })
+}
+
+/** The role process with the SDK, and the two libraries that it shares with the role. */
+async function bundleRoleProcess (): Promise<void> {
+  const main = join(packages, '..', 'packages/role/dist/bundled.js')
+  const beside = leaveOut(/^(@hivemind\/base|zod)$/, name => `./${basename(name)}.js`)
+  await bundle('role', { main, base: '@hivemind/base', zod: 'zod' }, { plugins: [beside] })
+}
+
+/** The SDK and base, which the process has, and the libraries of others. */
+const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/|$)|^(?!@hivemind\/)/
+
+interface RolePackage {
+  readonly exports: Record<string, { readonly 'hivemind-src': string, readonly default: string }>
+}
+
+/** One file for each export that points into `bundle`. */
+async function bundleShippedRole (name: string): Promise<void> {
+  const root = join(packages, name)
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as RolePackage
+  const entries = Object.values(exports).filter(files => files.default.startsWith('./bundle/')).map(files =>
+    [basename(files.default, '.js'), files['hivemind-src'].replace(/^\.\/src(.*)\.ts$/, './dist$1.js')])
+  await bundle(name, Object.fromEntries(entries), { plugins: [leaveOut(NOT_IN_ROLES), urlsInDist(root)] })
 }
 
 /** The web console: static files that the agent serves. */
@@ -73,6 +128,8 @@ async function bundleConsole (): Promise<void> {
 }
 
 await bundleConsole()
-await bundle('db', { reader: 'dist/reader.js' })
-await bundle('agent', { main: 'dist/main.js', offline: 'dist/offline.js' })
-await bundle('cli', { 'main': 'dist/main.js', 'lite-main': 'dist/lite/main.js' })
+await bundleRoleProcess()
+for (const name of readdirSync(packages).filter(name => name.startsWith('role-'))) await bundleShippedRole(name)
+await bundle('db', { reader: 'dist/reader.js' }, PROGRAM)
+await bundle('agent', { main: 'dist/main.js', offline: 'dist/offline.js' }, PROGRAM)
+await bundle('cli', { 'main': 'dist/main.js', 'lite-main': 'dist/lite/main.js' }, PROGRAM)

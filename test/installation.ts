@@ -86,7 +86,7 @@ export class Machine {
       'the agent serves the console'
     )
     const modules = join(cwd, 'node_modules/hivemind/package/node_modules')
-    const roles = globSync(join(modules, '@hivemind/role-*/dist/**/index.js'))
+    const roles = globSync(join(modules, '@hivemind/role-*/{bundle/*.js,dist/**/index.js}'))
     t.match(roles.join(), /role-hypervisor/)
     const load = roles.map(path => `await import(${JSON.stringify(path)})`).join('\n')
     t.match(await this.run('node', ['--input-type=module', '-e', load], { cwd }), { code: 0 }, 'all shipped roles load')

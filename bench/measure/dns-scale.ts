@@ -78,7 +78,7 @@ export async function measureScale ({ all, change }: ScaleRows, changes: number)
   const directory = mkdtempSync(join(tmpdir(), 'hm-bench-dns-'))
   const port = await freePort()
   const startedAt = performance.now()
-  const main = fileURLToPath(import.meta.resolve('@hivemind/role/main'))
+  const main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
   const child = spawn(process.execPath, [...process.execArgv, ...HEAP, main], {
     cwd: directory, stdio: ['ignore', 'inherit', 'inherit', 'pipe']
   })

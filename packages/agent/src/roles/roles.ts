@@ -78,7 +78,7 @@ const RECONCILE_MS = 250
 export class Roles {
   readonly #needs: RolesNeeds
   readonly #supervisors = new Map<string, RoleSupervisor>()
-  readonly #main = fileURLToPath(import.meta.resolve('@hivemind/role/main'))
+  readonly #main = fileURLToPath(import.meta.resolve('@hivemind/role/bundled'))
   readonly #timer: NodeJS.Timeout
   readonly #tasks: TaskRunner
   readonly #rollingUpdate: RollingUpdate
