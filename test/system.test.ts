@@ -90,11 +90,25 @@ t.test('a killed agent is started again', async t => {
   t.equal(sleeperPid(), sleeper)
 })
 
-t.test('hivemind agent stop is not undone by systemd', async t => {
+t.test('hivemind agent stop is not undone by systemd, and agent start starts the service', async t => {
   container.run('hivemind agent stop')
   await until('systemd', async () => container.try('systemctl is-active hivemind') === 'inactive')
-  container.run('systemctl start hivemind')
-  t.ok(await isActive())
+  t.match(container.run('hivemind agent start'), new RegExp(`started, pid ${mainPid()}$`))
+  await until('the service', isActive)
+})
+
+t.test('a join right after a refused one, and a restored node, run in the service', async t => {
+  const other = 'hivemind --data-dir /srv/other'
+  const join = `hivemind join ${ADDRESS}:7500 --name a --listen ${ADDRESS}:7400 --token-file /srv/token`
+  const reset = 'hivemind agent stop && hivemind agent reset --yes'
+  const agentPid = (): string => container.run('cat /var/lib/hivemind/agent.pid')
+  container.run(`hivemind backup save /srv/a.hivebak && ${reset} && systemctl start hivemind`)
+  container.run(`${other} init --name other --listen ${ADDRESS}:7500 && ${other} join-token create > /srv/token`)
+  t.match(container.run(`${join} --voter 2>&1; ${join}`), /HIVE_TOKEN_NOT_FOR_VOTER.*a joined/s)
+  t.equal(agentPid(), mainPid())
+  container.run(`${reset} && ${other} agent stop`)
+  container.run(`hivemind backup restore /srv/a.hivebak --name a --listen ${ADDRESS}:7400 && hivemind agent start`)
+  t.equal(agentPid(), mainPid())
 })
 
 t.test('the backup service writes a file that only root can read', async t => {
@@ -123,9 +137,10 @@ t.test('an upgrade restarts a running agent, and leaves a stopped one alone', as
   container.run('systemctl start hivemind')
 })
 
-t.test('removal stops the agent, and only an answer lets a purge delete the data', async t => {
+t.test('removal stops the agent and its processes, and only an answer lets a purge delete the data', async t => {
+  await until('the managed process', async () => container.try('pidof sleep') !== '')
   container.run('dpkg --remove hivemind')
-  t.equal(container.try('pidof node MainThread'), '')
+  t.equal(container.try('pidof node MainThread sleep'), '')
   container.run(`dpkg -i ${upgrade}`)
   await until('the agent after another installation', isHealthy)
   t.match(container.run('dpkg --purge hivemind'), /the data of this node stays/)

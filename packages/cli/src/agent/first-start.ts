@@ -25,7 +25,7 @@ export async function startNewAgent (
 ): Promise<StartedAgent> {
   assertUnused(dataDir) // First, because an agent that runs here uses the port.
   await checkFree(settings.listen ?? [defaultAddress()])
-  return configureAndStart(dataDir, settings, token)
+  return await configureAndStart(dataDir, settings, token)
 }
 
 /**

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { ErrorDetails } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { type AgentSettings, isAgentOf, lastError, waitingPid, writeSettings } from './data-directory.ts'
+import { hasService, startService } from './service.ts'
 
 /** How often to check a process that is not a child of this one. */
 const CHECK_MS = 100
@@ -16,6 +17,8 @@ export interface StartedAgent {
   readonly ended: () => { readonly code: number | null, readonly signal: NodeJS.Signals | null } | null
   readonly whenEnded: Promise<void>
 }
+
+const ENDED: StartedAgent = { pid: 0, ended: () => ({ code: null, signal: null }), whenEnded: Promise.resolve() }
 
 /**
  * Limits the memory for new objects. With the default, a leader that has been busy keeps 90 MB more; it does not write
@@ -35,19 +38,25 @@ function agentArguments (dataDir: string): string[] {
  *
  * @throws {HivemindError} as `writeSettings` does
  */
-export function configureAndStart (dataDir: string, settings: AgentSettings, token: string | null): StartedAgent {
+export async function configureAndStart (
+  dataDir: string, settings: AgentSettings, token: string | null
+): Promise<StartedAgent> {
   const waiting = waitingPid(dataDir)
   writeSettings(dataDir, settings, token)
-  return waiting === null ? startAgent(dataDir) : watchProcess(dataDir, waiting)
+  return waiting === null ? await startAgent(dataDir) : watchProcess(dataDir, waiting)
 }
 
 /** Not imported: node:child_process takes 5 ms to load, and a join with an agent on standby does not need it. */
 const spawn = (args: readonly string[], options: SpawnOptions): ChildProcess =>
   process.getBuiltinModule('node:child_process').spawn(process.execPath, args, options)
 
-/** Start the agent in the background. It writes to agent.log. */
-export function startAgent (dataDir: string): StartedAgent {
+/** Start the agent by its service, or else in the background, where it writes to agent.log. */
+export async function startAgent (dataDir: string): Promise<StartedAgent> {
   rmSync(join(dataDir, 'last-error.json'), { force: true })
+  if (await hasService(dataDir)) {
+    const pid = await startService(dataDir)
+    return pid === null ? ENDED : watchProcess(dataDir, pid)
+  }
   const log = openSync(join(dataDir, 'agent.log'), 'a', 0o600)
   try {
     const child = spawn(agentArguments(dataDir), {

@@ -19,7 +19,8 @@ import type { Context } from '../../framework/context.ts'
 export const agentStart = defineCommand({
   name: 'agent start',
   about: 'Start the agent in the background.',
-  details: 'The agent logs to agent.log in the data directory, and keeps three older files of 16 MiB. If it is ' +
+  details: 'If systemd has the service hivemind for the data directory, this starts the service. Otherwise the ' +
+    'agent logs to agent.log in the data directory, and keeps three older files of 16 MiB. If it is ' +
     'already running, only --peer has an effect. With --listen or --advertise, it gets new addresses and announces ' +
     'them to the other nodes.',
   examples: ['hivemind agent start --data-dir ./b', 'hivemind agent start --listen 10.0.0.9:7400',
@@ -75,7 +76,7 @@ async function moveAgent (
 }
 
 async function startAndWait (context: Context, dataDir: string, waitMs: number): Promise<number> {
-  const started = startAgent(dataDir)
+  const started = await startAgent(dataDir)
   await waitUntilAnswering(context, dataDir, started, waitMs)
   return started.pid
 }

@@ -14,7 +14,7 @@ export const agentStop = defineCommand({
   about: 'Stop the agent. The node remains a member of the cluster.',
   details: 'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests go on, unless ' +
     'you add --processes or --guests; the next agent starts them again. systemd then shows the service hivemind as ' +
-    'inactive, and starts it again at the next boot or with systemctl start hivemind. A service manager that ' +
+    'inactive, and starts it again at the next boot or with hivemind agent start. A service manager that ' +
     'restarts after every exit must stop the agent itself. To remove the node from the cluster, use hivemind leave.',
   examples: ['hivemind agent stop --data-dir ./b', 'hivemind agent stop --processes'],
   operands: [],

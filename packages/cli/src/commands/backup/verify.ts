@@ -92,7 +92,7 @@ async function testRestore (
       'dry-run': false,
       reason: 'backup verify'
     })
-    const started = startAgent(dataDir)
+    const started = await startAgent(dataDir)
     try {
       const client = await waitUntilAnswering(context, dataDir, started, waitMs)
       await waitUntilLeading(context, dataDir, started, client, waitMs)
