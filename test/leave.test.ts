@@ -2,10 +2,10 @@
  * Goal: a node can leave or be removed; a voter only after it stopped voting, and never if that breaks the quorum.
  * Method: a real cluster of three voters and two members that shrinks to one.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, run, until } from './fleet.ts'
+import { expectOk, Fleet, run, until } from './fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
@@ -44,11 +44,26 @@ t.test('a voter cannot be removed before it stops voting', async t => {
   t.match(stderr, /HIVE_MEMBER_IS_VOTER: "b" is a voter[\s\S]*hivemind cp remove/)
 })
 
-t.test('a plain member leaves, its agent exits, and its identity cannot return', async t => {
+const ROLE = `import { writeFileSync } from 'node:fs'
+import { defineRole } from '@hivemind/role'
+import * as z from 'zod'
+export const role = defineRole({
+  name: 'tidy', version: '1.0.0', holders: 'every', degraded: 'continue', config: z.object({ file: z.string() }),
+  select: () => null, reconcile: async () => {},
+  release: async (reason, { config }) => writeFileSync(config.file, reason)
+})
+`
+
+t.test('a plain member leaves, its roles clean up, its agent exits, and its identity cannot return', async t => {
+  const [source, file] = [join(fleet.directory, 'tidy.ts'), join(fleet.directory, 'released')]
+  writeFileSync(source, ROLE)
+  expectOk(await fleet.run('a', ['role', 'enable', source, '--on', 'd', '--set', `file=${file}`]))
   const { code, stdout, stderr } = await fleet.run('d', ['leave', '--yes', '--reason', 'moved'])
   t.equal(code, 0, stderr)
   t.match(stdout, /^d left/)
   await ends('d')
+  await until('its roles', async () => existsSync(file) && readFileSync(file, 'utf8') !== '')
+  t.equal(readFileSync(file, 'utf8'), 'removed')
   t.same(await names('a'), ['a', 'b', 'c', 'e'])
   const show = await fleet.run('a', ['node', 'show', 'd'])
   t.equal(show.code, 5)

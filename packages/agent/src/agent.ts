@@ -212,13 +212,13 @@ export class Agent {
     })
   }
 
-  async #close (): Promise<void> {
+  async #close (hasLeft = false): Promise<void> {
     const { directory, log, switches, storage } = this.#parts
     await closeAll(log, [
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
       ['monitor', () => this.#monitor.stop()],
-      ['roles', () => { this.#secrets.stop(); return this.#roles.stop() }],
+      ['roles', () => { this.#secrets.stop(); return this.#roles.stop(hasLeft ? 'removed' : 'stopping') }],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],
       ['commit index', () => writeCommitted(storage, this.#runtime.appliedIndex.value)],
@@ -278,7 +278,7 @@ export class Agent {
    */
   async #closeAfterRemoval (effect: Effect & { type: 'fence' }): Promise<void> {
     const { error, rejoin, avoid = [], quarantine } = effect
-    const exit = error.code === 'HIVE_MEMBER_LEFT' ? EXIT.ok : error.exit
+    const hasLeft = error.code === 'HIVE_MEMBER_LEFT'
     const endAfter = (ms: number): NodeJS.Timeout => setTimeout(() => void endProcess(EXIT.failure, true), ms)
     let deadline = endAfter(SHUTDOWN_MS.endProcesses)
     await this.#disconnect()
@@ -289,11 +289,11 @@ export class Agent {
       await this.#processes.endAll()
     } finally {
       clearTimeout(deadline)
-      const isLast = rejoin === undefined && !this.isQuarantined
-      deadline = endAfter(isLast ? SHUTDOWN_MS.close : SHUTDOWN_MS.closeToRejoin)
-      await this.#close()
+      const isUrgent = rejoin === undefined && !this.isQuarantined && !hasLeft
+      deadline = endAfter(isUrgent ? SHUTDOWN_MS.close : SHUTDOWN_MS.closeFully)
+      await this.#close(hasLeft)
     }
     clearTimeout(deadline)
-    this.#ended(exit)
+    this.#ended(hasLeft ? EXIT.ok : error.exit)
   }
 }

@@ -13,8 +13,8 @@ export const SHUTDOWN_MS = {
   /** For a removed agent to stop its processes, and then to close. */
   endProcesses: 7_000,
   close: 1_000,
-  /** One that rejoins goes on afterwards, so it may wait for a slow disk. */
-  closeToRejoin: 30_000
+  /** One that rejoins goes on afterwards, so it may wait for a slow disk. The roles of one that left clean up. */
+  closeFully: 30_000
 } as const
 
 /** A disk that takes longer than this to change the time of a file is frozen, or as good as that. */

@@ -191,9 +191,9 @@ export class RoleLoader {
     return await (await this.#load()).inspection.examine(...args)
   }
 
-  async stop (): Promise<void> {
+  async stop (reason: 'stopping' | 'removed'): Promise<void> {
     this.#stopping.abort()
-    await (await this.#loading)?.stop()
+    await (await this.#loading)?.stop(reason)
   }
 
   #load (): Promise<Roles> {

@@ -216,13 +216,13 @@ export class Roles {
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 
-  async stop (): Promise<void> {
+  async stop (reason: 'stopping' | 'removed' = 'stopping'): Promise<void> {
     this.#stopped = true
     clearInterval(this.#timer)
     this.#tasks.stop()
     this.code.stop()
     this.#standby.stop()
-    await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop('stopping')))
+    await Promise.all([...this.#supervisors.values()].map(supervisor => supervisor.stop(reason)))
     await this.#footprint.stop()
   }
 
