@@ -133,6 +133,14 @@ t.test('a scorer that fails does not keep guests from their nodes', async t => {
   t.equal(await scorers.load(''), '')
 })
 
+t.test('nodes that refuse a guest for the same reason are named together', async t => {
+  const hosts = new Map([...'abcdefg'].map((id): [string, Host] => [id, {
+    id, name: id, reachable: id !== 'g', isDraining: true, tags: {}, fence: null, offer: null, guests: new Map()
+  }]))
+  const refusal = new ClusterCapacity({ hosts, vms: new Map() }).explainRefusal(restoreVm('V', 'web', {}))
+  t.match(refusal, /^a, b, c, d and 2 more: [^;]+; g: [^;]*unreachable[^;]*$/)
+})
+
 t.test('a guest does not move to a node that is lost at the last moment', t => {
   const guests = new Map([['v', guestFact.parse({ state: 'migrating', install: 1, exchanged: 'live-1' })]])
   const revised = (reachable: boolean, parent = 'a') => {

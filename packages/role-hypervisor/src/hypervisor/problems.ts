@@ -20,7 +20,7 @@ export const hypervisorProblems = (
         object: `vm/${name}`,
         severity: shouldRun ? 'critical' : 'warning',
         cause: `guest ${name} on ${node}: ${failure}`,
-        remedy: `Correct it (hivemind vm define ${name} OPTIONS) and start it again, or stop it. ` +
+        remedy: `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it. ` +
           `For details: hivemind vm show ${name}`
       })
     ),

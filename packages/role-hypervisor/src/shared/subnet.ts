@@ -26,3 +26,15 @@ export function parseSubnet (text: string): Subnet | null {
 }
 
 export const overlaps = (one: Subnet, other: Subnet): boolean => one.first <= other.last && other.first <= one.last
+
+export function contains ({ first, last }: Subnet, address: string): boolean {
+  const number = numberOf(address)
+  return number !== null && number >= first && number <= last
+}
+
+/** Whether two IPv4 addresses have the same prefix of that length. */
+export function areNeighbours (one: string, other: string, prefix: number): boolean {
+  const [first = null, second = null] = [one, other].map(numberOf)
+  const size = 2 ** (32 - prefix)
+  return first !== null && second !== null && Math.floor(first / size) === Math.floor(second / size)
+}

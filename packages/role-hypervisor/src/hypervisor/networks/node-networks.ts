@@ -3,6 +3,7 @@
  * bridges of all nodes (RFC 7348), in which frames for everybody are sent to each node.
  */
 
+import { getServers } from 'node:dns'
 import { type Network, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../drivers/driver.ts'
@@ -176,7 +177,8 @@ export class NodeNetworks implements Networks {
     for (let attempt = 1; ; attempt++) {
       const needsTunnel = !isLeaving && await this.#connectTunnel()
       const links = await listLinks()
-      const local = isLeaving ? [] : localNetworks({ cluster, self }, networks, networkNodes, links, this.#tunnel)
+      const node = { cluster, self, nameServers: getServers() }
+      const local = isLeaving ? [] : localNetworks(node, networks, networkNodes, links, this.#tunnel)
       const removal = planRemoval(cluster, local, links, needsTunnel)
       const commands = [...removal, ...local.flatMap(network => planNetwork(network, links))]
       if (commands.length === 0 && text === this.#applied) return { links, local }
@@ -259,7 +261,8 @@ export class NodeNetworks implements Networks {
     const found = local.find(one => one.network.id === network.id)
     if (found !== undefined) return { network, bridge: found.devices.bridge, mtu: found.mtu }
     if (network.encrypted && this.#tunnelFailure !== null) throw new Error(`network ${name}: ${this.#tunnelFailure}`)
-    throw new Error(overlapProblem(network, links) ?? `this node has no address in the network ${name} yet`)
+    const problem = overlapProblem(network, links, getServers())
+    throw new Error(problem ?? `this node has no address in the network ${name} yet`)
   }
 
   async #remove (choose: (devices: Iterable<string>) => readonly string[]): Promise<void> {

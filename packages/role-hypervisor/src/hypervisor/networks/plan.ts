@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { ipFamily } from '@hivemind/role'
 import { VXLAN_PORT } from '../../shared/exposure.ts'
 import { type Network, resolverAddress } from '../../shared/network.ts'
-import { numberOf } from '../../shared/subnet.ts'
+import { areNeighbours, contains } from '../../shared/subnet.ts'
 import type { NetworkNode } from '../view.ts'
 import type { Links } from './links.ts'
 import { clusterPrefix, isGuestPort, isTunnel, type NetworkDevices, networkDevices, networkPart } from './names.ts'
@@ -35,7 +35,7 @@ export interface LocalNetwork {
   readonly hosts: ReadonlySet<string>
 }
 
-interface Node { readonly cluster: string, readonly self: string }
+interface Node { readonly cluster: string, readonly self: string, readonly nameServers: readonly string[] }
 
 /** A tunnel with the addresses of the other nodes in it, by their hosts. */
 export interface ConnectedTunnel extends Tunnel { readonly peers: ReadonlyMap<string, string> }
@@ -55,13 +55,13 @@ export function underlayOf (own: NetworkNode, links: Links) {
 
 /** The networks that this node has an address in. Without a tunnel, it is in none that is encrypted. */
 export function localNetworks (
-  { cluster, self }: Node, networks: readonly Network[], nodes: readonly NetworkNode[], links: Links,
+  { cluster, self, nameServers }: Node, networks: readonly Network[], nodes: readonly NetworkNode[], links: Links,
   tunnel: ConnectedTunnel | null
 ): readonly LocalNetwork[] {
   return networks.flatMap(network => {
     const members = nodes.filter(one => one.network === network.id)
     const own = members.find(({ node }) => node === self)
-    if (own === undefined || network.bridge !== '' || overlapProblem(network, links) !== null) return []
+    if (own === undefined || network.bridge !== '' || overlapProblem(network, links, nameServers) !== null) return []
     const { local, mtu, isHere, hostsOf } = underlayOf(own, links)
     const hosts = members.flatMap(hostsOf)
     const membership = {
@@ -82,13 +82,17 @@ export function localNetworks (
  * Why this node cannot join a network: its own network has the same addresses, and it would not find its neighbours any
  * more. Null if it can.
  */
-export function overlapProblem ({ name, subnet: { first, last } }: Network, links: Links): string | null {
+export function overlapProblem (
+  { name, subnet }: Network, links: Links, nameServers: readonly string[]
+): string | null {
+  const isInside = (address: string): boolean => contains(subnet, address)
   for (const { ifname, addr_info: rows } of links.values()) {
     if (/^h[gn].{4}[a-z]/.test(ifname)) continue // Devices of guests and their networks.
-    const found = rows.map(({ local }) => local).find(local => {
-      const number = numberOf(local)
-      return number !== null && number >= first && number <= last
-    })
+    const own = rows.map(({ local }) => local).find(isInside)
+    // A guest may be the node's name server, so only a neighbour counts.
+    const server = nameServers.filter(isInside)
+      .find(one => rows.some(({ local, prefixlen }) => areNeighbours(local, one, prefixlen)))
+    const found = own ?? (server === undefined ? undefined : `its name server ${server}`)
     if (found !== undefined)
       return `network ${name}: this node has ${found} on ${ifname}, in the same subnet; use another one for guests`
   }

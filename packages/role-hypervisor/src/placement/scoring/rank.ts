@@ -9,6 +9,13 @@ import type { Host, PlacementView } from '../view.ts'
 import { groupRefusals } from '../volumes/refusals.ts'
 import { cpusOf, diskMiB, type NodeCapacity, refusalsOf, type Scorer, scoreNode } from './scoring.ts'
 
+/** Few enough for the reason to fit into an error. */
+const NAMES_SHOWN = 4
+
+const namesOf = (nodes: readonly RankedNode[]): string =>
+  nodes.slice(0, NAMES_SHOWN).map(({ name }) => name).join(', ') +
+  (nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : '')
+
 export interface RankedNode {
   readonly id: string
   readonly name: string
@@ -163,7 +170,8 @@ export class ClusterCapacity {
   /** Why no node can run a guest, besides the one that it leaves. */
   explainRefusal (vm: Vm): string {
     const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
-    return nodes.map(({ name, reasons }) => `${name}: ${reasons.join(', ')}`).join('; ') ||
+    const byReason = [...Map.groupBy(nodes, ({ reasons }) => reasons.join(', '))]
+    return byReason.map(([reason, same]) => `${namesOf(same)}: ${reason}`).join('; ') ||
       (vm.parent === '' ? 'no node has the role hypervisor' : 'there is no other node')
   }
 }
