@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { ran } from '../packages/cli/test/running.ts'
 import { type CommandResult, expectOk, Fleet } from './fleet.ts'
 
 const fleet = new Fleet()
@@ -128,6 +129,8 @@ t.test('role update changes one setting, and says which others a new --config re
   await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
   t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'),
     { code: 0, stderr: /depth was 2, and would get its default.*it ran on b only; without --on/s })
+  const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', fleet.agent('a').dataDir]
+  t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
   await out('role', 'update', 'pool', '--unset', 'title')
   t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'),
     { code: 0, stderr: /the setting idleSeconds was 300, and gets its default/ })

@@ -61,6 +61,10 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
   ['a crash loop on the holder', {
     ...answers({ here: null }), 'role-nodes': () => ({ items: [{ node: 'b', here: LOOPS }] })
   }, /crashes +on b: 4; the last/, 1],
+  ['a failure on another holder', {
+    ...answers({ holding: [...WELL.holding, { ...AWAY, reachable: true }] }),
+    'role-nodes': () => ({ items: [{ node: 'b', here: HERE }, { node: 'c', here: { ...HERE, problem: 'no port' } }] })
+  }, /here +on c: ready: no port/, 1],
   ['a reconcile that never returns', answers({ here: { ...HERE, state: 'working', reconcilingMs: 90_000 } }),
     /reconcile +running for 1 m 30 s[\s\S]*may never return/, 1],
   ['high memory use', answers({ here: { ...HERE, rssBytes: 500_000_000 } }), /memory[\s\S]*kills it at 512 MiB/, 0],

@@ -4,7 +4,7 @@ import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import type { Context } from './context.ts'
 
-const canAsk = ({ io, output }: Context): boolean =>
+export const canAsk = ({ io, output }: Context): boolean =>
   io.stdin.isTTY === true && io.stderr.isTTY === true && output.form === 'table'
 
 /** As `confirm`, for commands that scripts run without `--yes`. */

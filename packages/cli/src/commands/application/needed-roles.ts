@@ -54,6 +54,9 @@ export async function findMissingRoles (context: Context, services: Specs): Prom
   return missingRoles(services, (await (await context.client()).call('role-list', {})).items)
 }
 
+/** System packages of the hypervisor that containers do not need. */
+const FOR_VIRTUAL_MACHINES = ['qemu-kvm', 'qemu-utils', 'genisoimage']
+
 export interface Consent { readonly yes: boolean, readonly 'agree-terms': boolean }
 
 /** @returns ok when all that the application cannot do without are ready @throws {HivemindError} HIVE_CLI_ROLES_OFF */
@@ -70,7 +73,7 @@ export async function enableRoles (context: Context, services: Specs, consent: C
     enabled.push(written, ...written.companion === undefined ? [] : [{ name: written.companion, revision: 1 }])
   }
   for (const role of enabled) {
-    const code = await awaitReady(context, role, READY_MS)
+    const code = await awaitReady(context, role, READY_MS, FOR_VIRTUAL_MACHINES)
     if (code !== EXIT.ok) return code
   }
   return EXIT.ok

@@ -2,6 +2,7 @@
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { checkFree, defaultAddress } from '../../agent/address-options.ts'
 import { type AgentSettings, writeSettings } from '../../agent/data-directory.ts'
+import { defaultDataDir } from '../../agent/discovery.ts'
 import {
   checkedName,
   cleanUpAndThrow,
@@ -77,12 +78,16 @@ async function createCluster (context: Context, settings: AgentSettings, waitMs:
           `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
     })
     showRecoveryKey(context, recoveryKey, 'first')
-    if (output.form === 'table') {
-      progress.hint(`next: hivemind join-token create --data-dir ${dataDir}`)
-      progress.hint(`      hivemind join ${status.agent.advertise[0]} --token TOKEN --name NAME --data-dir DIR`)
-    }
+    if (output.form === 'table') suggestJoining(context, status.agent.advertise[0])
     return EXIT.ok
   } catch (error) {
     return cleanUpAndThrow(dataDir, started, error)
   }
+}
+
+function suggestJoining ({ location: { dataDir }, io, progress }: Context, address: string | undefined): void {
+  const isDefault = dataDir === defaultDataDir(io.env)
+  progress.hint(`next: hivemind join-token create --voter --uses 2${isDefault ? '' : ` --data-dir ${dataDir}`}`)
+  progress.hint(`      on two other nodes: hivemind join ${address} --voter --token TOKEN` +
+    (isDefault ? '' : ' --name NAME --data-dir DIR'))
 }

@@ -4,13 +4,14 @@ import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { checksText } from '../../output/checks-text.ts'
-import { type Examined, problemCheck, roleChecks } from './role-checks.ts'
+import { look } from './readiness.ts'
+import { type Examined, isFailing, problemCheck, roleChecks } from './role-checks.ts'
 
 export const roleDoctor = defineCommand({
   name: 'role doctor',
   about: 'Check a role and show how to fix problems.',
   details: 'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
-    'without a quorum, its process (state, crashes, memory) on this node or else on one that holds it, and the ' +
+    'without a quorum, its process (state, crashes, memory) on a holder where it fails, or else on this node or any holder, and the ' +
     'problems that it reports. It changes nothing. Exit code 1 means that a check failed or a problem is critical, 5 ' +
     'that there is no such role.',
   examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
@@ -31,12 +32,14 @@ export const roleDoctor = defineCommand({
   }
 })
 
-/** The process on a node that holds the role; null if this one does, or none. */
+/** The process on a holder that fails, or else on any if this node holds none. */
 async function holderOf (context: Context, { name, here, holding }: Role): Promise<RoleNode | null> {
-  const holder = holding.find(({ reachable }) => reachable)
-  if (holder === undefined || (here !== null && here.fence !== null)) return null
-  const client = await context.client()
-  return (await client.call('role-nodes', { params: { name }, query: { on: holder.name } })).items[0] ?? null
+  const names = holding.filter(({ reachable }) => reachable).map(one => one.name)
+  const isHere = here !== null && here.fence !== null
+  if (names.length === 0 || (isHere && (names.length === 1 || isFailing(here)))) return null
+  const { nodes } = await look(await context.client(), name)
+  const holders = (nodes ?? []).filter(({ node }) => names.includes(node))
+  return holders.find(one => one.here !== null && isFailing(one.here)) ?? (isHere ? null : holders[0] ?? null)
 }
 
 /** The role's description by its own code. An error is a finding, too. */

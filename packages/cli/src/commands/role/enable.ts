@@ -4,7 +4,7 @@ import { EXIT } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand } from '../../framework/command.ts'
 import { selectorOption, splitWords } from '../../framework/resource-options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
 import { awaitReady } from './readiness.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from './role-source.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
@@ -49,7 +49,8 @@ export const roleEnable = defineCommand({
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
     'dry-run': checkOption,
-    reason: reasonOption
+    reason: reasonOption,
+    yes: yesOption
   },
   async run ({ operands: [text = ''], options }, context) {
     const { on, selector = '', user, reason, 'dry-run': dryRun } = options

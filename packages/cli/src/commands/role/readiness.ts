@@ -81,7 +81,7 @@ const namesOf = (nodes: readonly RoleNode[]): string =>
   nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
 
 /** `nodes` is null for an agent of 0.1.0, which cannot ask them. */
-async function look (client: Client, name: string): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
+export async function look (client: Client, name: string): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
   const { item: role } = await client.call('role-show', { params: { name } })
   try {
     return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
@@ -98,10 +98,12 @@ async function look (client: Client, name: string): Promise<{ role: Role, nodes:
 
 /**
  * @param enabled - the role, and the revision that was written
+ * @param unneeded - system packages that are not worth a hint
  * @returns ok if the role is ready, or waits for a later command; partial if it fails; timeout if it is still starting
  */
 export async function awaitReady (
-  context: Context, { name, revision }: Pick<Role, 'name' | 'revision'>, waitMs: number
+  context: Context, { name, revision }: Pick<Role, 'name' | 'revision'>, waitMs: number,
+  unneeded: readonly string[] = []
 ): Promise<ExitCode> {
   const { progress, io: { stop } } = context
   const client = await context.client()
@@ -115,7 +117,7 @@ export async function awaitReady (
     const nowMs = performance.now()
     if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
     if (verdict.isFinal || (state !== 'starting' && nowMs - sinceMs > SETTLE_MS) || nowMs - beganMs > waitMs)
-      return report(context, name, verdict, nodes)
+      return report(context, name, verdict, installHints(nodes, unneeded))
     progress.step(`waiting until ${name} is ready`)
     await pause(POLL_MS, stop)
     throwIfInterrupted(stop, `The role is enabled. See how it is: hivemind role show ${name}`)
@@ -128,12 +130,17 @@ function unlessFinal (error: unknown): null {
   throw error
 }
 
-function report ({ progress }: Context, name: string, { state, lines }: Verdict, nodes: readonly RoleNode[]): ExitCode {
+function installHints (nodes: readonly RoleNode[], unneeded: readonly string[]): string[] {
+  const missingOn = ({ here }: RoleNode): string[] =>
+    (here?.missingPackages ?? []).filter(one => !unneeded.includes(one))
+  return [...Map.groupBy(nodes.filter(node => missingOn(node).length > 0), node => installLine(missingOn(node)))]
+    .map(([line, rows]) => `system packages are missing on ${namesOf(rows)}; run there: ${line}`)
+}
+
+function report ({ progress }: Context, name: string, { state, lines }: Verdict, hints: readonly string[]): ExitCode {
   const isFine = state === 'ready' || state === 'absent'
   for (const line of lines) progress[state === 'ready' ? 'done' : isFine ? 'hint' : 'failed'](line)
-  const lacking = nodes.filter(({ here }) => (here?.missingPackages ?? []).length > 0)
-  for (const [line, rows] of Map.groupBy(lacking, ({ here }) => installLine(here?.missingPackages ?? [])))
-    progress.hint(`system packages are missing on ${namesOf(rows)}; run there: ${line}`)
+  for (const hint of hints) progress.hint(hint)
   if (isFine) return EXIT.ok
   progress.hint(`The role stays enabled, and starts when it can. See more: hivemind role doctor ${name}`)
   return state === 'failing' ? EXIT.partial : EXIT.timeout

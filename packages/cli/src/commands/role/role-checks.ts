@@ -12,7 +12,7 @@ const RSS_WARNING_BYTES = 384 * 1024 * 1024
 /** Most roles finish in seconds. */
 const RECONCILE_WARNING_MS = 60_000
 
-/** @param holder - the process on another node, if this one does not hold the role */
+/** @param holder - the process to check instead of the one on this node */
 export const roleChecks = (role: Role, examined: Examined, status: Status, holder: RoleNode | null): Check[] =>
   [
     ...codeChecks(role, examined), ...kindChecks(role), ...holderChecks(role), degradedCheck(role, status),
@@ -106,14 +106,16 @@ function holderProcessChecks (role: Role, { node, here, problem }: RoleNode): Ro
   ])
 }
 
+export const isFailing = ({ state, problem }: NonNullable<Role['here']>): boolean =>
+  state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
+
 /** The process on one node. */
 function processChecks ({ name, here }: Pick<Role, 'name' | 'here'>): Row[] {
   if (here === null) return [['here', 'ok', 'not running on this node']]
   const { state, crashes, lastEnd, problem, rssBytes, words, reconcilingMs } = here
-  const bad = state === 'refused' || state === 'failing' || state === 'waiting' || problem !== ''
   return [
     [
-      'here', bad ? 'failing' : 'ok', `${state}${problem === '' ? '' : `: ${problem}`}`,
+      'here', isFailing(here) ? 'failing' : 'ok', `${state}${problem === '' ? '' : `: ${problem}`}`,
       'Fix its code or settings. The agent retries by itself, or immediately when you enable the role again.'
     ],
     [

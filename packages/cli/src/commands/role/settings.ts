@@ -2,6 +2,7 @@
 import type { Role } from '@hivemind/api'
 import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
+import { canAsk, confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
 import { parseJsonObject } from '../../framework/input.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
@@ -86,29 +87,37 @@ function jsonOf (text: string): unknown {
 
 /**
  * Write settings. With --set they are tried first, since a role may ignore a mistyped name. Says which settings lose
- * their value without being named.
+ * their value without being named; a command that has --yes first asks about that on a terminal.
  *
  * @param before - the present settings of the role that the reply names
  */
 export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
-  { progress }: Context, options: SettingOptions & { readonly 'dry-run': boolean },
+  context: Context, options: SettingOptions & { readonly 'dry-run': boolean, readonly yes?: boolean },
   before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
-  const tried = keys.length > 0 || dryRun ? await write(true).catch(error => unlessOld(error, dryRun)) : null
+  const asks = options.yes === false && !dryRun && canAsk(context)
+  const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => unlessOld(error, dryRun)) : null
   const kept = tried?.item.role.config
   const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
   if (ignored !== undefined) throw usageError(`the role has no setting ${ignored}${didYouMean(ignored, Object.keys(kept ?? {}))}`)
-  const reply = dryRun && tried !== null ? tried : await write(false)
-  const { name, config: after } = reply.item.role
   const given = config === undefined ? [] : Object.keys(parseJsonObject(config))
   const named = new Set([...given, ...[...keys, ...splitWords(unset)].map(key => key.split('.')[0])])
-  for (const [key, value] of Object.entries(after === undefined ? {} : before(name) ?? {})) {
-    if (!named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
-      progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
-  }
+  const lostBy = ({ name, config: after }: Written): Array<[string, unknown]> =>
+    Object.entries(after === undefined ? {} : before(name) ?? {})
+      .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
+  if (asks && tried !== null) await confirmReset(context, tried.item.role.name, lostBy(tried.item.role))
+  const reply = dryRun && tried !== null ? tried : await write(false)
+  for (const [key, value] of lostBy(reply.item.role))
+    context.progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
   return reply
+}
+
+async function confirmReset (context: Context, role: string, lost: ReadonlyArray<[string, unknown]>): Promise<void> {
+  const names = lost.map(([key]) => key).join(', ')
+  await confirm(context, lost.length === 0, role,
+    `reset these settings of ${role}, which role update and node add --role would keep: ${names}`)
 }
 
 /** Agents of 0.1.1 name no settings in their reply. */
