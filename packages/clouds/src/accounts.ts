@@ -49,7 +49,8 @@ async function connect (
 ): Promise<HttpClient> {
   const url = config.providers[name]?.url
   if (url === undefined) throw new Error(`the settings of the role have no provider "${name}"`)
-  return new HttpClient({ url, token: (await secret(tokenSecret(name))).trim(), signal, timeoutMs })
+  const token = (await secret(tokenSecret(name))).trim()
+  return new HttpClient({ url, token, secret: tokenSecret(name), signal, timeoutMs })
 }
 
 /** The servers and prices of an account. @throws when its setting or its token is missing */

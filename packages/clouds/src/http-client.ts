@@ -30,6 +30,8 @@ export interface HttpClientOptions {
   /** Base URL of the API with its version. */
   readonly url: string
   readonly token: string
+  /** Name of the secret that the token is from. */
+  readonly secret: string
   readonly signal: AbortSignal
   readonly timeoutMs: number
 }
@@ -62,7 +64,7 @@ export class HttpClient {
     const text = await response.text().catch((error: Error) => {
       throw new ProviderError(`${what}: the answer is incomplete: ${causeOf(error)}`)
     })
-    if (!response.ok) throw errorOf(what, response, text)
+    if (!response.ok) throw errorOf(what, response, text, this.#options.secret)
     const read = schema.safeParse(parseJson(text))
     if (read.success) return read.data
     const [issue] = read.error.issues
@@ -130,8 +132,9 @@ export async function readPages<Row, Mark> (
   return rows
 }
 
-function errorOf (what: string, { status, headers }: Response, text: string): ProviderError {
-  const message = `${what}: ${status} ${text.replaceAll(/\s+/g, ' ').slice(0, 200)}`
+function errorOf (what: string, { status, headers }: Response, text: string, secret: string): ProviderError {
+  const advice = status === 401 ? `; check the token in the secret ${secret}` : ''
+  const message = `${what}: ${status} ${text.replaceAll(/\s+/g, ' ').slice(0, 200)}${advice}`
   if (status === 429) return new ProviderError(message, { status, refused: true, retryMs: retryMsOf(headers) })
   // 408 and 409 may be about a request that was carried out.
   return new ProviderError(message, { status, refused: status < 500 && status !== 408 && status !== 409 })

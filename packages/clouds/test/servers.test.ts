@@ -37,7 +37,7 @@ for (const name of FAKED) {
   t.test(`${name}: errors say whether a machine may have been created`, async t => {
     await using fake = await new FakeProvider(name).listen()
     const denied = await failure((await open(fake, 'another')).create(order('px-1')))
-    t.match(denied, { refused: true, status: 401, message: /POST .* 401/ })
+    t.match(denied, { refused: true, status: 401, message: new RegExp(`POST .* 401 .* secret ${name}-token$`) })
     fake.faults.push({ status: 429, headers: { 'retry-after': '7' } }, { status: 502 })
     t.match(await failure((await open(fake)).create(order('px-1'))), { refused: true, retryMs: 7_000 })
     t.match(await failure((await open(fake)).create(order('px-1'))), { refused: false, status: 502 })

@@ -125,7 +125,8 @@ t.test('a paused pool stays as it is, and a deleted machine goes although it is 
   for (let at = 0; at < 5; at++) await step()
   const [machine] = await cluster.ask('list') as Rows
   t.match(machine, { state: 'ready' })
-  t.match(await cluster.ask('delete', { machine: machine?.['name'] }), { state: 'draining' })
+  const deleted = await cluster.ask('delete', { machine: machine?.['name'] })
+  t.match(deleted, { state: 'draining', notes: [/pool px has no other ready machine/] })
   await cluster.ask('scale-resume', { pool: 'px' })
   for (let at = 0; at < 5; at++) await step()
   const rows = (await cluster.ask('list') as Rows).map(({ name, state }) => name === machine?.['name'] ? state : 'new')

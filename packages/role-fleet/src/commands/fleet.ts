@@ -58,10 +58,11 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   },
   delete: {
     about: 'Drain a machine, and delete it when nobody is connected.',
-    details: 'If its pool needs it, another one is created. --force also ends a drain that has begun. ' +
+    details: 'It gets no new clients from now on. If its pool needs it, another one is created; to have that one ' +
+      'ready first, use hivemind pool refresh. --force also ends a drain that has begun. ' +
       'A machine with disks or volumes of guests is never deleted.',
     examples: ['hivemind fleet delete web-1f2e3d4c'], arguments: ['machine'], columns: ['name', 'state', 'reason'],
-    confirm: 'drain and delete the machine'
+    notes: 'notes', confirm: 'drain and delete the machine'
   },
   list: {
     about: 'List the machines of the fleet.', examples: ['hivemind fleet list', 'hivemind fleet list --pool web'],
@@ -151,10 +152,15 @@ async function retireMachine (
   if (force && contents !== '')
     throw new Error(`machine ${name} holds ${contents}, which would be lost; move or delete that first: hivemind node drain ${name}`)
   if (force ? machine.forced === true : machine.retired) return { name, state: machine.state, reason: machine.reason }
+  const ready = context.view.machines.filter(one => one.pool === machine.pool && one.state === 'ready')
+  const isLast = ready.length === 1 && ready[0]?.name === name
   const state = deletionStateOf(machine)
   const change = force
     ? { state: state === 'draining' ? 'deleting' : state, reason: 'an operator deletes it now', forced: true } as const
     : { state, reason: `an operator deletes it${contents === '' ? '' : ' when it holds no data'}` }
   await enterState(machine, { ...change, retired: true }, now, writerOf(context), null)
-  return { name, ...change, retired: true }
+  const notes = isLast
+    ? [`pool ${machine.pool} has no other ready machine, so it takes no new clients until one has started`]
+    : []
+  return { name, ...change, retired: true, notes }
 }

@@ -2,8 +2,8 @@
  * Skips the offers of a pool that the provider has refused, and delays its machines while they do not start: each that
  * was created costs a started hour. Changing the pool ends both, since pools are known by their version.
  *
- * Hetzner may report a size as sold out only after accepting the order. The machine then fails, and the pool skips that
- * size in that region for five minutes.
+ * A provider may report a size as sold out only after accepting the order. The machine then fails, and the pool skips
+ * that size in that region for five minutes.
  */
 import { backoffMs } from '@hivemind/system'
 import type { Offer } from '../pool.ts'
