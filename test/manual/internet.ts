@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { request as plainRequest, type IncomingMessage, type ServerResponse } from 'node:http'
+import { type IncomingMessage, request as plainRequest, type ServerResponse } from 'node:http'
 import { createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
 import { FakeProvider } from '../../packages/clouds/test/fake-provider.ts'

@@ -12,7 +12,7 @@ export type Step =
   /** What the last block has printed, among other things. */
   | { readonly type: 'output', readonly lines: readonly string[] }
 
-const BLOCK = /(?:^<!-- (.*) -->\n)?^```(\w*)(?: title="(.*)")?\n([^]*?)^```$/gm
+const BLOCK = /(?:^<!-- (.*) -->\n)?^```(\w*)(?: title="(.*)")?\n([\s\S]*?)^```$/gm
 const ON_MACHINE = /\s# on (?:the |her )?(\w+)$/
 const FAILS = /\s# fails\b/
 

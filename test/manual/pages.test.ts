@@ -9,7 +9,7 @@ const block = (opening: string, ...lines: readonly string[]): string =>
 
 t.test('every how-to page is in a session', async t => {
   const index = readFileSync(join(import.meta.dirname, '../../docs/README.md'), 'utf8')
-  const listed = [...(/## How-to([^]*?)\n## /.exec(index)?.[1] ?? '').matchAll(/\((\S+\.md)\)/g)]
+  const listed = [...(/## How-to(.*?)\n## /s.exec(index)?.[1] ?? '').matchAll(/\((\S+\.md)\)/g)]
   const typed = Object.values(SESSIONS).flat(2)
   t.ok(listed.length > 30)
   t.same(listed.map(([, name]) => `docs/${name}`).filter(page => !typed.includes(page)), [])
@@ -17,7 +17,8 @@ t.test('every how-to page is in a session', async t => {
 
 t.test('commands go to the machine that their block or their comment names', async t => {
   t.same(stepsOf(`${block('sh', 'one \\', '  more', 'two   # on b')}\n<!-- on b, c -->\n${block('sh', 'three')}`), [
-    { type: 'commands', machine: 'a', code: 'one \\\n  more' }, { type: 'commands', machine: 'b', code: 'two   # on b' },
+    { type: 'commands', machine: 'a', code: 'one \\\n  more' },
+    { type: 'commands', machine: 'b', code: 'two   # on b' },
     { type: 'commands', machine: 'b', code: 'three' }, { type: 'commands', machine: 'c', code: 'three' }
   ])
 })
