@@ -54,7 +54,7 @@ export const errors = defineErrors({
   ),
   HIVE_NAME_TAKEN: conflict(
     'Another member has this name.',
-    'Choose another --name, or remove the holder: hivemind node remove NAME.'
+    'Choose another --name. To take the place of a dead node, join with --replace NAME.'
   ),
   HIVE_REPLACE_NOBODY: missing(
     'No member has the name of the node to replace.',

@@ -21,7 +21,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_CONFIG: {
     about: 'The configuration of a role is invalid.',
-    hint: 'Correct the named setting. With --set, a text that looks like a number needs quotes: \'key="1"\'.',
+    hint: 'Correct the named setting, or what prevents its use on the node. With --set, a text that looks like a number needs quotes: \'key="1"\'.',
     exit: 2, status: 400, ...FINAL
   },
   HIVE_ROLE_ACTION: {

@@ -60,8 +60,8 @@ export async function rollBack (
   if (number === undefined && stateOf(application.app, wanted) === 'shadowed')
     throw new Error(`release ${wanted} was only a shadow, and ${serving} serves. To go further back, name a release: ${advice}`)
   const release = number === undefined ? previousOf(application) : application.releases.get(number)
-  if (release === undefined)
-    throw notFound(`${app} has no ${number === undefined ? 'earlier release that has served' : `release ${number}`}; ${advice}`)
+  const sought = number === undefined ? 'earlier release that has served other content' : `release ${number}`
+  if (release === undefined) throw notFound(`${app} has no ${sought}; ${advice}`)
   const services = await contentOf(application, release, context)
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
   if (hasNotServed && services.some(one => one.spec.job))

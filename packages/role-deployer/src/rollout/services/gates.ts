@@ -35,7 +35,7 @@ export function describeExit (exit: ProgramExit | undefined): string {
 export function preparationGate (replica: Replica, situation: Situation): Gate | null {
   const { phase, row } = replica
   if (phase !== 'placing' && phase !== 'preparing') return null
-  const note = phase === 'placing' ? 'it has no node' : 'its node prepares it'
+  const note = phase === 'placing' ? 'it has no node' : `${replica.node?.name ?? 'its node'} prepares it`
   const isLate = situation.timers.hasLasted(`${phase} ${row.id}`, LIMITS_MS[phase])
   return waiting(withProblem(note, replica), isStuck(replica, situation) || isLate)
 }
