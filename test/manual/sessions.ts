@@ -13,8 +13,7 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/tutorial.md'],
-    installed('README'),
-    installed('applications', 'releases')
+    installed('applications', 'releases', 'README')
   ],
   guests: [
     installed('vms'),
