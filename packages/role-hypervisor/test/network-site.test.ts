@@ -277,3 +277,11 @@ t.test('a resolver that has ended is started again, and one without guests ends'
   while (b.processes.length > 0) await b.call('links')
   t.same([await b.call('nft'), await b.call('shell', 'ls /run/hivemind-resolvers')], ['', ''])
 })
+
+t.test('a node that leaves ends the resolver of a container whose port has gone with it', async t => {
+  await site.boot(b, 'late', { lan: '10.21.0.19' })
+  t.not(await b.call('shell', 'ls /run/hivemind-resolvers'), '')
+  await b.call('ip', `link delete ${/^hg\w+/m.exec(await b.call('links'))?.[0]}`)
+  await b.call('leave')
+  t.equal(await b.call('shell', 'ls /run/hivemind-resolvers'), '')
+})

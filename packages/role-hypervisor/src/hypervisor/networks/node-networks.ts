@@ -88,7 +88,13 @@ export class NodeNetworks implements Networks {
 
   /** Leave all networks to which no guest of this node is connected. */
   async leave (): Promise<void> {
-    await this.#inTurn(async () => await this.#join(true))
+    await this.#inTurn(async () => {
+      const { cluster, self } = this.#state()
+      const { links } = await this.#join(true)
+      // The port of a container goes with its program, and its resolver only at the next repair.
+      if (guestPorts(cluster, links).length === 0)
+        await this.#resolvers.keep(ownerName(cluster, self), [], this.#hostsFiles())
+    })
     this.#applied = ''
   }
 
