@@ -101,6 +101,8 @@ t.test('a leader that leaves transfers leadership, stops voting, and exits', asy
   const others = ['a', 'b', 'c'].filter(one => one !== name)
   await until('two voters', async () => (await votersSeenBy(others[0] ?? '')).join() === others.join())
   t.equal((await fleet.agent(others[0] ?? '').client.status()).degraded, false)
+  await until('the advice for two voters', async () =>
+    /two voters survive no failure/.test((await fleet.run(others[0] ?? '', ['status'])).stdout))
 })
 
 t.test('a voter cannot leave if that would break the quorum', async t => {

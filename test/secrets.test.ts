@@ -118,7 +118,7 @@ t.test('a backup has readable secrets only with the recovery key', async t => {
   const backup = join(fleet.directory, 'x.hivebak')
   const keyFile = join(fleet.directory, 'recovery.key')
   await on('b', ['backup', 'save', backup])
-  writeFileSync(keyFile, recoveryKeys[0] ?? '')
+  writeFileSync(keyFile, `recovery key  ${recoveryKeys[0]}\r\n`) // The line as it was printed.
   for (const [name, more, readable] of [
     ['with', ['--recovery-key-file', keyFile], true],
     ['without', [], false]

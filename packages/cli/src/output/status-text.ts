@@ -126,6 +126,8 @@ function notes (status: Status, meta: Meta, style: Style): Array<readonly [strin
   const arrow = sign(style, 'arrow')
   const found: Array<readonly [string, string]> = []
   if (status.degraded) found.push(['degraded', paint(style, 'red', printable(status.degradedReason))])
+  if (status.quorum.voters === 2 && status.quorum.reachable === 2)
+    found.push(['quorum', `two voters survive no failure ${arrow} hivemind cp add NODE`])
   if (status.repair !== null)
     found.push([
       'repair',

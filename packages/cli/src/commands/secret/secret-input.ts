@@ -30,11 +30,12 @@ export async function readSecretValue (context: Terminal, file: string | undefin
   return value
 }
 
-/** @throws {HivemindError} HIVE_CLI_USAGE */
+/** It may have the label with which it was printed. @throws {HivemindError} HIVE_CLI_USAGE */
 export async function readRecoveryKey (context: Terminal, file: string | undefined): Promise<string> {
-  if (file !== undefined) return readBytes(file).toString().trim()
-  if (context.io.stdin.isTTY === true) return (await askHidden(context, 'Recovery key (it is not shown): ')).trim()
-  return (await readStdin(context)).toString().trim()
+  const text = file === undefined && context.io.stdin.isTTY === true
+    ? await askHidden(context, 'Recovery key (it is not shown): ')
+    : (file === undefined ? await readStdin(context) : readBytes(file)).toString()
+  return text.trim().replace(/^recovery key +/gm, '')
 }
 
 function readBytes (file: string): Buffer {
