@@ -138,7 +138,9 @@ t.test('an upgrade restarts a running agent, and leaves a stopped one alone', as
 })
 
 t.test('removal stops the agent and its processes, and only an answer lets a purge delete the data', async t => {
-  await until('the managed process', async () => container.try('pidof sleep') !== '')
+  await until('the agent', isHealthy)
+  container.run('hivemind process add sleeper --on a')
+  t.match(sleeperPid(), /^\d+$/)
   container.run('dpkg --remove hivemind')
   t.equal(container.try('pidof node MainThread sleep'), '')
   container.run(`dpkg -i ${upgrade}`)

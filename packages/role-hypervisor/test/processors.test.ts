@@ -43,7 +43,7 @@ t.test('a guest with a processor of its choice only gets a node that has it', as
   const cluster = await clusterWith({ a: NEW, b: NEWEST, c: NEW }, { processor: 'icelake' })
   await cluster.run('start', web)
   t.equal(cluster.vm('web').parent, 'b')
-  await t.rejects(cluster.run('migrate', web), { message: /a: it lacks the processor icelake/ })
+  await t.rejects(cluster.run('migrate', web), { message: /a, c: it lacks the processor icelake/ })
 })
 
 t.test('a guest moves as it was started, whatever was defined since', async t => {

@@ -51,7 +51,7 @@ t.test('the replicas of a revision are spread evenly, however full the nodes are
 t.test('the log says why a replica gets no node, until it has one', async t => {
   const cluster = new Replicas({ features: [RUN_OPTIONS] })
   await cluster.add('web', WEB)
-  t.match(cluster.status('web'), { phase: 'placing', problem: /a: a replica needs a newer release/ })
+  t.match(cluster.status('web'), { phase: 'placing', problem: /a, b, c: a replica needs a newer release/ })
   cluster.offers['b'] = { features: [REPLICAS_FEATURE, RUN_OPTIONS] }
   await cluster.settle()
   t.has(cluster.vm('web'), { parent: 'b', problem: '' })
