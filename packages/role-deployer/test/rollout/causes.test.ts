@@ -51,3 +51,15 @@ t.test('the silence of a node, and the failure of a release, are measurements', 
   t.match(measured, /^it replaces shop.web.1.1: a does not report$/m)
   t.match(measured, /^release 2: returning: /m)
 })
+
+t.test('the removal of a replica follows from its stop, and not from a later order', async t => {
+  const model = await serving({ web: {} })
+  const follows: boolean[] = []
+  model.fault = ({ reason, cause }: RoleFact & WriteOptions) => {
+    if (reason === 'it is not needed any more')
+      follows.push(model.log.ofKind('vm').some(row => row.changedIndex === cause))
+    return null
+  }
+  await rollOut(model, { web: version(2) })
+  t.same([...new Set(follows)], [true])
+})

@@ -110,8 +110,11 @@ export function retire (replica: Replica, remains: Remains, at: Situation): void
   else if (isStarted) {
     if (isDrained(replica, at) && remains !== 'running')
       change(replica, { definition: stoppedReplica(row.definition) }, `it stops${seen}`, at, cause)
-  } else if (remains === 'nothing' && (isDown(replica) || (isUnreachable && !replica.isPinned)))
-    at.write({ type: 'remove', row }, `it is not needed any more${seen}`, cause)
+  } else if (remains === 'nothing' && (isDown(replica) || (isUnreachable && !replica.isPinned))) {
+    // It follows from its stop. The application may have got an order since, which has nothing to do with it.
+    const origin = cause === undefined && replica.hasRun && !at.isRemoving ? row.changedIndex : cause
+    at.write({ type: 'remove', row }, `it is not needed any more${seen}`, origin)
+  }
 }
 
 const lists = ({ definition }: ResourceRow, instance: string): boolean =>
