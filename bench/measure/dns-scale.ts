@@ -63,8 +63,10 @@ const services = (at: number, seq: number, address: string | null): FeedRow => (
 /** All nodes have the same services, which is the hardest case. */
 export const nodeRows = (count: number): ScaleRows => ({
   all: {
-    members: Array.from({ length: count }, (_, at) =>
-      ({ id: `M${at}`, name: `h${at}`, reachable: true, addresses: [`10.1.${at >> 8}.${at & 255}:7946`] })),
+    members: Array.from({ length: count }, (_, at) => ({
+      id: `M${at}`, name: `h${at}`, reachable: true, publishes: ['services'],
+      addresses: [`10.1.${at >> 8}.${at & 255}:7946`]
+    })),
     feeds: Array.from({ length: count }, (_, at) => services(at, 1, null))
   },
   change: nth => {
