@@ -2,27 +2,23 @@
  * `npm run tidy`: checks rules of this repository that Biome and TypeScript do not know. Each problem has a file, a
  * line and a reason.
  *
- * --fix wraps wide lines, corrects the layout and lowers the ratchet.
- * --list prints the sizes that the ratchet would have to allow. Paths restrict the output. Reads the repository; writes
- * only with --fix.
+ * --fix wraps wide lines and corrects the layout. Paths restrict the output. Reads the repository; writes only with
+ * --fix.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { fixLayout } from './tidy/layout.ts'
 import { wrapLines } from './tidy/line-wrapping.ts'
 import { readRepository } from './tidy/repository.ts'
-import { lowered, offenders, type Ratchet } from './tidy/sizes.ts'
 import { source } from './tidy/source.ts'
 import { tidy } from './tidy/tidy.ts'
 
 const root = join(import.meta.dirname, '..')
-const ratchetPath = join(root, 'scripts', 'tidy', 'ratchet.json')
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { fix: { type: 'boolean', default: false }, list: { type: 'boolean', default: false } }
+  options: { fix: { type: 'boolean', default: false } }
 })
-const readRatchet = (): Ratchet => JSON.parse(readFileSync(ratchetPath, 'utf8')) as Ratchet
 const chosen = ({ path }: { readonly path: string }): boolean =>
   positionals.length === 0 || positionals.some(start => path.startsWith(start))
 
@@ -31,15 +27,10 @@ function fix (): void {
     const text = fixLayout(source(one.path, wrapLines(one)))
     if (one.tree !== undefined && text !== one.text) writeFileSync(join(root, one.path), text)
   }
-  const ratchet = readRatchet()
-  const now = lowered(readRepository(root).sources, ratchet)
-  if (JSON.stringify(now) !== JSON.stringify(ratchet)) writeFileSync(ratchetPath, `${JSON.stringify(now, null, 2)}\n`)
 }
 
 if (values.fix) fix()
-const repository = readRepository(root)
-if (values.list) console.log(JSON.stringify(offenders(repository.sources.filter(chosen)), null, 2))
-const problems = tidy(repository, readRatchet()).filter(chosen)
+const problems = tidy(readRepository(root)).filter(chosen)
 for (const { path, line, reason } of problems) console.error(`${path}${line > 0 ? `:${line}` : ''}: ${reason}`)
 console.error(problems.length === 0 ? 'tidy' : `${problems.length} problems`)
 process.exitCode = problems.length > 0 ? 1 : 0

@@ -14,13 +14,13 @@ import { purityProblems } from './pure-packages.ts'
 import type { Repository } from './repository.ts'
 import { roleLayoutProblems } from './role-layout.ts'
 import { sharedCodeProblems } from './shared-code.ts'
-import { type Ratchet, sizeProblems } from './sizes.ts'
+import { sizeProblems } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { unreachableFiles } from './unreachable-files.ts'
 import { nameProblems } from './vague-names.ts'
 
 /** All problems, sorted by path and line. */
-export function tidy ({ sources, manifests, started }: Repository, ratchet: Ratchet): Problem[] {
+export function tidy ({ sources, manifests, started }: Repository): Problem[] {
   const problems = [
     ...sources.flatMap(source => [
       ...importProblems(source, manifests),
@@ -29,12 +29,12 @@ export function tidy ({ sources, manifests, started }: Repository, ratchet: Ratc
       ...oldNameProblems(source),
       ...leakProblems(source),
       ...sharedCodeProblems(source),
-      ...layoutProblems(source)
+      ...layoutProblems(source),
+      ...sizeProblems(source)
     ]),
     ...manifests.flatMap(manifest => manifestProblems(manifest, sources)),
     ...importCycles(sources),
     ...roleLayoutProblems(sources, SHIPPED_ROLES),
-    ...sizeProblems(sources, ratchet),
     ...unreachableFiles(sources, manifests, started)
   ]
   return problems.sort((one, other) => one.path < other.path ? -1 : one.path > other.path ? 1 : one.line - other.line)
