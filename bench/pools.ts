@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util'
 import { runSync } from '@hivemind/system'
 import { enterNetwork } from '../packages/cli/src/commands/lab/fleet/own-network.ts'
 import type { SshClients } from '../packages/cli/src/commands/lab/fleet/ssh-clients.ts'
-import { run } from '../test/fleet.ts'
+import { run } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { CAPACITY, PoolCluster, SSH_PORT } from './measure/pool-cluster.ts'
 

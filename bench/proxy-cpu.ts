@@ -15,7 +15,7 @@ import { parseArgs, promisify } from 'node:util'
 import { NGINX } from '../packages/role-nginx/src/nginx/files.ts'
 import { instanceAt } from '../packages/role-nginx/src/view.ts'
 import { Nginx, route } from '../packages/role-nginx/test/nginx.ts'
-import { freePort, isServed } from '../test/ports.ts'
+import { freePort, isServed } from '../test/support/ports.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 

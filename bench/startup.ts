@@ -6,7 +6,7 @@
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Fleet } from '../test/fleet.ts'
+import { Fleet } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { hasPeer, type TimedCommand, timeCommands } from './measure/processes.ts'
 import { startSerf } from './measure/serf.ts'

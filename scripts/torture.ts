@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { enterOwnNetwork } from '../test/faults/host-network.ts'
+import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { buildPackages } from './testing/build.ts'
 import { tortureApplications } from './torture/applications/run.ts'
 import { tortureClusters } from './torture/clusters/run.ts'

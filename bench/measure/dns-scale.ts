@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import {
   type FeedRow, type FromAgent, type MemberRow, NdjsonStream, type ResourceRow, ROLE_LINE_MAX, ROWS_MAX, readFromRole
 } from '@hivemind/role/protocol'
-import { freePort } from '../../test/ports.ts'
+import { freePort } from '../../test/support/ports.ts'
 import { cpuMs, residentBytes } from './processes.ts'
 
 export interface DnsScale {

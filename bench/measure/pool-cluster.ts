@@ -8,7 +8,7 @@ import { local } from '../../packages/role-fleet/src/local/local.ts'
 import { MachineDirectory } from '../../packages/role-fleet/src/local/machine-directory.ts'
 import { killProcesses } from '../../packages/role-fleet/src/local/machine-processes.ts'
 import { interfaceOf } from '../../packages/role-fleet/src/local/network.ts'
-import { expectOk, Fleet, until } from '../../test/fleet.ts'
+import { expectOk, Fleet, until } from '../../test/support/fleet.ts'
 
 export const CAPACITY = 10
 export const SSH_PORT = 2_222

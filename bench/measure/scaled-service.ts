@@ -6,8 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { HttpClients } from '../../packages/cli/src/commands/lab/web/http-clients.ts'
 import { local } from '../../packages/role-fleet/src/local/local.ts'
 import { MachineDirectory } from '../../packages/role-fleet/src/local/machine-directory.ts'
-import { expectOk, Fleet, run, until } from '../../test/fleet.ts'
-import { freePort } from '../../test/ports.ts'
+import { expectOk, Fleet, run, until } from '../../test/support/fleet.ts'
+import { freePort } from '../../test/support/ports.ts'
 import type { Trace } from './load-traces.ts'
 
 export interface Figures { readonly slowSeconds: number, readonly cost: number }

@@ -3,7 +3,7 @@
  * ports, single ones and ranges in turn.
  */
 import t from 'tap'
-import { freePort } from '../../test/ports.ts'
+import { freePort } from '../../test/support/ports.ts'
 
 const ROW = 11
 

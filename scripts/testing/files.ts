@@ -15,8 +15,8 @@ export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
 
 /** Files that take a minute or more start first: at the end, the others would wait for them. */
 export const LONGEST: readonly string[] = [
-  'test/system.test.ts', 'test/upgrade/previous-release.test.ts', 'test/first-release.test.ts',
-  'test/install-from-git.test.ts', 'test/install.test.ts', 'test/roles.test.ts',
+  'test/installation/system.test.ts', 'test/upgrade/previous-release.test.ts', 'test/upgrade/first-release.test.ts',
+  'test/installation/install-from-git.test.ts', 'test/installation/install.test.ts', 'test/roles/roles.test.ts',
   ...['applications', 'cluster', 'guests', 'traffic'].map(name => `test/manual/${name}.test.ts`),
   'packages/sim/test/simulations.test.ts', REPOSITORY_TEST, 'packages/wal/test/truncated-file.test.ts',
   'packages/wal/test/bit-flips-sealed.test.ts', 'packages/wal/test/bit-flips-active.test.ts'

@@ -5,7 +5,7 @@
  * Uses agents, signals, network namespaces and nginx.
  */
 import { ADDRESS_FAULTS, addressUnavailable, FloatingAddress, LIMITS_MS } from '../../test/faults/floating-address.ts'
-import { newLedger } from '../../test/writers.ts'
+import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 import { pauseFigures } from './roles.ts'
 

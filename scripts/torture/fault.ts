@@ -4,8 +4,8 @@
  * Pure.
  */
 import type { RandomSource } from '@hivemind/base'
-import type { Cleanup } from '../../test/faults/cleanup.ts'
-import type { Ledger } from '../../test/writers.ts'
+import type { Cleanup } from '../../test/support/cleanup.ts'
+import type { Ledger } from '../../test/support/writers.ts'
 
 export interface Cycle {
   /** What happened, in a few words. */

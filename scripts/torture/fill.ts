@@ -3,10 +3,10 @@
  *
  * Starts agents in a temporary directory.
  */
-import { Cleanup } from '../../test/faults/cleanup.ts'
-import { Fleet, until } from '../../test/fleet.ts'
-import { setRetention } from '../../test/retention.ts'
-import { appendNumbers, newLedger } from '../../test/writers.ts'
+import { Cleanup } from '../../test/support/cleanup.ts'
+import { Fleet, until } from '../../test/support/fleet.ts'
+import { setRetention } from '../../test/cluster/retention.ts'
+import { appendNumbers, newLedger } from '../../test/support/writers.ts'
 
 const PAYLOAD_PAD = 'x'.repeat(220)
 

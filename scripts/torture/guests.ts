@@ -6,9 +6,9 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
-import { guestsUnavailable, HOSTS, VmHosts } from '../../test/faults/vm-hosts.ts'
-import { isAlive, until } from '../../test/fleet.ts'
-import { newLedger } from '../../test/writers.ts'
+import { guestsUnavailable, HOSTS, VmHosts } from '../../test/support/vm-hosts.ts'
+import { isAlive, until } from '../../test/support/fleet.ts'
+import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 
 const ORDERS = ['start', 'reboot', 'migrate', 'shutdown', 'migrate', 'start', 'provision', 'stop'] as const

@@ -9,9 +9,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { draw, type RandomSource } from '@hivemind/base'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { guestsUnavailable, HOSTS, VmHosts } from '../../test/faults/vm-hosts.ts'
-import { expectOk, isAlive, until } from '../../test/fleet.ts'
-import { newLedger } from '../../test/writers.ts'
+import { guestsUnavailable, HOSTS, VmHosts } from '../../test/support/vm-hosts.ts'
+import { expectOk, isAlive, until } from '../../test/support/fleet.ts'
+import { newLedger } from '../../test/support/writers.ts'
 import type { Cycle, Fault } from './fault.ts'
 
 const DISASTERS = ['lose', 'rejoin', 'restore', 'recover'] as const

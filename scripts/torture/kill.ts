@@ -4,10 +4,10 @@
  * Starts agents in a temporary directory.
  */
 
-import { Cleanup } from '../../test/faults/cleanup.ts'
-import { type Agent, Fleet } from '../../test/fleet.ts'
-import { convergedLogs, type Row, readLog } from '../../test/logs.ts'
-import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../../test/writers.ts'
+import { Cleanup } from '../../test/support/cleanup.ts'
+import { type Agent, Fleet } from '../../test/support/fleet.ts'
+import { convergedLogs, type Row, readLog } from '../../test/support/logs.ts'
+import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../../test/support/writers.ts'
 
 const IN_FLIGHT = 32
 

@@ -5,12 +5,12 @@
  * Uses agents, signals, network namespaces and files for their clocks.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Cleanup } from '../../test/faults/cleanup.ts'
-import { Network, networkUnavailable } from '../../test/faults/host-network.ts'
+import type { Cleanup } from '../../test/support/cleanup.ts'
+import { Network, networkUnavailable } from '../../test/support/host-network.ts'
 import { type Call, overlaps, RoleHolders } from '../../test/faults/role-holders.ts'
 import { clocksUnavailable, SystemClocks } from '../../test/faults/system-clock.ts'
-import { Fleet, until } from '../../test/fleet.ts'
-import { newLedger } from '../../test/writers.ts'
+import { Fleet, until } from '../../test/support/fleet.ts'
+import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 
 const HOSTS = ['a', 'b', 'c']

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
-import { expectOk, run, until } from '../../test/fleet.ts'
-import type { Row } from '../../test/logs.ts'
-import { oldRelease } from '../../test/old-release.ts'
-import { freePort } from '../../test/ports.ts'
-import { keepAppending, type Ledger, logErrors, newLedger } from '../../test/writers.ts'
+import { expectOk, run, until } from '../../test/support/fleet.ts'
+import type { Row } from '../../test/support/logs.ts'
+import { oldRelease } from '../../test/support/old-release.ts'
+import { freePort } from '../../test/support/ports.ts'
+import { keepAppending, type Ledger, logErrors, newLedger } from '../../test/support/writers.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
 const VOTERS = ['a', 'b', 'c'] as const

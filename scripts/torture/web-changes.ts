@@ -6,9 +6,9 @@ import { Agent } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { draw, type RandomSource } from '@hivemind/base'
-import type { Balancer } from '../../test/balancers.ts'
-import { runSystem } from '../../test/faults/cleanup.ts'
-import { until } from '../../test/fleet.ts'
+import type { Balancer } from '../../test/support/balancers.ts'
+import { runSystem } from '../../test/support/cleanup.ts'
+import { until } from '../../test/support/fleet.ts'
 import { HOST, send } from './web-requests.ts'
 
 const INSTANCE = fileURLToPath(new URL('./web-instance.ts', import.meta.url))

@@ -1,8 +1,8 @@
 /** Asks a floating address all the time, and sees which nodes have it: the process `address-probe.ts` on a host. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { Cleanup } from './cleanup.ts'
-import type { Network } from './host-network.ts'
+import type { Cleanup } from '../support/cleanup.ts'
+import type { Network } from '../support/host-network.ts'
 
 const PROBE = fileURLToPath(new URL('./address-probe.ts', import.meta.url))
 

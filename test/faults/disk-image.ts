@@ -11,7 +11,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Cleanup, runSystem, unavailable } from './cleanup.ts'
+import { type Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
 
 /** File systems that `cutPower` supports. */
 export type FileSystem = 'ext4' | 'xfs'

@@ -4,7 +4,7 @@
  * agent; then the power goes, which drops what was not synced.
  */
 import t from 'tap'
-import { Cleanup } from './cleanup.ts'
+import { Cleanup } from '../support/cleanup.ts'
 import { imagesUnavailable } from './disk-image.ts'
 import { SyncFailures, tracingUnavailable } from './failing-sync.ts'
 

@@ -4,7 +4,7 @@
  * --faults address` does it with all faults, and compares the times with limits.
  */
 import t from 'tap'
-import { Cleanup } from './cleanup.ts'
+import { Cleanup } from '../support/cleanup.ts'
 import { type AddressFault, addressUnavailable, FloatingAddress } from './floating-address.ts'
 
 const FAULTS: readonly AddressFault[] = ['node cut off', 'planned move', 'nginx killed', 'role killed', 'node frozen']

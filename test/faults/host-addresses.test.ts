@@ -4,9 +4,9 @@
  * namespaces, whose addresses the test changes.
  */
 import t from 'tap'
-import { type Agent, expectOk, Fleet, run, until } from '../fleet.ts'
-import { Cleanup } from './cleanup.ts'
-import { Network, networkUnavailable } from './host-network.ts'
+import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { Network, networkUnavailable } from '../support/host-network.ts'
 
 const cleanup = new Cleanup()
 

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { until } from '../fleet.ts'
-import { Cleanup } from './cleanup.ts'
-import { type Cut, networkUnavailable } from './host-network.ts'
+import { until } from '../support/fleet.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { type Cut, networkUnavailable } from '../support/host-network.ts'
 import { type PartitionResult, partition, partitionCluster } from './partitions.ts'
 
 /** Long enough to be noticed as a failure of the network, and shorter than keepalives need to close a connection. */

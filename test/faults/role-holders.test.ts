@@ -3,7 +3,7 @@
  * node takes over.
  */
 import t from 'tap'
-import { expectOk, Fleet, until } from '../fleet.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { overlaps, RoleHolders } from './role-holders.ts'
 
 const fleet = new Fleet()

@@ -6,7 +6,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Fleet, until } from '../fleet.ts'
+import { type Fleet, until } from '../support/fleet.ts'
 
 /** One outside call. */
 export interface Call {

@@ -3,7 +3,7 @@
  * Method: SIGSTOP; reads wait in its socket while others write; SIGCONT.
  */
 import t from 'tap'
-import { Cleanup } from './cleanup.ts'
+import { Cleanup } from '../support/cleanup.ts'
 import { stopLeader, threeVoters } from './stopped-leader.ts'
 
 const cleanup = new Cleanup()

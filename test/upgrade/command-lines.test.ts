@@ -16,7 +16,7 @@ import type { CommandIo } from '../../packages/cli/src/framework/context.ts'
 import { globalOptions, readOptions } from '../../packages/cli/src/framework/options.ts'
 import { answering, problem } from '../../packages/cli/test/answering.ts'
 import { ran, ranLite } from '../../packages/cli/test/running.ts'
-import { oldRelease, PREVIOUS_RELEASE } from '../old-release.ts'
+import { oldRelease, PREVIOUS_RELEASE } from '../support/old-release.ts'
 import { callsIn, codeInManual, PUBLIC_KEY } from './manual.ts'
 
 const { root } = oldRelease(PREVIOUS_RELEASE) ?? {}

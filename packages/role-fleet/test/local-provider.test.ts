@@ -1,6 +1,6 @@
 /**
  * Machines of the provider `local` are found again, and leave no process behind. Their program is a stand-in for
- * hivemind that starts others; `test/lab-demos.test.ts` uses the real one.
+ * hivemind that starts others; `test/commands/lab-demos.test.ts` uses the real one.
  */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

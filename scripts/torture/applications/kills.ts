@@ -3,10 +3,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
 import { sendSignal } from '@hivemind/system'
-import { type AppHosts, HOSTS } from '../../../test/applications/app-hosts.ts'
+import { type AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
 import { get } from '../../../test/applications/load.ts'
 import { APP, migrationsAt, type Shop, WEB } from '../../../test/applications/shop.ts'
-import { type RunningCommand, startCommand, until } from '../../../test/fleet.ts'
+import { type RunningCommand, startCommand, until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 
 const VICTIMS = ['holder', 'leader', 'hypervisor', 'client'] as const

@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { prng } from '@hivemind/base'
-import { Cleanup } from '../../../test/faults/cleanup.ts'
-import { until } from '../../../test/fleet.ts'
+import { Cleanup } from '../../../test/support/cleanup.ts'
+import { until } from '../../../test/support/fleet.ts'
 import { Clients, type Outcome } from './clients.ts'
 import { HOST, Site } from './site.ts'
 

@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { askStatus, endPrograms, stopBalancers } from '../../../test/balancers.ts'
-import { expectOk, Fleet, until } from '../../../test/fleet.ts'
-import { freePort } from '../../../test/ports.ts'
+import { askStatus, endPrograms, stopBalancers } from '../../../test/support/balancers.ts'
+import { expectOk, Fleet, until } from '../../../test/support/fleet.ts'
+import { freePort } from '../../../test/support/ports.ts'
 
 export const HOST = 'shop.test'
 const INSTANCE = fileURLToPath(new URL('./instance.ts', import.meta.url))

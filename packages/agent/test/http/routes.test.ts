@@ -44,7 +44,7 @@ t.test('each route answers in the schema of the contract', async t => {
   for (const name of Object.keys(PATHS) as RouteName[]) {
     const route: RouteContract = contract[name]
     if (route.stream?.when === 'always') continue
-    if (name.startsWith('sign-on-')) continue // test/remote-access.test.ts has a provider for them.
+    if (name.startsWith('sign-on-')) continue // test/security/remote-access.test.ts has a provider for them.
     const answer = await client.call(name as 'status', ARGS[name] ?? {})
     const read = route.response.safeParse(answer)
     t.ok(read.success, `${name} matches its schema`, { error: read.error?.message, answer })

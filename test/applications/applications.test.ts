@@ -1,0 +1,155 @@
+/**
+ * Goal: one Compose file and `hivemind apply` give a service that is updated without a failed request, and a bad
+ * version does no harm. No write reaches the real database twice during a shadow. Method: three real agents with
+ * networks of their own, buildah, runc and nginx, and steady requests.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Explanation, resourceIn } from '@hivemind/api'
+import t from 'tap'
+import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
+import { get, Load } from './load.ts'
+import { APP, DB, migrationsAt, Shop, WEB } from './shop.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { readLog } from '../support/logs.ts'
+import { endsOf, otherEnds } from '../support/why.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const shop = new Shop(cluster.fleet.directory)
+const [first = ''] = cluster.addresses
+let load: Load | null = null
+t.teardown(async () => {
+  await load?.stop()
+  cleanup.run()
+})
+
+const replicasOf = async (service: string): Promise<readonly string[]> =>
+  (await cluster.status(APP)).replicas.filter(one => one.service === service).map(({ name }) => name)
+
+t.test('on a new cluster, plan shows what is exposed, and apply enables no role unasked', async t => {
+  await cluster.fleet.voters(HOSTS.length)
+  const file = shop.write('1')
+  t.match(await cluster.run(['plan', '-f', file]), {
+    code: 0, stdout: /web +add +3.*exposed: shop.test\/ .* web:8000, to everybody.*role enable nginx/s
+  })
+  t.match(await cluster.run(['apply', '-f', file, '--builder', 'buildah']), { code: 6, stderr: /Add --yes/ })
+  t.same((await cluster.living.client.call('role-list', {})).items, [])
+})
+
+t.test('one command enables the roles, builds, migrates and serves on all nodes', async t => {
+  const { code, rollout, stderr } = await cluster.apply(shop.file, ['--yes'])
+  t.match({ code, ...rollout }, { code: 0, outcome: 'serving', release: 1 }, stderr)
+  for (const address of cluster.addresses) t.same(await get(address, WEB), { status: 200, body: '1' })
+  const { replicas } = await cluster.status(APP)
+  t.same(replicas.filter(({ service }) => service === 'web').map(({ node }) => node).sort(), HOSTS)
+  t.same(await migrationsAt(first), ['1'])
+  load = new Load(cluster.addresses, WEB)
+})
+
+t.test('the same files change nothing, although they are built again', async t => {
+  t.match(await cluster.apply(shop.file), { code: 0, rollout: { changed: false, release: 1, outcome: 'serving' } })
+})
+
+t.test('a canary waits for promote, and an unchanged service keeps its container', async t => {
+  const db = await replicasOf('db')
+  t.match(await cluster.apply(shop.write('2'), ['--canary', '50%']), { code: 0, rollout: { outcome: 'canary' } })
+  await until('an answer of the canary', async () => load?.answers.has('2'))
+  t.match(await cluster.run(['app', 'promote', APP]), { code: 0, stdout: /release 2 of shop serves/ })
+  t.same(await get(first, WEB), { status: 200, body: '2' })
+  t.same(await replicasOf('db'), db)
+})
+
+t.test('a version that crashes is rolled back, and an operator on a laptop sees its last lines', async t => {
+  const env = { ...cluster.env, HOME: join(cluster.fleet.directory, 'laptop') }
+  const laptop = async (words: readonly string[], input = ''): Promise<CommandResult> =>
+    await run([...words, '--timeout', '60s'], undefined, { env, input })
+  const body = { on: true, listen: `${first}:7443` }
+  const { item: { url, pin } } = await cluster.fleet.agent('a').client.call('https-set', { body })
+  const token = await cluster.hivemind('access-token', 'create', 'laptop', '--permission', 'operator')
+  mkdirSync(env.HOME)
+  expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
+  expectOk(await laptop(['auth', 'login'], token))
+  t.match(await laptop(['apply', '-f', shop.write('3', 'crash'), '--builder', 'buildah']), {
+    code: 1, stdout: /release 3 of shop was rolled back, and release 2 serves: .*\n {2}cannot read the settings\n/s
+  })
+})
+
+t.test('a clone gets each write, reaches the real database in no way, and is promoted', async t => {
+  const at = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
+  const inside = async (guest: string, line: string): Promise<string> =>
+    expectOk(await run(['vm', 'exec', guest, ...at, '--', 'sh', '-c', line])).stdout
+  const [[real = ''], clone] = [await replicasOf('db'), 'shop.shadow-4.db.1.1']
+  await get(first, WEB, '/cgi-bin/order?before', 'POST')
+  // Only the answers of `db` are compared, and it gets no request before the end of this test.
+  const options = ['--shadow', '--promote', '--route', DB, '--answers', '5']
+  const applied = cluster.apply(shop.write('4', 'none', 'site'), options)
+  await until('the clone', async () => /answers were compared/.test((await cluster.status(APP)).shadow?.note ?? ''))
+  for (const address of cluster.addresses) await get(address, WEB, '/cgi-bin/order?during', 'POST')
+  const ORDERS = 'before\nduring\nduring\nduring\n'
+  await until('the orders in the clone', async () => await inside(clone, 'cat /data/orders') === ORDERS)
+  const { items } = await cluster.living.client.call('resource-list', { query: { kind: 'network-address' } })
+  const balancers = [...cluster.addresses, ...items.map(({ definition }) => String(definition['address']))]
+  const ways = [`${(await inside(real, 'hostname -i')).trim()}:8000`, ...balancers]
+  const order = `wget -q -O /dev/null --header 'Host: ${DB}' http://$way/cgi-bin/order?astray && echo $way`
+  const tries = `for way in ${ways.join(' ')}; do timeout 2 ${order} & done; wait; way=db:8000; ${order}`
+  t.equal(await inside(clone, tries), 'db:8000\n', 'only its own database answers')
+  t.equal(await inside(real, 'cat /data/orders /data/migrations'), `${ORDERS}1\n2\n3\n`)
+  t.equal(await inside(clone, 'cat /data/migrations'), '1\n2\n3\n4\n')
+  await until('the verdict', async () => {
+    await get(first, DB, '/cgi-bin/healthz')
+    return (await cluster.status(APP)).releases[0]?.verdict !== ''
+  })
+  t.match(await applied, { code: 0, rollout: { outcome: 'serving', verdict: 'same', shadows: [{ route: DB }] } })
+  t.equal(await inside(real, 'cat /data/orders'), ORDERS)
+  t.notMatch(await cluster.hivemind('resource', 'list'), /\.shadow-4/)
+  t.match(await cluster.hivemind('shadow', 'report', 'shop.4'), /verdict: same/)
+})
+
+t.test('a renamed service has taken over its route, and the output of the migration stays', async t => {
+  await until('the new name in the route', async () => /shop-site/.test(await cluster.hivemind('route', 'list')))
+  t.match(await cluster.hivemind('app', 'logs', APP, 'migrate'), /\b4$/m)
+})
+
+t.test('no request has failed, and each migration has run once', async t => {
+  await load?.stop()
+  t.same(load?.failures, [])
+  t.same([...load?.answers.keys() ?? []], ['1', '2', '4'])
+  t.same(await migrationsAt(first), ['1', '2', '3', '4'])
+})
+
+t.test('remove ends all containers, and keeps the volume', async t => {
+  await cluster.hivemind('app', 'remove', APP, '--yes')
+  await until('the end of the containers', async () => cluster.containers().length === 0)
+  t.match(await cluster.hivemind('volume', 'list'), /shop_data/)
+})
+
+t.test('each replica that there ever was goes back to who applied its release, or to a failed check', async t => {
+  // An agent waits only two seconds for its index, and then answers with what it has.
+  const why = async (object: string): Promise<readonly Explanation[]> => await until('a whole answer', async () => {
+    const { items } = await cluster.living.client.call('why', { query: { object } })
+    return !items.some(({ notes }) => notes.join().includes('still reading its log')) && items
+  })
+  const replicas = (await readLog(cluster.living)).flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
+    .filter(({ kind, name }) => kind === 'vm' && name.startsWith(`${APP}.`))
+  const told = (await Promise.all(replicas.map(async ({ id }) => await why(id)))).flat()
+  t.ok(told.length > 10)
+  t.same(otherEnds(told, [
+    /^person: .* (root on node \w+|the token laptop) (created|changed) hivemind-app\/shop/,
+    /^measurement: .* hivemind-deployer changed hivemind-app\/shop: release 3: returning: /,
+    /^measurement: .* placement changed (it|\S+): it has ended/
+  ]), [])
+  const createdBy = (name: string): string | undefined =>
+    told.filter(({ object }) => object === `vm/${name}`).flatMap(endsOf).at(-1)
+  t.match(createdBy('shop.web.1.1'), /root on node \w+ created hivemind-app\/shop: release 1 \(apply\)/)
+  t.match(createdBy('shop.web.3.1'), /the token laptop changed hivemind-app\/shop .*: release 3 \(apply\)/)
+})

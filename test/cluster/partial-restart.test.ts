@@ -1,0 +1,27 @@
+/**
+ * Goal: after a power failure, the status does not count voters that are not back. Method: three real voters and a
+ * plain
+ * member are killed, and all but one voter start again.
+ */
+import t from 'tap'
+import { Fleet, lite, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+t.test('the status does not count a voter that is not back after a restart', async t => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+  for (const name of ['a', 'b', 'c', 'd']) await fleet.kill(name)
+  await Promise.all(['a', 'b', 'd'].map(name => fleet.start(name)))
+  for (const name of ['a', 'b', 'd']) {
+    const status = await until(`${name} to know a leader`, async () => {
+      const found = await fleet.agent(name).client.status()
+      return found.leader === null || found.quorum.reachable < found.quorum.needed ? null : found
+    })
+    // Only the log tells whether a member has failed, and it may take half a minute.
+    t.match(status.quorum, { voters: 3, reachable: 2, tolerates: 0 }, name)
+    t.match((await fleet.run(name, ['status'])).stdout, /WARNING.*leader [ab]/)
+    t.equal((await lite(['health', '--data-dir', fleet.agent(name).dataDir])).code, 1)
+  }
+})

@@ -1,0 +1,92 @@
+/**
+ * Goal: a unique key has one holder, a resource gets all of its keys or none, and every member shows the same. Method:
+ * three voters and a plain member; a thousand concurrent claims through all four.
+ */
+import { HivemindError } from '@hivemind/base'
+import t from 'tap'
+import { type CommandResult, Fleet } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const CLAIMS = 1_000
+
+t.before(async () => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+})
+
+const ok = async (agent: string, words: string): Promise<CommandResult> => {
+  const result = await fleet.run(agent, words.split(' '))
+  if (result.code !== 0) throw new Error(`${words}: ${result.stderr}`)
+  return result
+}
+
+t.test('one of 1,000 concurrent claims of a key succeeds, and the others learn the name of the holder', async t => {
+  const agents = [...fleet.agents.values()]
+  const key = 'ip-10.0.0.7'
+  const outcomes = await Promise.all(Array.from({ length: CLAIMS }, async (_, at) => {
+    const { client } = agents[at % agents.length]!
+    try {
+      await client.call('key-claim', { body: { key, holder: `worker-${at}` } })
+      return { holder: `worker-${at}`, code: '', message: '' }
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      return { holder: '', code: error.code, message: error.message }
+    }
+  }))
+  const winners = outcomes.filter(({ holder }) => holder !== '')
+  t.equal(winners.length, 1)
+  const [winner = { holder: '' }] = winners
+  const told = outcomes.filter(({ code, message }) =>
+    code === 'HIVE_KEY_TAKEN' && message.startsWith(`${key} is held by "${winner.holder}" since index `))
+  t.equal(told.length, CLAIMS - 1)
+  for (const { client } of agents) {
+    t.equal((await client.call('key-show', { params: { key } })).item.holder, winner.holder)
+  }
+})
+
+t.test('a key has one holder in all its spellings', async t => {
+  const spellings = ['mac-02:42:0A:00:00:01', 'mac-02:42:0a:00:00:01', 'mac-0242.0a00.0001', 'mac-02-42-0A-00-00-01']
+  const agents = [...fleet.agents.values()]
+  const claims = await Promise.allSettled(spellings.map(async (key, at) =>
+    await agents[at]!.client.call('key-claim', { body: { key, holder: `worker-${at}` } })))
+  t.equal(claims.filter(({ status }) => status === 'fulfilled').length, 1)
+  const shown = await Promise.all(
+    spellings.map(async (key, at) => await agents[at]!.client.call('key-show', { params: { key } }))
+  )
+  t.same(new Set(shown.map(({ item }) => item.key)), new Set(['mac-02:42:0a:00:00:01']))
+  t.match((await ok('a', `key release mac-02:42:0A:00:00:01 --holder ${shown[0]?.item.holder}`)).stdout, /released/)
+})
+
+t.test('a resource is created with all of its keys or not at all, and releases them', async t => {
+  const { client } = fleet.agent('b')
+  await ok('a', 'resource create vm web-1 --parent d --keys ip-10.0.0.5,port-d/80 --tags zone=ams')
+  const refused = await fleet.run('b', ['resource', 'create', 'vm', 'web-2', '--keys', 'ip-10.0.0.6,port-d/80'])
+  t.equal(refused.code, 6)
+  t.match(refused.stderr, /port-d\/80 is held by vm\/web-1/)
+  await t.rejects(client.call('key-show', { params: { key: 'ip-10.0.0.6' } }), { code: 'HIVE_NOT_FOUND' })
+  t.match((await ok('d', 'node tree')).stdout, /^d {2}up.*\n {2}vm\/web-1 {2}zone=ams ip-10\.0\.0\.5 port-d\/80$/m)
+  await client.call('resource-change', { params: { name: 'web-1' }, body: { keys: ['ip-10.0.0.5'] } })
+  const shop = { kind: 'site', name: 'shop', parent: 'vm/web-1', keys: ['port-d/80'], definition: { port: 80 } }
+  await client.call('resource-create', { body: shop })
+  t.match((await client.call('resource-show', { params: { name: 'shop' } })).item, {
+    ...shop,
+    parent: /^R/,
+    version: 1
+  })
+  const remove = { params: { name: 'web-1' } }
+  await t.rejects(client.call('resource-remove', remove), { code: 'HIVE_RESOURCE_PARENT' })
+  await client.call('resource-remove', { params: { name: 'shop' } })
+  await client.call('resource-remove', remove)
+  t.same((await client.call('key-list', { query: { family: 'port' } })).items, [])
+})
+
+t.test('one of two concurrent changes to the same version of a resource fails', async t => {
+  await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'blog' } })
+  const changes = await Promise.allSettled([...fleet.agents.values()].map(async ({ name, client }) =>
+    await client.call('resource-change', { params: { name: 'blog' }, body: { version: 1, definition: { by: name } } })))
+  t.equal(changes.filter(({ status }) => status === 'fulfilled').length, 1)
+  const codes = changes.map(change => change.status === 'rejected' ? (change.reason as HivemindError).code : '')
+  t.equal(codes.filter(code => code === 'HIVE_RESOURCE_CHANGED').length, 3)
+})

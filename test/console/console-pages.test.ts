@@ -1,0 +1,173 @@
+/**
+ * Goal: each page of the console is usable in a large cluster, also with a keyboard, on a phone and in the dark.
+ * Method: Chromium and axe-core. console/large-cluster.ts says what is real and what is made up. The time of each page
+ * until its data is drawn is printed: from a click, and for the largest ones also from the start of the console.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import axe from 'axe-core'
+import type { Page } from 'playwright-core'
+import t from 'tap'
+import { endPrograms, stopBalancers } from '../support/balancers.ts'
+import { NO_BROWSER, openBrowser } from './browser.ts'
+import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
+
+const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'ui', 'bundle')
+const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
+const [DESKTOP, PHONE] = [{ width: 1280, height: 800 }, { width: 360, height: 740 }]
+
+/** Each address, and what it shows only when its data is there. */
+const PAGES: Readonly<Record<string, string>> = {
+  '': '.comb a',
+  'nodes': 'table[aria-label="500 nodes"]',
+  'nodes/a': 'dd code',
+  'applications': 'table[aria-label="1 application"]',
+  'applications/shop': 'canvas',
+  'guests': 'table[aria-label="5,000 guests"]',
+  [`guests/${guestName(1)}`]: '.facts',
+  'traffic': 'canvas',
+  [`traffic/${ROUTE}`]: 'table[aria-label="1 difference"]',
+  'pools': 'canvas',
+  'pools/web': 'canvas',
+  'users': 'table[aria-label="5,000 users"] .meter',
+  'users/user-1': '.facts .meter',
+  'log?object=user/user-1': '.story'
+}
+const LARGEST = ['', 'nodes', 'guests', 'users']
+
+const fleet = new Fleet()
+t.teardown(() => stopBalancers(fleet))
+process.on('exit', () => endPrograms(fleet))
+
+/** Follow a link, and wait until the page before is gone. @returns the time of the click, on the page's clock */
+const goTo = async (page: Page, address: string): Promise<number> => await page.evaluate(`new Promise(resolve => {
+  const clickedMs = Math.round(performance.now())
+  addEventListener('hashchange', () => setTimeout(resolve, 0, clickedMs), { once: true })
+  location.hash = '#/${address}'
+})`)
+
+/** Wait until an element is there and nothing is loading. @returns milliseconds since the page began to load */
+async function timeOfDrawing (page: Page, selector: string): Promise<number> {
+  const loaded = `body:not(:has([aria-busy])) ${selector}`
+  // A locator looks only now and then, but it gives up in the end.
+  const [ms] = await Promise.all([page.evaluate<number>(`new Promise(resolve => {
+    const look = () => document.querySelector('${loaded}') ? resolve(performance.now()) : requestAnimationFrame(look)
+    look()
+  })`), page.locator(loaded).first().waitFor({ state: 'attached' })])
+  return Math.round(ms)
+}
+
+/** Rules that are broken seriously, each with the first element that does it. */
+async function violationsInBothThemes (page: Page): Promise<readonly string[]> {
+  if (await page.evaluate('typeof axe') === 'undefined') await page.evaluate(axe.source)
+  const found: axe.Result[] = []
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme })
+    await page.locator(`html[style*=${colorScheme}]`).waitFor()
+    // The themes differ only in colours.
+    const rules = colorScheme === 'dark' && { runOnly: COLOUR_RULES }
+    const options = { resultTypes: ['violations'], preload: false, ...rules }
+    found.push(...await page.evaluate<axe.Result[]>(`axe.run(${JSON.stringify(options)}).then(all => all.violations)`))
+  }
+  return found.filter(({ impact }) => impact === 'serious' || impact === 'critical')
+    .map(({ id, nodes: [first] }) => `${id}: ${first?.html} ${first?.failureSummary}`)
+}
+
+t.test('the console has less than 200 KB, compressed', async t => {
+  const bytes = readdirSync(BUNDLE).reduce((sum, name) => sum + gzipSync(readFileSync(join(BUNDLE, name))).length, 0)
+  t.ok(bytes < 200_000, `${bytes} bytes`)
+})
+
+t.test('pages', { skip: NO_BROWSER }, async t => {
+  const agent = await fleet.init('a')
+  await agent.client.call('https-set', { body: { on: true, listen: '127.0.0.1:0' } }, { deadlineMs: 60_000 })
+  const person = expectOk(await fleet.run('a', ['person', 'add', 'ann', '--permission', 'admin', '-o', 'json']))
+  const { item: { link } } = JSON.parse(person.stdout) as { readonly item: { readonly link: string } }
+  const browser = await openBrowser()
+  t.teardown(() => browser.close())
+  const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: DESKTOP })
+  page.setDefaultTimeout(180_000)
+  const { origin } = new URL(link)
+  const faults: string[] = []
+  page.on('pageerror', error => faults.push(String(error.stack)))
+  page.on('request', request => { if (!request.url().startsWith(origin)) faults.push(`it asks for ${request.url()}`) })
+  const open = async (address: string): Promise<number> => await goTo(page, address)
+  const drawn = async (selector: string): Promise<number> => await timeOfDrawing(page, selector)
+
+  await t.test('the page for signing in is accessible', async t => {
+    await page.goto(origin)
+    await drawn('form')
+    t.same(await violationsInBothThemes(page), [])
+  })
+
+  await t.test('without its role, a page has the command that gets it', async t => {
+    await page.goto(link)
+    await drawn('nav')
+    for (const [address, command] of Object.entries({
+      applications: 'apply', guests: 'role enable hypervisor', traffic: 'role enable nginx', pools: 'role enable fleet',
+      users: 'role enable ssh-proxy'
+    })) {
+      await open(address)
+      await page.getByText(`hivemind ${command}`).waitFor()
+    }
+    t.same(await violationsInBothThemes(page), [])
+  })
+
+  await open('nowhere') // It reads next to nothing meanwhile.
+  await fillCluster(fleet, agent)
+  await addMadeUp(page, agent)
+
+  await t.test('each page draws its data, and is accessible in both themes', async t => {
+    for (const address of LARGEST) {
+      await page.goto(`${origin}/ui/?load-${address}#/${address}`) // Another query loads it anew.
+      t.comment(`${await drawn(PAGES[address]!)} ms to load #/${address}`)
+    }
+    await page.goto(`${origin}/ui/#/nowhere`)
+    for (const [address, selector] of Object.entries(PAGES)) {
+      const clickedMs = await open(address)
+      t.comment(`${await drawn(selector) - clickedMs} ms to go to #/${address}`)
+      t.same(await violationsInBothThemes(page), [], `#/${address}`)
+    }
+  })
+
+  await t.test('on a phone, no page is wider than the screen', async t => {
+    await page.setViewportSize(PHONE)
+    for (const [address, selector] of Object.entries(PAGES)) {
+      await open(address)
+      await drawn(selector)
+      t.equal(await page.evaluate('document.documentElement.scrollWidth'), PHONE.width, `#/${address}`)
+    }
+    await page.setViewportSize(DESKTOP)
+  })
+
+  await t.test('a long list has few rows in the page, and scrolls to its last one', async t => {
+    await open('guests')
+    await page.getByRole('link', { name: guestName(0), exact: true }).focus()
+    await page.keyboard.press('End')
+    await page.getByRole('link', { name: guestName(GUESTS - 1) }).waitFor()
+    t.ok(await page.locator('tr').count() < 60)
+  })
+
+  await t.test('the keyboard alone finds a user and disables her, after a question with the command', async t => {
+    await open('users')
+    await drawn('table')
+    await page.keyboard.press('/')
+    await page.keyboard.type('user-4711')
+    await drawn('table[aria-label="1 user"]')
+    t.match(page.url(), /#\/users\?filter=user-4711$/)
+    await page.getByRole('link', { name: 'user-4711' }).press('Enter')
+    await page.locator('button:enabled', { hasText: 'Disable' }).press('Enter')
+    await drawn('dialog input:focus')
+    await page.keyboard.type("she's left")
+    await page.getByText(String.raw`hivemind user disable user-4711 --reason 'she'\''s left'`).waitFor()
+    t.same(await violationsInBothThemes(page), [])
+    await page.keyboard.press('Enter')
+    await page.getByRole('button', { name: 'Enable' }).waitFor()
+    const { item } = await agent.client.call('resource-show', { params: { name: 'user/user-4711' } })
+    t.match(item.definition, { enabled: false, reason: "she's left" })
+  })
+
+  t.same(faults, [], 'no script has failed, and no other host was asked')
+})

@@ -1,0 +1,131 @@
+/**
+ * Goal: the daily work with a container is possible from a laptop. Method: a real container on the voter `a`, and
+ * commands that reach it over HTTPS at `b`, which does not vote and so passes every stream on.
+ */
+import { createHash, randomBytes } from 'node:crypto'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import t from 'tap'
+import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
+import { unavailable } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const skip = unavailable('runc', 'conmon', 'busybox', 'script')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const fleet = new Fleet()
+const env = { HOME: join(fleet.directory, 'laptop') }
+t.teardown(async () => {
+  await fleet.run('a', ['vm', 'stop', '*'])
+  await fleet.stop()
+})
+
+const onVoter = async (...words: string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout.trim()
+const laptop = async (words: string[], input: string | Uint8Array = ''): Promise<CommandResult> =>
+  await run([...words.slice(0, 2), '--timeout', '60s', ...words.slice(2)], undefined, { env, input })
+const define = async (name: string, line: string, ...more: string[]): Promise<unknown> =>
+  expectOk(
+    await laptop([
+      'vm',
+      'define',
+      name,
+      '--driver',
+      'container',
+      '--image',
+      'box',
+      '--command',
+      JSON.stringify(['sh', '-c', line]),
+      ...more
+    ])
+  )
+
+t.test('a laptop signs in at a node that does not vote', async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  await onVoter(
+    'role',
+    'enable',
+    'hypervisor',
+    '--on',
+    'a',
+    '--config',
+    '{"reservedMiB":0,"port":0}',
+    '--timeout',
+    '2m'
+  )
+  const image = join(fleet.directory, 'box.tar')
+  writeFileSync(image, dockerArchive({}, [[
+    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+    { type: 'link', name: 'bin/sh', text: '/bin/busybox' }
+  ]]))
+  await until('the roles', async () => await onVoter('image', 'import', 'box', image))
+  const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
+  const { item: { url, pin } } = await fleet.agent('b').client.call('https-set', { body })
+  const token = await onVoter('access-token', 'create', 'laptop', '--permission', 'admin')
+  mkdirSync(env.HOME)
+  expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
+  await until('the token on b', async () => expectOk(await laptop(['auth', 'login'], `${token}\n`)))
+})
+
+t.test('the start of a container that crashes fails, and shows its last lines', async t => {
+  await define('broken', 'echo "\tno database" >&2; exit 3', '--restart', 'no')
+  t.match(await laptop(['vm', 'start', 'broken']), {
+    code: 1, stderr: /last lines of broken:\n {2}\tno database\n.*its program has ended with exit code 3/s
+  })
+  t.match(await laptop(['vm', 'logs', 'broken', '-n', '1']), { code: 0, stdout: /^\tno database\n$/ })
+  const vm = await fleet.agent('a').client.vms.get('broken')
+  t.match(vm.metadata, { state: 'stopped', exit: { code: 3, outcome: 'failed' } })
+  t.same(await Readable.from(vm.logs()).toArray(), ['\tno database'])
+})
+
+t.test('logs are followed through a restart, and the list shows health and usage', async t => {
+  const options = ['--health-command', 'true', '--stop-timeout', '1s']
+  await define('web', 'trap "echo no" TERM; echo up; while :; do sleep 1; done', ...options)
+  expectOk(await laptop(['vm', 'start', 'web']))
+  const { child, written, ended } = startCommand(['vm', 'logs', 'web', '-f'], 'pipe', env)
+  await until('the first line', async () => written().includes('up'))
+  expectOk(await laptop(['vm', 'reboot', 'web']))
+  await until('the line of the next run', async () => /up\n.*up\n/s.test(written()))
+  child.kill('SIGINT')
+  await ended
+  t.equal(child.exitCode, 0)
+  await until(
+    'usage',
+    async () => (await fleet.agent('a').client.vms.get('web')).metadata.usage?.cpuPercent !== undefined
+  )
+  t.match((await laptop(['vm', 'list'])).stdout, /^web +running +a +- +healthy +\d+% +[\d.]+ MiB/m)
+})
+
+t.test('a program gets its words and all of stdin, and gives two outputs and its exit code', async t => {
+  const bytes = randomBytes(2_000_000)
+  const line = 'sleep 2; sha256sum; printf "<%s>" "$@" >&2; exit 42'
+  t.same(
+    await laptop(['vm', 'exec', 'web', '--', 'sh', '-c', line, 'sh', '', '["a"]', 'b,c', '--data-dir=/none'], bytes),
+    {
+      code: 42,
+      stdout: `${createHash('sha256').update(bytes).digest('hex')}  -\n`,
+      stderr: '<><["a"]><b,c><--data-dir=/none>'
+    }
+  )
+})
+
+t.test('on a terminal a program has one, and it ends when its user has gone', async t => {
+  const shell = startCommand(['vm', 'exec', 'web', '--', 'sh'], 'terminal', env)
+  await until('the prompt', async () => shell.written().includes('# '))
+  shell.child.stdin?.write('stty size; exit 5\r')
+  await shell.ended
+  t.match({ code: shell.child.exitCode, text: shell.written() }, { code: 5, text: /^24 80\r/m })
+
+  const sleeper = startCommand(['vm', 'exec', 'web', '--', 'sh', '-c', 'echo asleep; sleep 777'], 'pipe', env)
+  await until('the program', async () => sleeper.written().includes('asleep'))
+  sleeper.child.kill('SIGKILL')
+  const isAsleep = ['vm', 'exec', 'web', '--', 'sh', '-c', 'ps | grep -q "sleep 77[7]"']
+  await until('its end', async () => (await laptop(isAsleep)).code === 1)
+  t.match(await laptop(['vm', 'console', 'web'], 'exit 6\n'), { code: 6 })
+  t.notMatch(readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8'), /-input/, 'keys are not audited')
+})

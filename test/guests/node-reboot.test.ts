@@ -1,0 +1,93 @@
+/**
+ * Goal: guests shut down cleanly with their node, come back with it, and outlive restarts of the agent. Method: a real
+ * virtual machine in a container that boots systemd; runc does not work there. It is long, and needs `REBOOT=1`.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { makeDemoGuest } from '@hivemind/role-hypervisor/demo-guest'
+import t from 'tap'
+import { Container, prepareContainers } from '../support/container.ts'
+import { until } from '../support/fleet.ts'
+
+const ROOT = join(import.meta.dirname, '../..')
+const HOME = '/var/lib/hivemind/roles/hypervisor'
+const PROGRAMS = [
+  '/usr/bin/qemu-system-x86_64', '/usr/bin/qemu-img', '/usr/bin/genisoimage', '/usr/share/qemu', '/usr/share/seabios',
+  '/usr/lib/x86_64-linux-gnu/qemu'
+]
+
+if (process.env['REBOOT'] === undefined) {
+  t.pass('', { skip: 'a long trial: set REBOOT=1' })
+  process.exit()
+}
+const problem = prepareContainers()
+if (problem !== false) throw new Error(problem)
+const folder = mkdtempSync(join(tmpdir(), 'hm-'))
+const node = new Container()
+t.teardown(async () => {
+  await node.remove()
+  rmSync(folder, { recursive: true })
+})
+
+async function awaitGuest (): Promise<void> {
+  await until('the guest', async () => node.try('hivemind vm list').includes(' running '))
+}
+
+const pid = (): string => node.run('pidof qemu-system-x86_64')
+
+/** As docs/install.md describes it for systems without the Debian package. */
+function install (): void {
+  const words = [join(ROOT, 'scripts/package.ts'), '--to', folder, '--only', 'tarballs']
+  const [tarball = ''] = execFileSync(process.execPath, words, { encoding: 'utf8' }).split('\n')
+  const command = join(folder, 'hivemind')
+  writeFileSync(command, '#!/bin/sh\nexec node /opt/package/bin/hivemind.cjs "$@"\n', { mode: 0o755 })
+  node.run(`tar -C /opt -xf ${node.copyIn(tarball)}`)
+  node.run(`mv ${node.copyIn(process.execPath)} ${node.copyIn(command)} /usr/bin`)
+  for (const unit of ['hivemind.service', 'hivemind-guests.service'])
+    node.run(`mv ${node.copyIn(join(ROOT, 'packaging', unit))} /etc/systemd/system`)
+  node.run('systemctl enable --now hivemind && hivemind init --name a --listen 127.0.0.1:7400')
+}
+
+t.before(async () => {
+  node.lend(...PROGRAMS)
+  const { kernel, initrd, parameters } = await makeDemoGuest(folder)
+  await node.boot()
+  install()
+  node.run(`hivemind role enable hypervisor &&
+    hivemind image import tiny ${node.copyIn(kernel)} --initrd ${node.copyIn(initrd)} --parameters '${parameters}' &&
+    hivemind vm define machine --image tiny --memory 128M --data-disk data=8M &&
+    hivemind vm start machine`)
+})
+
+t.test('guests outlive a restart of all services', async t => {
+  const before = pid()
+  node.run('systemctl restart hivemind hivemind-guests')
+  await awaitGuest()
+  t.equal(pid(), before)
+})
+
+t.test('what guests wrote just before a reboot is there, and they run again', async t => {
+  await until('the shell of the guest', async () => node.try(`cat ${HOME}/guests/*/console.log`).includes('# '))
+  // While the disk is open, the text is only in the memory of the guest, which writes back after an hour.
+  const typed = 'echo 360000 > /proc/sys/vm/dirty_writeback_centisecs; ' +
+    '(echo text-$((6 * 7)); echo written-$((6 * 7)) >&2; sleep 999) > /dev/vdb &'
+  const isTyped = `grep -q written-42 ${HOME}/guests/*/console.log`
+  node.try(`(echo '${typed}'; until ${isTyped}; do sleep 0.2; done; printf '\\035') | timeout 10 hivemind vm console machine`)
+  node.run(isTyped)
+  const count = (): string => node.try(`grep -c text-42 ${HOME}/disks/*/data.qcow2`)
+  t.equal(count(), '0')
+  await node.powerOff()
+  await node.boot()
+  await awaitGuest()
+  t.equal(count(), '1')
+})
+
+t.test('guests run again after a power cut', async t => {
+  await node.cutPower()
+  await node.boot()
+  await awaitGuest()
+  t.match(pid(), /^\d+$/)
+  node.run('hivemind vm stop machine')
+})

@@ -1,0 +1,15 @@
+/**
+ * Goal: npm installs the repository from its git URL, with everything that the release package contains. Method: npm
+ * clones the last commit of this checkout, builds it, and installs the result in an empty folder.
+ */
+import t from 'tap'
+import { Machine, ROOT } from '../support/installation.ts'
+
+const machine = new Machine()
+t.teardown(() => machine.remove())
+
+t.test('npm installs the repository from its git URL', async t => {
+  const cwd = machine.newFolder('git')
+  await machine.install(cwd, ['--allow-git=all', `git+file://${ROOT}`])
+  await machine.tryInstallation(t, cwd)
+})

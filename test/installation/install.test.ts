@@ -1,0 +1,79 @@
+/**
+ * Goal: the tarballs of `npm run package` install with npm and nothing but Node 24, and work for an account that cannot
+ * write to the installation. Method: the commands of the README in empty folders.
+ */
+import { spawnSync } from 'node:child_process'
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk } from '../support/fleet.ts'
+import { Machine, PROGRAMS, ROOT } from '../support/installation.ts'
+
+const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
+const machine = new Machine()
+const release = join(machine.folder, 'release')
+const tarball = (name: string): string => join(release, `${name}-${VERSION}.tgz`)
+t.teardown(() => machine.remove())
+t.before(async () => {
+  const words = [join(ROOT, 'scripts/package.ts'), '--to', release, '--only', 'tarballs']
+  expectOk(await machine.run('node', words, { cwd: ROOT }))
+})
+
+t.test('the tarball installs as one package and runs for another account', async t => {
+  const cwd = machine.newFolder('tarball')
+  t.match((await machine.install(cwd, [tarball('hivemind')])).stdout, /added 1 package/)
+  await machine.tryInstallation(t, cwd)
+})
+
+const oldNode = PROGRAMS.map(folder => join(folder, 'node')).find(node => {
+  const { status, stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
+  return status === 0 && Number.parseInt(stdout.slice(1), 10) < 24
+})
+const withoutOldNode = oldNode === undefined ? 'no older Node on PATH' : false
+t.test('an older Node gets one line that says what is needed', { skip: withoutOldNode }, async t => {
+  const command = join(machine.folder, 'tarball/node_modules/hivemind/bin/hivemind.cjs')
+  const { code, stderr } = await machine.run(oldNode ?? '', [command, 'status'], { cwd: machine.folder })
+  t.equal(code, 78)
+  t.match(stderr, /^error .* needs Node\.js 24 or newer; this is v.* Install it from .*\n$/)
+})
+
+t.test('npm ci with an older Node does not warn about the packages of the checkout', { skip: withoutOldNode }, async t => {
+  const cwd = machine.newFolder('checkout')
+  const manifests = ['package.json', 'package-lock.json', ...globSync('packages/*/package.json', { cwd: ROOT })]
+  for (const path of manifests) cpSync(join(ROOT, path), join(cwd, path))
+  const words = [join(machine.folder, 'bin/npm'), 'ci', '--dry-run', '--offline', '--ignore-scripts', '--no-audit']
+  const { code, stderr } = await machine.run(oldNode ?? '', words, { cwd })
+  t.equal(code, 0, stderr)
+  t.notMatch(stderr, /Unsupported engine \{\n.*@hivemind/)
+})
+
+t.test('a new role installs, passes its tests and has types, although no registry has the SDK', async t => {
+  const cwd = machine.newFolder('developed')
+  const hivemind = join(machine.folder, 'tarball/node_modules/.bin/hivemind')
+  expectOk(await machine.run(hivemind, ['role', 'scaffold', 'pages', '--dir', join(cwd, 'pages')], { cwd }))
+  await machine.install(join(cwd, 'pages'), [])
+  for (const words of [['test'], ['run', 'types']])
+    expectOk(await machine.run('npm', words, { cwd: join(cwd, 'pages') }))
+  const { stdout } = expectOk(await machine.run(hivemind, ['role', 'test', join(cwd, 'pages')], { cwd }))
+  t.match(stdout, /index\.test\.ts +0 +ok/)
+})
+
+t.test('programs and roles get the client and the SDK with their types', async t => {
+  const cwd = machine.newFolder('typed')
+  await machine.install(cwd, [tarball('hivemind-api'), tarball('hivemind-role')])
+  const hivemind = join(machine.folder, 'tarball/node_modules/.bin/hivemind')
+  expectOk(await machine.run(hivemind, ['role', 'scaffold', 'pages', '--dir', join(cwd, 'pages')], { cwd }))
+  writeFileSync(join(cwd, 'program.mts'), `import { connect } from '@hivemind/api'
+const client = connect({ addr: 'unix:///run/agent.sock' })
+export const index: number = (await client.log.append({ type: 'deploy.done', payload: { version: 42 } })).index
+// @ts-expect-error: the type of an event is a text
+await client.log.append({ type: 42 })
+`)
+  const options = '--noEmit --strict --target esnext --module nodenext --allowImportingTsExtensions --types node'.split(' ')
+  const types = ['--typeRoots', join(ROOT, 'node_modules/@types')]
+  const files = ['program.mts', 'pages/index.ts', 'pages/index.test.ts']
+  const tsc = join(ROOT, 'node_modules/typescript/bin/tsc')
+  const { code, stdout } = await machine.run('node', [tsc, ...options, ...types, ...files], { cwd })
+  t.equal(code, 0, stdout)
+  expectOk(await machine.run('node', ['--test', 'pages/index.test.ts'], { cwd }))
+})

@@ -1,0 +1,90 @@
+/**
+ * Goal: members find a node that restarts at another address, also a voter, without edited files; a node can be
+ * renamed; if two agents run with one identity, the one that started first stays. Method: real agents; data directories
+ * are copied and started beside the original.
+ */
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const seenFrom = async (via: string, name: string) =>
+  (await fleet.agent(via).client.members()).find(member => member.name === name)
+
+/** Stop an agent gracefully and start it on another port. */
+async function moves (name: string): Promise<string> {
+  const address = `127.0.0.1:${await freePort()}`
+  expectOk(await fleet.run(name, ['agent', 'stop']))
+  expectOk(await fleet.run(name, ['agent', 'start', '--listen', address]))
+  fleet.started(name)
+  return address
+}
+
+t.before(async () => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+})
+
+t.test('all members find a member and a voter at their new addresses, which are in the log', async t => {
+  for (const name of ['d', 'b']) {
+    const address = await moves(name)
+    for (const via of ['a', 'c', 'd']) {
+      await until(`${via} to know where ${name} is`, async () => {
+        const seen = await seenFrom(via, name)
+        return seen?.addresses.join() === address && (seen.condition === 'alive' || seen.condition === 'self')
+      })
+    }
+    const index = await fleet.agent(name).client.log.append({ type: 'here', payload: address })
+    t.ok(index.index > 0)
+  }
+  t.equal((await fleet.agent('b').client.status()).quorum.reachable, 3)
+})
+
+t.test('a renamed node gives up its old name', async t => {
+  const result = await fleet.run('a', ['node', 'rename', 'd', 'depot', '--reason', 'moved'])
+  t.match(expectOk(result).stdout, /^renamed d to depot\nindex \d+/)
+  await until('d to know its name', async () => (await fleet.agent('d').client.status()).name === 'depot')
+  const taken = await fleet.run('a', ['node', 'rename', 'depot', 'b'])
+  t.equal(taken.code, 6)
+  t.match(taken.stderr, /HIVE_NAME_TAKEN: "b" is held by/)
+})
+
+/** Copy a data directory without the files of the running process, and give it another port. */
+async function copied (name: string, copy: string): Promise<string> {
+  const agent = await fleet.addAgent(copy)
+  cpSync(fleet.agent(name).dataDir, agent.dataDir, { recursive: true, filter: path => !path.endsWith('.sock') })
+  for (const file of ['agent.pid', 'db/LOCK']) rmSync(join(agent.dataDir, file), { force: true })
+  return agent.address
+}
+
+t.test('when a copy of an agent starts, the original exits and the copy continues', async t => {
+  expectOk(await fleet.run('d', ['agent', 'stop']))
+  const { ended } = await fleet.launch('d', {})
+  await until('d to be connected', async () => (await seenFrom('a', 'depot'))?.connected)
+  const address = await copied('d', 'copy')
+  expectOk(await fleet.run('copy', ['agent', 'start', '--listen', address]))
+  fleet.started('copy')
+  // The child process does not keep this one alive, so wait for its end explicitly.
+  let code: number | null = null
+  void ended.then(found => { code = found })
+  t.equal(await until('the end of d', async () => code), 79)
+  const log = readFileSync(join(fleet.agent('d').dataDir, 'agent.log'), 'utf8')
+  t.match(log, /another agent with the identity of .* runs at 127\.0\.0\.1/)
+  await until('the copy to be known', async () => (await seenFrom('a', 'depot'))?.addresses.join() === address)
+})
+
+t.test('an outdated copy exits when it starts beside the original', async t => {
+  const address = await copied('copy', 'old')
+  for (let lives = 2; lives > 0; lives--) { await fleet.kill('copy'); await fleet.start('copy') }
+  await until('it to be connected', async () => (await seenFrom('a', 'depot'))?.connected)
+  const settings = join(fleet.agent('old').dataDir, 'agent.json')
+  writeFileSync(settings, JSON.stringify({ ...JSON.parse(readFileSync(settings, 'utf8')), listen: [address] }))
+  const { code, stderr } = await fleet.runToEnd('old')
+  t.equal(code, 79)
+  t.match(stderr, /HIVE_AGENT_CLONED/)
+  t.equal((await fleet.agent('copy').client.status()).phase, 'member')
+})

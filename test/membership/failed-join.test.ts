@@ -1,0 +1,75 @@
+/**
+ * Goal: a join that fails spends no use of its token and leaves no member behind. Method: real agents; a newcomer kills
+ * itself as soon as it reports its approval, so before it is ready.
+ */
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+/** The line is written before anything can arrive that follows the approval. */
+const KILL_ON_APPROVAL = `import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+const { write } = fs
+fs.write = Object.assign((fd, data, ...more) => {
+  if (String(data).includes('approved; catching up')) process.kill(process.pid, 'SIGKILL')
+  return write(fd, data, ...more)
+}, write)
+for (const key of Object.getOwnPropertySymbols(write)) fs.write[key] = write[key]
+syncBuiltinESMExports()`
+const hook = join(fleet.directory, 'kill-on-approval.mjs')
+
+const members = async () =>
+  (await fleet.agent('a').client.members()).map(({ name, condition }) => `${name} ${condition}`)
+const token = async (): Promise<string> => fleet.token(['--uses', '1'])
+
+/**
+ * Join with a node that dies between its approval and its readiness.
+ *
+ * @returns the command that was used
+ */
+async function dieWhileJoining (name: string, secret: string): Promise<readonly string[]> {
+  const { dataDir, address } = await fleet.addAgent(name)
+  const command = [
+    'join', fleet.agent('a').address, '--name', name, '--data-dir', dataDir, '--listen', address, '--token', secret
+  ]
+  const result = await run(command, undefined, { env: { NODE_OPTIONS: `--import ${hook}` } })
+  if (result.code === 0) throw new Error(`${name} joined, although it should have died`)
+  // The list of members says so as soon as this agent has lost it, and a replacement needs the decision in the log.
+  await until(`${name} to be declared unreachable`, async () =>
+    (await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure?.returned === null)
+  return command
+}
+
+t.before(async () => {
+  writeFileSync(hook, KILL_ON_APPROVAL)
+  await fleet.init('a')
+})
+
+t.test('a node that joins again continues with the same use', async t => {
+  const secret = await token()
+  expectOk(await run(await dieWhileJoining('b', secret)))
+  fleet.started('b')
+  t.match((await fleet.tryJoin('c', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+})
+
+t.test('a machine that lost its disk joins again with the same token', async t => {
+  const secret = await token()
+  const command = await dieWhileJoining('d', secret)
+  rmSync(fleet.agent('d').dataDir, { recursive: true })
+  expectOk(await run([...command, '--replace', 'd']))
+  fleet.started('d')
+  t.match((await fleet.tryJoin('e', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+})
+
+t.test('the next machine joins with the token when the failed one is removed', async t => {
+  const secret = await token()
+  await dieWhileJoining('f', secret)
+  expectOk(await fleet.run('a', ['config', 'set', 'members.failed', 'remove-after=1s']))
+  await until('f to be removed', async () => !(await members()).some(one => one.startsWith('f ')))
+  await fleet.join('g', 'a', ['--token', secret])
+  t.match((await fleet.tryJoin('h', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+})

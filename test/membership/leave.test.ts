@@ -1,0 +1,132 @@
+/**
+ * Goal: a node can leave or be removed; a voter only after it stopped voting, and never if that breaks the quorum.
+ * Method: a real cluster of three voters and two members that shrinks to one.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const names = async (via: string): Promise<readonly string[]> =>
+  (await fleet.agent(via).client.members()).map(({ name }) => name).sort()
+
+const votersSeenBy = async (via: string): Promise<readonly string[]> =>
+  (await fleet.agent(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
+
+/** The agent exits by itself; mark it as stopped. */
+async function ends (name: string): Promise<void> {
+  const agent = fleet.agent(name)
+  await until(`${name} to end`, async () => !existsSync(join(agent.dataDir, 'agent.sock')))
+  agent.pid = 0
+}
+
+t.before(async () => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+  await fleet.join('e', 'b')
+})
+
+t.test('leave and remove need a confirmation, and change nothing without it', async t => {
+  for (const words of [['leave'], ['node', 'remove', 'd'], ['cp', 'remove', 'b']]) {
+    const { code, stderr } = await fleet.run('a', words)
+    t.equal(code, 6, words.join(' '))
+    t.match(stderr, /HIVE_CLI_UNCONFIRMED/)
+  }
+  t.same(await names('a'), ['a', 'b', 'c', 'd', 'e'])
+})
+
+t.test('a voter cannot be removed before it stops voting', async t => {
+  const { code, stderr } = await fleet.run('c', ['node', 'remove', 'b', '--yes'])
+  t.equal(code, 6)
+  t.match(stderr, /HIVE_MEMBER_IS_VOTER: "b" is a voter[\s\S]*hivemind cp remove/)
+})
+
+const ROLE = `import { writeFileSync } from 'node:fs'
+import { defineRole } from '@hivemind/role'
+import * as z from 'zod'
+export const role = defineRole({
+  name: 'tidy', version: '1.0.0', holders: 'every', degraded: 'continue', config: z.object({ file: z.string() }),
+  select: () => null, reconcile: async () => {},
+  release: async (reason, { config }) => writeFileSync(config.file, reason)
+})
+`
+
+t.test('a plain member leaves, its roles clean up, its agent exits, and its identity cannot return', async t => {
+  const [source, file] = [join(fleet.directory, 'tidy.ts'), join(fleet.directory, 'released')]
+  writeFileSync(source, ROLE)
+  expectOk(await fleet.run('a', ['role', 'enable', source, '--on', 'd', '--set', `file=${file}`]))
+  const { code, stdout, stderr } = await fleet.run('d', ['leave', '--yes', '--reason', 'moved'])
+  t.equal(code, 0, stderr)
+  t.match(stdout, /^d left/)
+  await ends('d')
+  await until('its roles', async () => existsSync(file) && readFileSync(file, 'utf8') !== '')
+  t.equal(readFileSync(file, 'utf8'), 'removed')
+  t.same(await names('a'), ['a', 'b', 'c', 'e'])
+  const show = await fleet.run('a', ['node', 'show', 'd'])
+  t.equal(show.code, 5)
+  t.match(show.stderr, /a member with that name left at index \d+/)
+  const { address, dataDir } = fleet.agent('d')
+  const via = fleet.agent('a').address
+  const again = await run(['join', via, '--name', 'd', '--data-dir', dataDir, '--listen', address])
+  t.equal(again.code, 6)
+  t.match(again.stderr, /HIVE_CLI_TAKEN: the identity .* cannot be used again: "d" left the cluster/)
+})
+
+t.test('a new node can take the name of one that left', async t => {
+  const { result } = await fleet.tryJoin('f', 'c', ['--token', await fleet.token(), '--name', 'd'])
+  t.equal(result.code, 0, result.stderr)
+  t.ok((await names('c')).includes('d'))
+})
+
+t.test('a failed member can be removed', async t => {
+  await fleet.kill('e')
+  const { code, stdout, stderr } = await fleet.run('b', ['node', 'remove', 'e', '--yes', '--reason', 'burnt'])
+  t.equal(code, 0, stderr)
+  t.match(stdout, /^removed e\nindex \d+ .*txid/)
+  const back = await fleet.runToEnd('e')
+  t.equal(back.code, 79, 'fenced')
+  t.match(back.stderr, /HIVE_MEMBER_CUT/)
+})
+
+t.test('a leader that leaves transfers leadership, stops voting, and exits', async t => {
+  const { name } = await fleet.leader()
+  const { code, stdout, stderr } = await fleet.run(name, ['leave', '--yes'])
+  t.equal(code, 0, stderr)
+  t.match(stderr, new RegExp(`${name} is no longer a voter`))
+  t.match(stdout, new RegExp(`^${name} left`))
+  await ends(name)
+  const others = ['a', 'b', 'c'].filter(one => one !== name)
+  await until('two voters', async () => (await votersSeenBy(others[0] ?? '')).join() === others.join())
+  t.equal((await fleet.agent(others[0] ?? '').client.status()).degraded, false)
+  await until('the advice for two voters', async () =>
+    /two voters survive no failure/.test((await fleet.run(others[0] ?? '', ['status'])).stdout))
+})
+
+t.test('a voter cannot leave if that would break the quorum', async t => {
+  const [first = '', second = ''] = ['a', 'b', 'c'].filter(name => fleet.agent(name).pid !== 0)
+  t.equal((await fleet.run(first, ['cp', 'add', 'd'])).code, 0)
+  await fleet.kill('f')
+  await until('it to be marked as unreachable', async () =>
+    (await fleet.agent(first).client.members()).some(({ condition }) => condition === 'unreachable'))
+  for (const words of [['leave', '--yes'], ['cp', 'remove', second, '--yes']]) {
+    const { code, stderr } = await fleet.run(first, words)
+    t.equal(code, 6, words.join(' '))
+    t.match(stderr, /HIVE_VOTER_LAST: without .* there would be no quorum: 1 of the 2 other voters/)
+    t.match(stderr, /Bring d back, or remove it first: hivemind cp remove d/)
+  }
+  t.same(await votersSeenBy(first), [first, second, 'd'].sort())
+})
+
+t.test('the last voter cannot leave', async t => {
+  const [first = '', second = ''] = ['a', 'b', 'c'].filter(name => fleet.agent(name).pid !== 0)
+  t.equal((await fleet.run(first, ['cp', 'remove', 'd', '--yes'])).code, 0)
+  t.equal((await fleet.run(second, ['leave', '--yes'])).code, 0)
+  await ends(second)
+  const { code, stderr } = await fleet.run(first, ['leave', '--yes'])
+  t.equal(code, 6)
+  t.match(stderr, /HIVE_VOTER_LAST: .* is the only voter that stays[\s\S]*cp add/)
+  t.equal((await fleet.agent(first).client.status()).degraded, false)
+})

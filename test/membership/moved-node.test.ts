@@ -1,0 +1,43 @@
+/**
+ * Goal: a node that has moved is found under its name, and one that others do not reach says so itself. Method: real
+ * agents on loopback addresses, a name server, and a port without a listener.
+ */
+import { Resolver } from 'node:dns/promises'
+import t from 'tap'
+import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+t.teardown(async () => { await fleet.stop() })
+
+/** Restart b with other addresses. */
+async function restart (words: readonly string[]): Promise<void> {
+  expectOk(await fleet.run('b', ['agent', 'stop']))
+  expectOk(await fleet.run('b', ['agent', 'start', ...words]))
+  fleet.started('b')
+}
+
+t.before(async () => { await fleet.init('a'); await fleet.join('b', 'a') })
+
+t.test('a name server follows a node to its new address', async t => {
+  const port = String(await freePort())
+  const config = JSON.stringify({ zone: 'hive.internal', listen: `127.0.0.1:${port}` })
+  expectOk(await fleet.run('a', ['role', 'enable', 'dns', '--on', 'a', '--config', config]))
+  const resolver = new Resolver({ timeout: 500, tries: 1 })
+  resolver.setServers([`127.0.0.1:${port}`])
+  const resolvesTo = (address: string): Promise<unknown> => until(`b to be at ${address}`, async () =>
+    (await resolver.resolve4('b.node.hive.internal')).join() === address)
+  await resolvesTo('127.0.0.1')
+  await restart(['--listen', `127.0.0.3:${await freePort()}`])
+  await resolvesTo('127.0.0.3')
+  t.pass('both addresses were served')
+})
+
+t.test('a node reports that others cannot reach it', async t => {
+  const { client, dataDir } = fleet.agent('b')
+  const ownError = async (): Promise<string | undefined> =>
+    (await client.status()).addressErrors.find(({ name }) => name === 'b')?.error
+  await restart(['--advertise', `127.0.0.3:${await freePort()}`])
+  t.match(await until('b to know', ownError), /^a cannot connect: connection refused/)
+  t.match((await run(['doctor', '--data-dir', dataDir])).stdout, /cannot be reached by other nodes/)
+})

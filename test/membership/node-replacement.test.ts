@@ -1,0 +1,50 @@
+/**
+ * Goal: a failed voter is replaced in one change while there is a quorum, and the cluster survives the next failure.
+ * Method: real agents; one voter is killed for good, then another one.
+ */
+import t from 'tap'
+import { Fleet, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const votersSeenBy = async (via: string): Promise<readonly string[]> =>
+  (await fleet.agent(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
+
+t.before(async () => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+})
+
+t.test('a failed voter is replaced', async t => {
+  await fleet.kill('c')
+  const { code, stdout, stderr } = await fleet.run('b', ['cp', 'replace', 'c', 'd', '--yes', '--reason', 'burnt'])
+  t.equal(code, 0, stderr)
+  t.match(stdout, /^replaced voter c with d\nindex \d+/)
+  await until('three voters', async () => (await votersSeenBy('d')).join() === 'a,b,d')
+})
+
+t.test('it was one change with a joint configuration', async t => {
+  const { stdout } = await fleet.run('b', ['log', 'tail', '-n', '20', '-o', 'json'])
+  const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ kind: string, payload: object }> }).items
+  const changes = rows.filter(({ kind }) => kind === 'configuration').slice(-3).map(({ payload }) => payload)
+  const parts = changes.map(body => Object.keys(body).sort().join())
+  t.same(parts, ['learners,voters', 'learners,outgoing,voters', 'learners,voters'])
+})
+
+t.test('an unreachable node cannot replace a voter', async t => {
+  await until('c to be marked as unreachable', async () =>
+    (await fleet.agent('a').client.members()).some(({ condition }) => condition === 'unreachable'))
+  const { code, stderr } = await fleet.run('a', ['cp', 'replace', 'b', 'c', '--yes'])
+  t.equal(code, 6)
+  t.match(stderr, /HIVE_VOTER_UNREACHABLE: "c" is unreachable/)
+  t.same(await votersSeenBy('a'), ['a', 'b', 'd'])
+})
+
+t.test('the cluster survives the next failure', async t => {
+  const alive = (name: string) => fleet.agent(name).client
+  await fleet.kill('b')
+  await until('a leader', async () => (await alive('a').status()).leader !== null)
+  const { index } = await alive('d').log.append({ type: 'still', payload: 'here' })
+  t.ok(index > 0)
+})

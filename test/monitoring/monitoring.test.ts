@@ -1,0 +1,158 @@
+/**
+ * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands, a
+ * web hook and Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
+ * Method: three voters, a node that does not vote, the real Prometheus and the real Ansible.
+ */
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { expectOk, Fleet, lite, until } from '../support/fleet.ts'
+import { startPrometheus } from './prometheus.ts'
+
+const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
+const fleet = new Fleet()
+t.teardown(async () => await fleet.stop())
+await fleet.voters(3)
+await fleet.join('d', 'a')
+const ran = async (line: string, node = 'a'): Promise<string> => expectOk(await fleet.run(node, line.split(' '))).stdout
+const prometheus = await startPrometheus(fleet, ['a', 'b', 'c'])
+t.teardown(prometheus.stop)
+await ran(`role enable ${pathOf('../../packages/role/test/fixtures/reporting-role.ts')} --on d`)
+await ran('role enable host')
+
+const notices: string[] = []
+const hook = createServer(async (request, response) => {
+  const { notices: got } = JSON.parse(Buffer.concat(await request.toArray()).toString())
+  for (const { state, type } of got) notices.push(`${state} ${type}`)
+  response.writeHead(204, { connection: 'close' }).end()
+}).listen(0, '127.0.0.1')
+t.teardown(() => hook.close())
+await once(hook, 'listening')
+const input = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/key\n`
+expectOk(await fleet.run('a', ['secret', 'set', 'hivemind-webhook', '--roles', 'hivemind-notifier'], { input }))
+await ran('role enable hivemind-notifier --on a --set afterSeconds=0')
+const notice = (wanted: string) => until(`the notice "${wanted}"`, async () => notices.includes(wanted))
+
+const problemsAt = async (node: string) => (await fleet.agent(node).client.call('problem-list')).items
+const problem = (type: string, node = 'b') =>
+  until(`the problem ${type}`, async () => (await problemsAt(node)).find(one => one.type === type))
+const none = () => until('no problems', async () => (await problemsAt('b')).length === 0)
+const alert = (name: string) =>
+  until(`the alert ${name}`, async () => (await prometheus.alerts()).find(({ alertname }) => alertname === name))
+const health = (node: string) => lite(['health', '--data-dir', fleet.agent(node).dataDir])
+
+t.test('Ansible reads the inventory from a file and from a script', async t => {
+  await ran('node tag d zone=eu-west ssd')
+  await until('the tags', async () => (await ran('inventory')).includes('tag_ssd'))
+  const [file, script] = [join(fleet.directory, 'hosts.json'), join(fleet.directory, 'hivemind.sh')]
+  writeFileSync(file, await ran('inventory'))
+  const command = `${process.execPath} ${pathOf('../../packages/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
+  writeFileSync(script, `#!/bin/sh\nexec ${command} inventory "$@"\n`, { mode: 0o755 })
+  const env = { PATH: process.env['PATH'], HOME: fleet.directory, LC_ALL: 'C.UTF-8' }
+  for (const source of [file, script]) {
+    const read = JSON.parse(String(execFileSync('ansible-inventory', ['-i', source, '--list'], { env })))
+    t.same(['hivemind', 'voters', 'tag_zone_eu_west', 'tag_ssd', 'role_fault_finder'].map(group => read[group].hosts),
+      [['a', 'b', 'c', 'd'], ['a', 'b', 'c'], ['d'], ['d'], ['d']])
+    t.match(read._meta.hostvars.d, { ansible_host: '127.0.0.1', hivemind_tags: { zone: 'eu-west' } })
+  }
+})
+
+t.test('Prometheus finds all nodes and services, and reads the metrics of a role through a voter', async t => {
+  await ran('service register node-exporter --port 9', 'd')
+  await until('four agents', async () => (await prometheus.query('up{job="hivemind"} == 1')).length === 4)
+  const [checks] = await until('the metrics of the role', async () => {
+    const found = await prometheus.query('hivemind_fault_finder_checks_total')
+    return found.length > 0 && found
+  })
+  t.match(checks, { metric: { instance: 'd', result: 'a "b" \\ c\n' }, value: [Number, '7'] })
+  t.same((await prometheus.query('hivemind_fault_finder_check_seconds_bucket')).map(({ metric, value }) =>
+    `${metric['le']} ${value[1]}`).sort(), ['+Inf 4', '0.1 3', '1 3'])
+  await until('the service', async () =>
+    (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9'))
+  const socket = ['--unix-socket', join(fleet.agent('a').dataDir, 'agent.sock')]
+  const older = execFileSync('curl', ['-s', ...socket, '-H', 'Accept: text/plain', 'http://localhost/metrics?node=d'])
+  t.match(String(older), /^# TYPE hivemind_fault_finder_checks_total counter$/m)
+  t.equal(String(execFileSync('promtool', ['check', 'metrics'], { input: older })), '', 'promtool finds no fault')
+  await t.rejects(fleet.agent('d').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
+  t.same(await prometheus.alerts(), [])
+  t.equal(await ran('problems', 'd'), 'no problems\n')
+  t.match(await ran('status', 'd'), /HEALTHY/)
+})
+
+t.test('a problem of a role shows on every node, in every command and as an alert, until it is repaired', async t => {
+  await ran('resource create fault pump1')
+  for (const node of ['a', 'b', 'd'])
+    t.match(await problem('leak', node), {
+      role: 'fault-finder',
+      object: 'fault/pump1',
+      severity: 'critical',
+      cause: 'pump1 leaks | "oil" [31m',
+      nodes: ['d']
+    })
+  t.match(
+    await ran('problems', 'd'),
+    /^critical +fault\/pump1 +leak of role fault-finder, on d, since .*\n +pump1 leaks.*\n.*valve/
+  )
+  t.match(await ran('status', 'd'), /WARNING.*\nproblems critical fault\/pump1: pump1 leaks.* \(on d\)/s)
+  t.match(await ran('doctor', 'b'), /warning +fault\/pump1 +critical: pump1 leaks/)
+  t.match(await health('b'), {
+    code: 1,
+    stdout: /^WARNING[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/
+  })
+  t.match(await alert('HivemindCriticalProblem'), { role: 'fault-finder', type: 'leak', object: 'fault/pump1' })
+  await notice('began leak')
+  const { since } = await problem('leak')
+  await fleet.kill('d')
+  await fleet.start('d')
+  t.equal((await problem('leak', 'd')).since, since, 'a restart of the agent does not end it')
+
+  await ran('resource remove fault/pump1 --yes')
+  await ran('resource create fault throw')
+  t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /the file is locked/, nodes: ['d'] })
+  await ran('resource create fault crash')
+  await until('the crashes', async () => (await problemsAt('b')).some(({ cause }) => /keeps exiting/.test(cause)))
+  for (const name of ['crash', 'throw']) await ran(`resource remove fault/${name} --yes`)
+  await none()
+  await until('no alert', async () => (await prometheus.alerts()).length === 0)
+  t.match(await health('b'), { code: 0 })
+  await notice('ended leak')
+  t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'ended leak'])
+  t.match(await ran('notice test'), /webhook +sent/)
+})
+
+t.test('a managed process that has failed is a problem', async t => {
+  await fleet.run('a', ['process', 'add', 'fault-finder', '--on', 'd'])
+  t.match(await problem('process-failed'), { object: /^process\/.*doomed/, cause: /has failed: .*1/, nodes: ['d'] })
+})
+
+t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {
+  await fleet.kill('d')
+  await fleet.kill('c')
+  t.match(await problem('no-holder'), { object: 'role/fault-finder', cause: /d is unreachable/ })
+  await until(
+    'both nodes',
+    async () => (await problemsAt('b')).filter(({ type }) => type === 'unreachable').length === 2
+  )
+  t.match(await fleet.agent('a').client.call('prometheus-services'), [
+    { labels: { __meta_hivemind_health: 'unknown' } }
+  ])
+  const { remedy } = await problem('no-holder')
+  const words = remedy.replace(/.*: hivemind /, '').replace('NODE', 'b').split(' ')
+  t.match(await fleet.run('a', words), { stdout: /added fault-finder to b/ }, 'it then waits for the doomed process')
+  await until('a holder', async () => !(await problemsAt('b')).some(({ type }) => type === 'no-holder'))
+  await alert('HivemindVoterDown')
+  t.notOk((await prometheus.alerts()).some(({ alertname }) => alertname === 'HivemindNoQuorum'))
+  await fleet.kill('b')
+  await problem('no-quorum', 'a')
+  await alert('HivemindNoQuorum')
+  await notice('began no-quorum')
+  await t.rejects(fleet.agent('a').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
+  const failed = await prometheus.failedDiscoveries()
+  await until('more failed discoveries', async () => await prometheus.failedDiscoveries() > failed + 2)
+  t.equal((await prometheus.targets()).filter(({ labels }) => labels['job'] === 'hivemind').length, 4)
+})

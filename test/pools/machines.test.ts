@@ -1,0 +1,71 @@
+/**
+ * Goal: whichever node is killed, and at whichever step of creating or deleting a machine, none is left over, none is
+ * created twice, and none is deleted while somebody is connected. Method: a real cluster on a fake provider whose
+ * machines are real agents. In each round the pool grows and shrinks by one, and kill -9 hits one step.
+ *
+ * FLEET_ROUNDS sets the number of rounds, and FLEET_FIRST the first one.
+ */
+import t from 'tap'
+import { until } from '../support/fleet.ts'
+import { MachineCluster } from './machine-cluster.ts'
+
+const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)
+const FIRST = Number(process.env['FLEET_FIRST'] ?? 0)
+/** Requests to the provider, and states of a machine in the log. */
+const STEPS = [
+  'after POST', 'after DELETE', 'wanted', 'requested', 'before POST', 'booting', 'joined', 'ready', 'draining',
+  'before DELETE', 'deleting', 'after GET'
+]
+const STATES = ['wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting']
+
+const cluster = new MachineCluster()
+t.teardown(() => cluster.stop())
+
+/** Kill the holder or the leader at a step, once. @returns a function that waits until it is back */
+function killAt (step: string, victim: 'holder' | 'leader'): () => Promise<void> {
+  const done = Promise.withResolvers<void>()
+  let armed = true
+  const strike = async (): Promise<void> => {
+    if (!armed) return
+    armed = false
+    const name = victim === 'leader' ? (await cluster.fleet.leader()).name : await cluster.holder()
+    if (name === null) armed = true
+    else await cluster.restart(name).then(done.resolve, done.reject)
+  }
+  cluster.provider.interrupt = async reached => { if (reached === step) await strike() }
+  const watch = async (): Promise<void> => {
+    const known = (await cluster.machines()).map(({ name }) => name)
+    for (let wasThere = false; armed;) {
+      const added = (await cluster.machines()).find(({ name }) => !known.includes(name))
+      // A short state may be over before it is seen.
+      const isReached = added === undefined ? wasThere : STATES.indexOf(added.state) >= STATES.indexOf(step)
+      wasThere ||= added !== undefined
+      if (isReached) await strike()
+      else await new Promise(resolve => setTimeout(resolve, 20))
+    }
+  }
+  if (STATES.includes(step)) watch().catch(done.reject)
+  return async () => await done.promise
+}
+
+t.test('a killed holder or leader leaves no orphan, no duplicate and no dead node', async t => {
+  await cluster.start(3)
+  const [first] = await cluster.settled(1)
+  for (let round = FIRST; round < FIRST + ROUNDS; round++) {
+    const started = Date.now()
+    const [step = '', victim] = [STEPS[round % STEPS.length], round % 3 === 2 ? 'leader' : 'holder'] as const
+    const back = killAt(step, victim)
+    cluster.connect(first?.name ?? '', 8)
+    const grown = await until('a second machine', async () =>
+      (await cluster.machines()).find(({ name, state }) => name !== first?.name && state === 'ready'), 180_000)
+    cluster.connect(grown.name, 2)
+    cluster.connect(first?.name ?? '', 3)
+    await until('the drain', async () => (await cluster.machines()).some(({ state }) => state === 'draining'), 180_000)
+    cluster.connect(grown.name, 0)
+    await back()
+    await cluster.settled(1)
+    t.comment(`round ${round}: ${victim} killed at "${step}", ${Math.round((Date.now() - started) / 1_000)} s`)
+  }
+  t.equal(new Set(cluster.created).size, cluster.created.length, 'no machine is created twice')
+  t.same(cluster.deletedInUse, [])
+})

@@ -1,0 +1,100 @@
+/**
+ * Goal: after the only voter is lost and a member with an older log is recovered, the other members follow as the plan
+ * says, and no acknowledged write vanishes silently. Method: real agents, and the commands of docs/recovery.md.
+ */
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { convergedLogs } from '../support/logs.ts'
+
+const WRITES = 40
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+async function stop (name: string): Promise<void> {
+  expectOk(await fleet.run(name, ['agent', 'stop']))
+  fleet.agent(name).pid = 0
+}
+
+async function vouch (name: string): Promise<void> {
+  expectOk(await fleet.run(name, ['agent', 'start', '--peer', fleet.agent('old').address]))
+  fleet.started(name)
+}
+
+/** Wait until `hivemind status` on a node prints something. @returns the problems with their remedies */
+const statusWith = (name: string, text: RegExp): Promise<string> =>
+  until(
+    `${text} in the status of ${name}`,
+    async () => {
+      const { stdout } = await fleet.run(name, ['status'])
+      return text.test(stdout)
+        ? (await fleet.run(name, ['problems'])).stdout
+        : await new Promise<null>(resolve => setTimeout(resolve, 500, null))
+    },
+    60_000
+  )
+
+// `old` and `level` miss the last writes. `ahead` and `away` have them, and `late` has joined among them.
+const a = await fleet.init('a')
+const old = await fleet.join('old', 'a')
+const others = [await fleet.join('level', 'a'), await fleet.join('ahead', 'a'), await fleet.join('away', 'a')]
+await convergedLogs([a, old, ...others])
+for (const name of ['level', 'old']) await stop(name)
+for (let payload = 0; payload < WRITES; payload++) await a.client.log.append({ type: 'test.lost', payload })
+const late = await fleet.join('late', 'a')
+await convergedLogs([a, fleet.agent('ahead'), fleet.agent('away'), late])
+await fleet.kill('a')
+await stop('away')
+writeFileSync(join(fleet.agent('ahead').dataDir, 'disk-of-a-guest'), 'data')
+
+t.test('the plan names a running member that has more entries, and those that it could not ask', async t => {
+  const { stdout, stderr } = expectOk(await run(['recover', 'plan', old.dataDir]))
+  t.match(stdout, /LONGER LOG: ahead has \d+ committed entries that old lacks/)
+  t.match(stdout, /Not reached.*away, level/)
+  t.match(stdout, `hivemind agent start --peer ${old.address}`)
+  t.match(stderr, /next: stop the agent of ahead/)
+  const hash = /^plan (\w+)$/m.exec(stdout)?.[1] ?? ''
+  expectOk(await run(['recover', 'apply', old.dataDir, '--plan', hash, '--reason', 'a burnt', '--yes']))
+  await fleet.start('old')
+})
+
+t.test('a member that does not follow yet shows in the status on both sides, with the command', async t => {
+  for (const name of ['ahead', 'old'])
+    t.match(await statusWith(name, /ahead has the log from before/), `agent start --peer ${old.address}`)
+})
+
+t.test('one command lets each member follow, whether it runs or was off', async t => {
+  for (const { name } of others) await vouch(name)
+  for (const { name, client } of others)
+    await until(`${name} to follow`, async () => (await client.status()).leader?.name === 'old', 60_000)
+  await old.client.log.append({ type: 'test.after', payload: 1 })
+  const logs = await convergedLogs([old, ...others])
+  t.equal(new Set(logs.map(log => log.at(-1)?.hash)).size, 1)
+  t.equal(readFileSync(join(fleet.agent('ahead').dataDir, 'disk-of-a-guest'), 'utf8'), 'data')
+})
+
+t.test('a member that the recovered log does not know asks to join', async t => {
+  await vouch('late')
+  const request = await until(
+    'its request',
+    async () =>
+      /J-\w+/.exec(
+        (await fleet.run('old', ['join-request', 'list'])).stdout.split('\n').find(line => line.includes('late')) ?? ''
+      )?.[0],
+    60_000
+  )
+  expectOk(await fleet.run('old', ['join-request', 'approve', request]))
+  t.ok(await until('late to follow', async () => (await late.client.status()).leader?.name === 'old', 60_000))
+})
+
+t.test('entries that a member gave up are in a file, which the status names until it is removed', async t => {
+  for (const name of ['ahead', 'away']) {
+    const status = await statusWith(name, new RegExp(`${name} gave up \\d+ entries`))
+    const file = new RegExp(`${fleet.agent(name).dataDir}/archive/\\w+/dropped.ndjson`).exec(status)?.[0] ?? ''
+    const rows = readFileSync(file, 'utf8').trim().split('\n').map(line => JSON.parse(line) as { type: string })
+    t.equal(rows.filter(({ type }) => type === 'test.lost').length, WRITES)
+    t.notOk(rows.some(({ type }) => type === 'cluster-created'), 'entries that both logs have are left out')
+    rmSync(file)
+  }
+})

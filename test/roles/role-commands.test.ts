@@ -1,0 +1,168 @@
+/**
+ * Goal: commands of a team's role behave like those of the core, and `role enable` and `role update --set` tell the
+ * truth. Method: a voter `a`, and a member `b` that holds the role.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { ran } from '../../packages/cli/test/running.ts'
+import { type CommandResult, expectOk, Fleet } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+const directory = mkdtempSync(join(tmpdir(), 'hm-role-commands-'))
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(directory, { recursive: true })
+})
+
+function write (name: string, body: string): string {
+  const path = join(directory, `${name}.ts`)
+  writeFileSync(path, `import { defineAsk, defineRole, notFound } from '@hivemind/role'
+  import { z } from 'zod'
+  export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${body} })`)
+  return path
+}
+const POOL = `
+  config: z.object({ depth: z.int().default(1), title: z.string().default(''), idleSeconds: z.int().default(9) }),
+  watches: { resources: ['basin'] }, proposes: { resources: ['basin'] },
+  select: ({ resources }) => resources.map(({ name, definition }) => ({ name, ...definition })),
+  reconcile () {},
+  asks: {
+    add: defineAsk(
+      z.object({ name: z.string(), fillSeconds: z.int().default(1) }),
+      async ({ name, ...definition }, { resources }) =>
+        ({ name, ...(await resources.create('basin', name, { definition })).definition }),
+      { dryRun: true }
+    ),
+    drain: defineAsk(z.object({}), async function * (_input, { resources }) {
+      await resources.create('basin', 'drain')
+      yield 'drained'
+    }),
+    list: defineAsk(z.object({}), (_input, { view, isHolder }) =>
+      view.map(one => ({ ...one, level: isHolder ? 3 : null })), { fromLog: true }),
+    show: defineAsk(z.object({ name: z.string() }), async ({ name }, { resources }) => {
+      const row = await resources.find('basin', name)
+      if (row === null) throw notFound('there is no basin ' + name)
+      return { name, definition: row.definition }
+    }, { fromLog: true }),
+    level: defineAsk(z.object({}), () => 3, { reads: true })
+  },
+  commands: {
+    add: { about: 'Add a basin.', arguments: ['name'], columns: ['name', 'fillSeconds'] },
+    drain: { about: 'Drain them.', format: 'fields' },
+    list: { about: 'List basins.', columns: ['name', 'level'] },
+    show: { about: 'Show a basin.', arguments: ['name'] },
+    level: { about: 'Measure the level.' }
+  }`
+
+const hivemind = async (...words: readonly string[]): Promise<CommandResult> => await fleet.run('a', words)
+const out = async (...words: readonly string[]): Promise<string> => expectOk(await hivemind(...words)).stdout
+const json = async (...words: readonly string[]) => JSON.parse(await out(...words, '-o', 'json'))
+
+t.before(async () => {
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+})
+
+t.test('role enable returns when the role is ready', async t => {
+  t.match(await hivemind('role', 'enable', write('pool', POOL), '--on', 'b', '--set', 'depth=2'),
+    { code: 0, stderr: /pool is ready on b/ })
+  t.equal(await out('pool', 'level', '--on', 'b'), '3\n')
+})
+
+t.test('a write prints its position, and the log has its reason', async t => {
+  t.match(
+    await out('pool', 'add', 'north', '--fill', '2m'),
+    /^NAME +FILLSECONDS\nnorth +120\nindex \d+ +term \d+ +epoch \d+ +txid \w+\n$/
+  )
+  const { item } = await json('pool', 'add', 'south', '--fillSeconds', '5', '--reason', 'it is hot')
+  t.match(item, { name: 'south', fillSeconds: 5 })
+  t.match((await json('log', 'show', String(item.index))).item, { txid: item.txid, reason: 'it is hot' })
+})
+
+t.test('a value that the role refuses is named by its option', async t => {
+  t.match(await hivemind('pool', 'add', 'east', '--fill', '1.5s'), {
+    code: 2,
+    stderr: /--fill: .*expected int.* \(in s\)/
+  })
+})
+
+t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
+  t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
+  t.match(await hivemind('pool', 'add', 'north', '--dry-run'), { stderr: /HIVE_KEY_TAKEN/ })
+  t.match(await hivemind('pool', 'drain', '--dry-run'), { code: 2, stderr: /cannot be tried with --dry-run/ })
+  t.match(await hivemind('role', 'ask', 'pool', 'drain', '--dry-run'), {
+    code: 2,
+    stderr: /cannot be tried with --dry-run/
+  })
+  t.same(
+    (await json('resource', 'list', 'basin')).items.map(({ name }: { name: string }) => name),
+    ['north', 'south']
+  )
+})
+
+t.test('lists have items, show prints text, and what is not found exits with 5', async t => {
+  const { item, items } = await json('pool', 'list')
+  t.equal(items.length, 2)
+  t.same(item, items)
+  t.same((await out('pool', 'ls', '-o', 'ndjson')).trim().split('\n').map(line => JSON.parse(line)), items)
+  t.equal(await out('pool', 'show', 'north'), 'name  north\n\ndefinition\n  fillSeconds  120\n')
+  t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no basin east/ })
+  t.match(await out('pool', 'drain'), /^drained\nindex \d+/)
+})
+
+t.test('the team keeps its word, and ours has a second spelling', async t => {
+  t.match(await out('pool', 'add', '--help'), /Add a basin/)
+  t.match(await hivemind('hive:pool', 'list'), { code: 2, stderr: /needs the role fleet/ })
+  t.match(await out('help', 'pool'), /\n {2}list +List basins.*\n {2}hive:pool list /s)
+})
+
+t.test('role update changes one setting, and says which others a new --config resets', async t => {
+  const settings = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item.config
+  await out('role', 'update', 'pool', '--set', 'title=007,x', '--set', 'idleSeconds=5m')
+  t.same(await settings(), { depth: 2, title: '007,x', idleSeconds: 300 })
+  t.match(await hivemind('role', 'update', 'pool', '--set', 'dept=3'), {
+    code: 2,
+    stderr: /no setting dept; did you mean "depth"/
+  })
+  await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
+  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'),
+    { code: 0, stderr: /depth was 2, and would get its default.*it ran on b only; without --on/s })
+  const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', fleet.agent('a').dataDir]
+  t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
+  await out('role', 'update', 'pool', '--unset', 'title')
+  t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'),
+    { code: 0, stderr: /the setting idleSeconds was 300, and gets its default/ })
+  t.same(await settings(), { depth: 4, title: '', idleSeconds: 9 })
+})
+
+t.test('role enable says why a role is not ready, and which packages it lacks', async t => {
+  const broken = write(
+    'pump',
+    `config: z.object({}), select: () => 0, systemPackages: { pumpd: 'no-such-pumpd', dash: 'sh' },
+    reconcile () { throw new Error('the pump is missing') }`
+  )
+  t.match(await hivemind('role', 'enable', broken, '-l', 'wet'), { code: 0, stderr: /no node can run pump yet/ })
+  t.match(await hivemind('role', 'enable', broken), {
+    code: 10,
+    stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
+  })
+  await out('role', 'disable', 'pump', '--yes')
+  const idle = write('tap', `config: z.object({}), select: () => 0, ready: () => false,
+    reconcile (_view, { report }) { report('it has no basin') }`)
+  t.match(await hivemind('role', 'enable', idle, '--on', 'a'), { code: 0, stderr: /not ready on a: it has no basin/ })
+})
+
+t.test('what only reads the log works while the holder is frozen or gone', async t => {
+  process.kill(fleet.agent('b').pid, 'SIGSTOP')
+  const expected = { code: 0, stdout: /north +-\n/, stderr: /the role pool does not answer; this is what the log says/ }
+  t.match(await hivemind('pool', 'list'), expected)
+  await fleet.kill('b')
+  await fleet.kill('a') // It forgets the commands of the role.
+  await fleet.start('a')
+  t.match(await hivemind('pool', 'list'), expected)
+  t.match(await json('pool', 'list'), { fromLog: true })
+  t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /there is no basin east/ })
+  t.match(await hivemind('pool', 'level', '--timeout', '2s'), { stderr: /HIVE_ROLE_ELSEWHERE/ })
+})

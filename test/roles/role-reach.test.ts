@@ -1,0 +1,151 @@
+/**
+ * Goal: requests, commands and reports of a role work on every node, also beside the first release, and a role follows
+ * the tags of nodes. Method: a voter and two members; later a member of release 7b01a1e, which knows none of it.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
+import { oldRelease } from '../support/old-release.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+const directory = mkdtempSync(join(tmpdir(), 'hm-reach-'))
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(directory, { recursive: true, force: true })
+})
+
+const [ONE, EVERY] = [`'one'`, `'every'`]
+const write = (name: string, holders: string, more: string): string => {
+  const at = join(directory, `${name}.ts`)
+  writeFileSync(at, `import { defineAsk, defineRole } from '@hivemind/role'
+  import { z } from 'zod'
+  const watching = new Set()
+  let open = () => {}
+  export const role = defineRole({
+    name: '${name}', version: '1.0.0', holders: ${holders}, config: z.object({}), select: () => 0, ${more}
+  })`)
+  return at
+}
+const GATE = `publishes: ['gates'],
+  reconcile (_view, { publish, self }) {
+    publish('gates', { by: self.name })
+    console.log('a gate of ' + self.name)
+  },
+  asks: {
+    where: defineAsk(z.object({ loud: z.boolean().default(false) }), (_input, { self }) => [{ node: self.name }], {
+      reads: true
+    }),
+    open: defineAsk(z.object({}), () => open()),
+    own: defineAsk(z.object({}), (_input, { self }) => self.name, { local: true }),
+    broken: defineAsk(z.object({}), () => undefined.x),
+    watchers: defineAsk(z.object({}), () => watching.size, { reads: true }),
+    watch: defineAsk(z.object({}), async function * (_input, { signal }) {
+      watching.add(signal)
+      try {
+        yield 'closed'
+        await new Promise((resolve, reject) => {
+          open = resolve
+          signal.addEventListener('abort', () => reject(signal.reason))
+        })
+        yield 'open'
+        await new Promise((_, reject) => { signal.addEventListener('abort', () => reject(signal.reason)) })
+      } finally { watching.delete(signal) }
+    })
+  },
+  commands: { where: { about: 'Show where the gate is.', columns: ['node'] } }`
+const ZONE = `reconcile () {},
+  asks: { list: defineAsk(z.object({}), (_input, { self }) => [{ place: 'at ' + self.name }], { reads: true }) },
+  commands: { list: { about: 'List places.', columns: ['place'] } }`
+
+const out = async (name: string, words: readonly string[]): Promise<string> =>
+  expectOk(await fleet.run(name, words)).stdout
+const isReady = async (name: string, role: string): Promise<boolean> =>
+  (await fleet.agent(name).client.call('role-show', { params: { name: role } })).item.here?.state === 'ready'
+
+t.before(async () => {
+  await fleet.voters(1)
+  await fleet.join('b', 'a')
+  await fleet.join('c', 'a')
+  await out('a', ['role', 'enable', write('gate', ONE, GATE), '--on', 'c'])
+  await until('the role', async () => await isReady('c', 'gate'))
+})
+
+t.test('a request reaches the holder from any node, with the rights of its caller', async t => {
+  for (const name of ['a', 'b', 'c'])
+    t.same(JSON.parse(await out(name, ['role', 'ask', 'gate', 'where'])), [{ node: 'c' }], `from ${name}`)
+  const { client } = fleet.agent('b')
+  await t.rejects(client.askRole({ role: 'gate', ask: 'open', reads: true }), { code: 'HIVE_ROLE_ASK' })
+  await t.rejects(client.askRole({ role: 'gate', ask: 'own' }), { code: 'HIVE_ROLE_ELSEWHERE', message: /--on NODE/ })
+  t.equal(JSON.parse(await out('b', ['role', 'ask', 'gate', 'own', '--on', 'c'])), 'c')
+  t.match((await fleet.run('b', ['role', 'ask', 'gate', 'own', '--on', 'a'])).stderr, /gate does not work on a/)
+  t.match((await fleet.run('b', ['role', 'ask', 'gate', 'broken'])).stderr, /reading 'x'\) \(.*gate\.ts:\d+\)/)
+})
+
+t.test('a streamed answer appears as it comes, and ends with its caller', async t => {
+  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', fleet.agent('b').dataDir])
+  await until('the first value', async () => watching.written() === 'closed\n')
+  await out('a', ['role', 'ask', 'gate', 'open'])
+  await until('the second value', async () => watching.written() === 'closed\nopen\n')
+  t.equal(await out('a', ['role', 'ask', 'gate', 'watchers']), '1\n')
+  watching.child.kill('SIGKILL')
+  await until('the end of the generator', async () =>
+    await out('a', ['role', 'ask', 'gate', 'watchers']) === '0\n')
+})
+
+t.test('commands, output and facts of a role are available on every node', async t => {
+  t.equal(await out('b', ['gate', 'where']), 'NODE\nc\n')
+  t.match(await out('b', ['gate', 'where', '--help']), /Show where the gate is[\s\S]*--loud/)
+  t.match(await out('b', ['gate']), /Commands:\n {2}where {2}Show where the gate is/)
+  t.match(await out('b', ['--help']), /Commands of your own roles:\n {2}gate where/)
+  t.match((await fleet.run('b', ['gat', 'where'])).stderr, /there is no command "gat"/)
+  t.match(await out('b', ['role', 'logs', 'gate']), /^c: a gate of c/)
+  t.match(await out('b', ['role', 'facts', 'gates']), /gates +c +[\d.]+ m?s +by +"c"/)
+  t.match(await out('b', ['role', 'show', 'gate']), /c +ready/)
+  const taken = await fleet.run('a', ['role', 'enable', write('node', EVERY, GATE)])
+  t.match(taken.stderr, /HIVE_ROLE_MANIFEST: .*"hivemind node" is built in/)
+})
+
+t.test('a role follows the tags of nodes, and a token gives a new node its tags', async t => {
+  await out('a', ['role', 'enable', write('zone', EVERY, ZONE), '-l', 'zone=ams'])
+  const held = async (): Promise<readonly string[]> =>
+    (await fleet.agent('a').client.call('role-show', { params: { name: 'zone' } })).item.holding.map(({ name }) => name)
+  t.same(await held(), [])
+  await out('a', ['node', 'tag', 'b', 'zone=ams'])
+  await until('the tagged node', async () => await isReady('b', 'zone'))
+  await fleet.join('d', 'a', ['--token', await fleet.token(['--tags', 'zone=ams,ssd'])])
+  await until('the new node', async () => await isReady('d', 'zone'))
+  t.same(await held(), ['b', 'd'])
+  t.equal(await out('a', ['zone', 'list', '--on', 'all']), 'NODE  PLACE\nb     at b\nd     at d\n')
+  await out('a', ['node', 'tag', 'b', 'zone=fra'])
+  await until('the end on b', async () => (await held()).join() === 'd')
+})
+
+const old = oldRelease('7b01a1e')
+t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
+  const [cluster, port] = [new Fleet(), await freePort()]
+  t.teardown(async () => {
+    await run(['agent', 'stop', '--data-dir', join(directory, 'old')], old?.hivemind)
+    await cluster.stop()
+  })
+  await cluster.init('a')
+  const token = await cluster.token()
+  expectOk(await run([
+    'join', cluster.agent('a').address, '--name', 'old', '--data-dir', join(directory, 'old'),
+    '--listen', `127.0.0.1:${port}`, '--token', token
+  ], old?.hivemind))
+  const answers = 'reconcile () {}, asks: { name: defineAsk(z.object({}), (_, { self }) => self.name) }'
+  const plain = write('plain', ONE, answers)
+  expectOk(await cluster.run('a', ['role', 'enable', plain, '--on', 'old']))
+  const ask = ['role', 'ask', 'plain', 'name', '--data-dir', join(directory, 'old')]
+  await until('the role there', async () => (await run(ask, old?.hivemind)).stdout === '"old"\n')
+  const { code, stderr } = await cluster.run('a', ['role', 'ask', 'plain', 'name'])
+  t.equal(code, 5)
+  t.match(stderr, /HIVE_ROLE_ELSEWHERE: old runs release 0\.1\.0[\s\S]*hint +Find its holders: hivemind role list/)
+  t.match(stderr, /see why: hivemind problems\n/)
+  const later = write('later', EVERY, 'reconcile () {}')
+  const selecting = await cluster.run('a', ['role', 'enable', later, '-l', 'zone=ams'])
+  t.match(selecting.stderr, /HIVE_NOT_FOUND: no node has the tags/)
+})

@@ -1,0 +1,170 @@
+/**
+ * Goal: a role written outside of this repository runs on the assigned members, reacts to entries without a restart,
+ * and moves to another member. Method: three voters and a plain member; roles from `role scaffold` and hand-written
+ * ones, in a directory without packages.
+ */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Role } from '@hivemind/api'
+import t from 'tap'
+import { type CommandResult, Fleet, isAlive, run, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+const room = mkdtempSync(join(tmpdir(), 'hm-roles-'))
+t.teardown(async () => {
+  await fleet.stop()
+  rmSync(room, { recursive: true, force: true })
+})
+
+t.before(async () => {
+  await fleet.voters(3)
+  await fleet.join('d', 'a')
+})
+
+const ok = (result: CommandResult): CommandResult => {
+  if (result.code !== 0) throw new Error(`${result.stdout}${result.stderr}`)
+  return result
+}
+const shown = async (agent: string, name: string): Promise<Role> =>
+  (await fleet.agent(agent).client.call('role-show', { params: { name } })).item
+const listed = (path: string): string => { try { return readdirSync(path).sort().join() } catch { return '' } }
+
+t.test('a scaffolded role reacts to entries without a restart of its member', async t => {
+  const path = join(room, 'pages')
+  ok(await run(['role', 'scaffold', 'pages', '--dir', path]))
+  t.ok(readFileSync(join(path, 'index.ts'), 'utf8').split('\n').length < 50)
+  const { pid } = fleet.agent('d')
+  const files = join(room, 'files')
+  const { client } = fleet.agent('b')
+  t.match(
+    ok(await fleet.run('a', ['role', 'enable', path, '--on', 'd', '--config', JSON.stringify({ directory: files })]))
+      .stdout,
+    /enabled pages 1\.0\.0, revision 1/
+  )
+  await client.call('resource-create', { body: { kind: 'pages', name: 'first', definition: { port: 80 } } })
+  await until('the file of the first resource', async () => listed(files) === 'first.json')
+  await client.call('resource-create', { body: { kind: 'other', name: 'second' } })
+  await client.call('resource-change', { params: { name: 'first' }, body: { definition: { port: 81 } } })
+  await until('the changed file', async () => readFileSync(join(files, 'first.json'), 'utf8') === '{"port":81}')
+  await until('ready', async () => (await shown('d', 'pages')).here?.state === 'ready')
+  t.match(ok(await fleet.run('d', ['role', 'list'])).stdout, /pages +1\.0\.0 +every +1 +d +- +ready +1 files/)
+  t.equal((await shown('a', 'pages')).here, null, 'it does not run on other members')
+  t.ok(isAlive(pid), 'the agent was not restarted')
+  await client.call('role-disable', { params: { name: 'pages' } })
+  await until('the role to stop', async () => (await client.call('role-list')).items.length === 0)
+})
+
+t.test('one member holds the role, another one takes over when it fails, and the holder can write events', async t => {
+  const at = join(room, 'lead.ts')
+  writeFileSync(at, `import { defineRole } from '@hivemind/role'
+  import { z } from 'zod'
+  export const role = defineRole({
+    name: 'lead', version: '1.0.0', holders: 'one', proposes: { events: ['led'] }, config: z.object({}),
+    select: () => 0,
+    async reconcile (_view, { propose, self, fence }) {
+      await propose({ type: 'event-appended', body: { event: 'led', payload: { by: self.name, fence } } })
+    }
+  })`)
+  const { client } = fleet.agent('a')
+  await client.call('role-enable', { body: { source: { type: 'path', at }, members: ['c', 'd'] } })
+  const led = async (): Promise<{ by: string, fence: number }[]> =>
+    (await client.log.read({ type: 'led' })).items.map(({ payload }) => payload as never)
+  await until('the first holder', async () => (await led()).length === 1)
+  const [first] = await led()
+  if (first === undefined) throw new Error('the role has no holder')
+  await fleet.kill(first.by)
+  await until('the second holder', async () => (await led()).length === 2)
+  const [, second] = await led()
+  t.not(second?.by, first.by)
+  t.ok((second?.fence ?? 0) > first.fence)
+  const { items } = await client.log.read({ from: first.fence })
+  const time = (type: string): number => Date.parse(items.findLast(row => row.type === type)?.at ?? '')
+  t.ok(
+    time('role-granted') - time('member-failed') < 1_000,
+    'the role moved within a second after the failure was known'
+  )
+  await fleet.start(first.by)
+  await until(
+    'the old holder to return',
+    async () => (await fleet.agent(first.by).client.status()).health === 'healthy'
+  )
+  t.match((await shown('a', 'lead')).holding, [{ name: second?.by }], 'the new holder keeps the role')
+})
+
+t.test('a new member waits for the capabilities that its roles need, and reports what is missing', async t => {
+  const needy = join(room, 'needy.ts')
+  const code = (name: string, more: string): string => `import { defineRole } from '@hivemind/role'
+  import { z } from 'zod'
+  export const role = defineRole({
+    name: '${name}', version: '1.0.0', holders: 'every', ${more}, config: z.object({}), select: () => 0, reconcile () {}
+  })`
+  writeFileSync(needy, code('needy', `bootstrapRequires: ['records/1']`))
+  const giver = join(room, 'giver.ts')
+  writeFileSync(giver, code('giver', `performs: ['records/1']`))
+  ok(await fleet.run('a', ['role', 'enable', needy]))
+  const waits = async (name: string, time: string): Promise<CommandResult> => {
+    const { agent, result } = await fleet.tryJoin(name, 'a', [
+      '--token',
+      await fleet.token(),
+      '--wait',
+      time
+    ])
+    fleet.agents.set(name, agent) // The agent is running, even if the command timed out.
+    return result
+  }
+  const late = await waits('e', '12s') // Long enough for a busy machine.
+  t.equal(late.code, 8)
+  t.match(late.stderr, /caught up[\s\S]*HIVE_CLI_LACKS: .*provides records\/1, which role needy needs to start/)
+  const e = fleet.started('e')
+  t.match(await e.client.status(), { phase: 'member', health: 'joining', joining: { step: 'requires' } })
+  t.match((await fleet.run('e', ['status'])).stdout, /joining +waiting for records\/1, which role needy needs to start/)
+  t.equal((await shown('e', 'needy')).here, null, 'the role has not started')
+  const result = waits('f', '2m')
+  await until('f to wait', async () => (await shown('a', 'needy')).holdingCount === 6)
+  ok(await fleet.run('a', ['role', 'enable', giver, '--on', 'd']))
+  t.match(ok(await result).stderr, /records\/1 available[\s\S]*ready in/)
+  await until('the role to start', async () => (await shown('e', 'needy')).here?.state === 'ready')
+})
+
+/** A role with two holders and this `reconcile`. */
+function versioned (version: string, reconcile: string): string {
+  const at = join(room, `versioned-${version}.ts`)
+  writeFileSync(at, `import { defineRole } from '@hivemind/role'
+  import { z } from 'zod'
+  export const role = defineRole({
+    name: 'versioned', version: '${version}', holders: 'every', config: z.object({}), select: () => 0,
+    reconcile () { ${reconcile} }
+  })`)
+  return at
+}
+
+t.test('a leaking role is stopped without harm to its agent; new versions are rolled out member by member, or stopped', async t => {
+  const { client } = fleet.agent('d')
+  const { agent: before } = await client.status()
+  const leaks = versioned('1.0.0', 'const all = []; for (;;) all.push(new Array(1e6).fill(all.length))')
+  t.match(await fleet.run('a', ['role', 'enable', leaks, '--on', 'c,d']), { code: 10, stderr: /is not ready on/ })
+  await until('its crash loop', async () => ((await shown('d', 'versioned')).here?.crashes ?? 0) >= 3)
+  t.match(ok(await fleet.run('d', ['role', 'list'])).stdout, /versioned +1\.0\.0 .*crash loop, \d+ times/)
+  const sick = await fleet.run('d', ['role', 'doctor', 'versioned'])
+  t.equal(sick.code, 1)
+  t.match(sick.stdout, /crashes +\d+; the last: it (was ended by SIG|exited|used)/)
+  const { agent: after, health } = await client.status()
+  t.same([after.pid, health], [before.pid, 'healthy'], 'the agent is healthy')
+  t.ok(after.rssBytes - before.rssBytes < 48e6, `the agent has not grown: ${before.rssBytes} to ${after.rssBytes} bytes`)
+  await client.log.append({ type: 'test.written', payload: {} })
+
+  const good = ok(await fleet.run('b', ['role', 'update', 'versioned', versioned('1.1.0', '')]))
+  t.match(good.stdout, /updating versioned to 1\.1\.0, revision 2/)
+  t.match(good.stderr, /versioned runs version 1\.1\.0 on 2 nodes/)
+  ok(await fleet.run('d', ['role', 'doctor', 'versioned']))
+  const bad = await fleet.run('b', ['role', 'update', 'versioned', versioned('1.2.0', 'process.exit(3)')])
+  t.equal(bad.code, 10)
+  t.match(bad.stderr, /versioned 1\.2\.0 failed on [cd], which returned to 1\.1\.0: it exited 3 times/)
+  const stopped = await shown('a', 'versioned')
+  t.match(stopped, { version: '1.1.0', update: { version: '1.2.0', done: 0, left: 2, turn: null } })
+  ok(await fleet.run('a', ['role', 'update', 'versioned', '--abort']))
+  for (const name of ['c', 'd'])
+    await until(`${name} to be healthy again`, async () => (await shown(name, 'versioned')).here?.state === 'ready')
+  await fleet.agent('a').client.call('role-disable', { params: { name: 'versioned' } })
+})

@@ -1,0 +1,80 @@
+/**
+ * Goal: a modified relay cannot make a member apply a forged entry. Method: real agents. A member is cut off from the
+ * voter, and at first reaches only a relay that serves its own log, to which an entry with a correct hash chain was
+ * added. Then an honest relay starts.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { index } from '@hivemind/base'
+import { openWal } from '@hivemind/wal'
+import { decodeEnvelope, encodeEnvelope, entryOf } from '@hivemind/wire'
+import t from 'tap'
+import { type Agent, Fleet, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const stateOf = async ({ client }: Agent) => (await client.call('debug-state')).item
+const logOf = ({ dataDir }: Agent): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
+
+const sameState = (one: Agent, other: Agent): Promise<boolean> =>
+  until(`${one.name} to have the state of ${other.name}`, async () => {
+    const [own, theirs] = await Promise.all([stateOf(one), stateOf(other)])
+    return own.stateHash === theirs.stateHash && own.chain?.hash === theirs.chain?.hash
+  })
+
+const PRELOAD = `--import=${import.meta.resolve('./modified-relay.ts')}`
+const cutFrom = (others: readonly Agent[]): NodeJS.ProcessEnv =>
+  ({ NODE_OPTIONS: PRELOAD, TEST_CUT: others.map(({ address }) => address).join() })
+
+/** Start an agent that cannot dial some others. */
+const startCut = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, { env: cutFrom(from) })
+
+const startLiar = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, {
+  program: join(import.meta.dirname, '../../packages/agent/src/main.ts'),
+  env: { ...cutFrom(from), NODE_OPTIONS: `--conditions=hivemind-src ${PRELOAD}`, TEST_LIES: '1' }
+})
+
+/** Add a changed copy of an event to the log of a stopped agent. @returns its index */
+async function forge ({ dataDir }: Agent, identity: string, original: number): Promise<number> {
+  const wal = await openWal({ directory: join(dataDir, 'wal'), identity })
+  const [stored] = await wal.read(index(original), index(original), 1)
+  const envelope = stored === undefined ? null : decodeEnvelope(stored.payload)
+  if (envelope === null) throw new Error(`entry ${original} is no event`)
+  const payload = encodeEnvelope({ ...envelope, session: '', sequence: 0, body: { event: 'test.forged', payload: 0 } })
+  const entry = entryOf(index(wal.last().index + 1), wal.last().term, 'command', payload)
+  await wal.append({ hard: null, truncateFrom: null, entries: [entry], commit: entry.index })
+  await wal.close()
+  return entry.index
+}
+
+t.test('a member refuses a forged entry, and gets true ones through an honest relay', async t => {
+  const voter = await fleet.init('a')
+  const [liar, honest] = [await fleet.join('liar', 'a'), await fleet.join('honest', 'a')]
+  const member = await fleet.join('member', 'a')
+  const { id } = await liar.client.status()
+  const event = await voter.client.log.append({ type: 'test.true', payload: 1 })
+  await fleet.kill('member')
+  await sameState(liar, voter)
+  await fleet.run('liar', ['agent', 'stop'])
+  await Promise.all([fleet.kill('a'), fleet.kill('honest')])
+  const forged = await forge(liar, id, event.index)
+
+  await Promise.all([startCut(voter, [liar, member]), startLiar(liar, [voter, honest]), startCut(member, [voter])])
+  t.equal((await stateOf(liar)).appliedIndex, forged, 'the relay has the forged entry')
+  const hasForged = async (): Promise<boolean> => (await stateOf(member)).appliedIndex >= forged
+  await until('the member to decide', async () => logOf(member).includes('HIVE_PULL_FORGED') || await hasForged())
+  if (!t.notOk(await hasForged(), 'the member does not apply it')) return
+
+  await startCut(honest, [liar])
+  for (const payload of [2, 3]) {
+    await voter.client.log.append({ type: 'test.true', payload })
+    await sameState(member, voter)
+  }
+  t.match(await member.client.status(), { source: { from: (await honest.client.status()).id } })
+  const problems = await until('the problem', async () => {
+    const { stdout } = await fleet.run('member', ['problems'])
+    return stdout.includes('no voter signed') && stdout
+  })
+  t.match(problems, 'member got a log from liar that no voter signed')
+})

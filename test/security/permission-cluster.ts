@@ -1,0 +1,89 @@
+/** A voter `a` and a member `b` with all shipped roles, and a client for each way to call them. */
+import { type Client, connect } from '@hivemind/api'
+import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { localSettings } from '../support/local-settings.ts'
+import { freePort } from '../support/ports.ts'
+
+export type NodeName = 'a' | 'b'
+
+export interface TestCaller {
+  readonly name: string
+  readonly node: NodeName
+  /** Of its token; null without one. */
+  readonly permission: 'viewer' | 'operator' | 'admin' | null
+  /** Whether it uses the socket of its node, and not HTTPS. */
+  readonly isRoot: boolean
+  readonly client: Client
+}
+
+export class PermissionCluster {
+  readonly fleet = new Fleet()
+  readonly callers: TestCaller[] = []
+  /** Tokens of the people `viewer`, `operator` and `admin`. */
+  readonly tokens = new Map<string, string>()
+
+  async start (): Promise<void> {
+    await this.fleet.init('a')
+    await this.fleet.join('b', 'a')
+    await Promise.all((['viewer', 'operator', 'admin'] as const).map(async permission => {
+      await this.onVoter('person', 'add', permission, '--permission', permission)
+      const words = ['create', permission, '--person', permission, '--permission', permission]
+      this.tokens.set(permission, await this.onVoter('access-token', ...words))
+    }))
+    for (const node of ['a', 'b'] as const) await this.#addCallers(node)
+  }
+
+  async #addCallers (node: NodeName): Promise<void> {
+    const { client, dataDir: dataDirectory } = this.fleet.agent(node)
+    const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
+    const { item: { url: addr, certificate } } = await client.call('https-set', { body })
+    this.callers.push({ name: `root on ${node}`, node, permission: null, isRoot: true, client })
+    for (const permission of ['viewer', 'operator', 'admin'] as const) {
+      const token = this.tokens.get(permission) ?? ''
+      const remote = connect({ addr, certificate, token })
+      this.callers.push({ name: `${permission} at ${node}`, node, permission, isRoot: false, client: remote })
+      await until('the token', async () => await remote.call('access-show'))
+      if (node === 'a') continue // Root on a voter is an admin, whatever its token.
+      const local = connect({ dataDirectory, token })
+      this.callers.push({ name: `${permission} on ${node}`, node, permission, isRoot: true, client: local })
+    }
+  }
+
+  /** `root on b`; `operator on b`, who is signed in there; or `operator at a`, who uses HTTPS. */
+  as (name: string): Client {
+    const found = this.callers.find(one => one.name === name)
+    if (found === undefined) throw new Error(`there is no caller "${name}"`)
+    return found.client
+  }
+
+  async onVoter (...words: readonly string[]): Promise<string> {
+    return expectOk(await this.fleet.run('a', words)).stdout.trim()
+  }
+
+  /** Let roles work on one node, and wait until they answer there. */
+  async enable (node: NodeName, roles: readonly ShippedRole[] = SHIPPED_ROLES): Promise<void> {
+    const client = this.as('root on a')
+    for (const { name } of roles) {
+      const config = localSettings(name, await freePort(), this.fleet.directory)
+      const body = { source: { type: 'package', at: name } as const, members: [node], config }
+      await client.call('role-enable', { body }, { deadlineMs: 120_000 })
+    }
+    for (const { name: role } of roles) {
+      await until(`the role ${role} on ${node}`, async () =>
+        await codeOf(client.askRole({ role, ask: 'none', on: node })) === 'HIVE_ROLE_ASK')
+    }
+    const { meta: { index } } = await client.call('role-list')
+    await until('the log on b', async () => (await this.as('root on b').call('role-list')).meta.index >= index)
+  }
+
+  async stop (): Promise<void> {
+    for (const { client, permission } of this.callers) if (permission !== null) client.close()
+    for (const name of this.fleet.agents.keys()) await this.fleet.run(name, ['agent', 'stop', '--processes'])
+    await this.fleet.stop()
+  }
+}
+
+/** The code of the error of a call, or `ok`. */
+export const codeOf = async (call: Promise<unknown>): Promise<string> =>
+  await call.then(() => 'ok', (error: { readonly code?: string }) => error.code ?? String(error))

@@ -1,0 +1,186 @@
+/**
+ * Goal: the value of a secret is found only in the roles that may read it, after a busy life of the cluster. Method:
+ * real agents and commands; then every file, export and process is searched for the value and for the key.
+ */
+import { createHash, randomBytes } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const fleet = new Fleet()
+t.teardown(async () => {
+  // The fleet does not know those that a command has started again.
+  for (const { dataDir } of fleet.agents.values()) await run(['agent', 'stop', '--data-dir', dataDir])
+  await fleet.stop()
+})
+
+const NODES = ['a', 'b', 'c', 'd'] as const
+type Name = (typeof NODES)[number]
+const values = Array.from({ length: 4 }, () => `value-${randomBytes(12).toString('hex')}`)
+const recoveryKeys: string[] = []
+
+const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> =>
+  expectOk(
+    await run([...words, '--data-dir', fleet.agent(name).dataDir], undefined, input === undefined ? {} : { input })
+  )
+const json = async (name: Name, words: readonly string[]) =>
+  JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as
+    { readonly item: Readonly<Record<string, never>>, readonly items: ReadonlyArray<Readonly<Record<string, unknown>>> }
+
+const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
+/** The role writes the value to a file as well, so that the search is known to find it. */
+const seen = join(fleet.directory, 'seen')
+const ROLE = `import { createHash } from 'node:crypto'
+import { writeFile } from 'node:fs/promises'
+import { defineRole } from '@hivemind/role'
+import { z } from 'zod'
+
+export const role = defineRole({
+  name: 'fleet', version: '1.0.0', holders: 'every', degraded: 'continue', secrets: ['token'],
+  config: z.object({ seen: z.string() }), samples: [],
+  select: () => null,
+  async reconcile (_view, { secret, report, self, config }) {
+    const value = await secret('token')
+    if (self.name === 'd') await writeFile(config.seen, value)
+    report(createHash('sha256').update(value).digest('hex').slice(0, 16))
+  }
+})
+`
+
+const reads = async (name: Name, value: string): Promise<void> => {
+  await until(`the role on ${name} has the value`, async () =>
+    (await on(name, ['role', 'show', 'fleet'])).stdout.includes(digest(value)))
+}
+
+t.test('a secret reaches the role on every node, and each change of it', async t => {
+  await fleet.init('a')
+  await fleet.join('b', 'a', ['--voter'])
+  await fleet.join('c', 'a', ['--voter'])
+  await fleet.join('d', 'a')
+  const directory = join(fleet.directory, 'role')
+  mkdirSync(directory)
+  writeFileSync(join(directory, 'index.ts'), ROLE)
+  t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]),
+    { stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/ })
+  await until('the role misses the secret', async () =>
+    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"'))
+
+  t.match(await fleet.run('d', ['secret', 'set', 'token'], { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  await on('b', ['secret', 'set', 'token'], `${values[0]}\n`)
+  await until('the role may not read it', async () =>
+    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet'))
+  await on('b', ['secret', 'set', 'token', '--keep-value', '--roles', 'fleet'])
+  for (const name of NODES) await reads(name, values[0] ?? '')
+  await on('c', ['secret', 'set', 'token', '--file', '-'], values[1])
+  for (const name of NODES) await reads(name, values[1] ?? '')
+  t.same((await json('d', ['secret', 'list'])).items.map(({ name, version, roles, readable }) =>
+    ({ name, version, roles, readable })), [{ name: 'token', version: 3, roles: ['fleet'], readable: true }])
+})
+
+t.test('the key changes, and follows the voters', async t => {
+  const { item: { recoveryKey } } = await json('b', ['secret', 'rotate'])
+  recoveryKeys.push(recoveryKey ?? '')
+  await on('b', ['cp', 'replace', 'a', 'd', '--yes'])
+  const keyFile = (name: Name): string => join(fleet.agent(name).dataDir, 'secrets.key')
+  await until('only voters have the key', async () => !existsSync(keyFile('a')) && existsSync(keyFile('d')))
+  for (const name of ['b', 'c', 'd'] as const) t.equal(statSync(keyFile(name)).mode & 0o777, 0o600, name)
+  await on('b', ['secret', 'set', 'token'], `${values[2]}\r\n`)
+  for (const name of NODES) await reads(name, values[2] ?? '')
+})
+
+t.test('a typed value is not shown', async t => {
+  const { child, written, ended } =
+    startCommand(['secret', 'set', 'token', '--data-dir', fleet.agent('b').dataDir], 'terminal')
+  await until('the prompt', async () => written().includes('it is not shown'))
+  child.stdin?.write(`${values[3]}\r`)
+  await ended
+  t.match(written(), /set token, version 5/)
+  t.notMatch(written(), values[3])
+  for (const name of NODES) await reads(name, values[3] ?? '')
+})
+
+t.test('a role gets a secret without a quorum, as long as a voter answers', async t => {
+  for (const name of ['a', 'b', 'c'] as const) await on(name, ['agent', 'stop'])
+  await on('d', ['agent', 'stop'])
+  await on('d', ['agent', 'start'])
+  await reads('d', values[3] ?? '')
+  const refused = await run(['secret', 'set', 'token', '--data-dir', fleet.agent('d').dataDir], undefined, {
+    input: 'x'
+  })
+  t.match(refused, { code: 7, stderr: /HIVE_DEGRADED/ })
+  for (const name of ['a', 'b', 'c'] as const) await on(name, ['agent', 'start'])
+  for (const name of NODES) await reads(name, values[3] ?? '')
+})
+
+t.test('a backup has readable secrets only with the recovery key', async t => {
+  const backup = join(fleet.directory, 'x.hivebak')
+  const keyFile = join(fleet.directory, 'recovery.key')
+  await on('b', ['backup', 'save', backup])
+  writeFileSync(keyFile, `recovery key  ${recoveryKeys[0]}\r\n`) // The line as it was printed.
+  for (const [name, more, readable] of [
+    ['with', ['--recovery-key-file', keyFile], true],
+    ['without', [], false]
+  ] as const) {
+    const place = ['--data-dir', join(fleet.directory, name)]
+    const listen = `127.0.0.1:${await freePort()}`
+    expectOk(
+      await run(['backup', 'restore', backup, '--name', name, '--listen', listen, '--paused', ...more, ...place])
+    )
+    expectOk(await run(['agent', 'start', ...place]))
+    t.teardown(async () => { await run(['agent', 'stop', ...place]) })
+    const isReadable = async (): Promise<unknown> =>
+      JSON.parse(expectOk(await run(['secret', 'list', '-o', 'json', ...place])).stdout).items[0].readable
+    t.equal(await isReadable(), readable, name)
+    if (readable) continue
+    expectOk(await run(['secret', 'unlock', ...place], undefined, { input: `${recoveryKeys[0]}\n` }))
+    t.equal(await isReadable(), true, 'after unlock')
+  }
+  writeFileSync(keyFile, '')
+})
+
+/** Texts that would tell a value or a key, and what each one is. */
+function traces (): ReadonlyArray<readonly [what: string, text: Buffer]> {
+  const forms = (what: string, bytes: Buffer): Array<readonly [string, Buffer]> =>
+    [['as it is', bytes], ...(['base64', 'base64url', 'hex'] as const)
+      .map(form => [form, Buffer.from(bytes.toString(form).replace(/=+$/, ''))] as const)]
+      .map(([form, text]) => [`${what}, ${form}`, text as Buffer] as const)
+  const { keys } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'secrets.key'), 'utf8')) as { keys: string[] }
+  return [
+    ...values.flatMap((value, at) => forms(`value ${at}`, Buffer.from(value))),
+    ...keys.flatMap((key, at) => forms(`key ${at}`, Buffer.from(key, 'base64')))
+  ]
+}
+
+function searchFiles (t: Test, texts: ReturnType<typeof traces>): readonly string[] {
+  const files = readdirSync(fleet.directory, { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
+  t.ok(files.length > 30, `${files.length} files`)
+  return files.flatMap(({ parentPath, name }) => {
+    const path = join(parentPath, name)
+    const content = readFileSync(path)
+    const found = texts.filter(([, text]) => content.includes(text)).map(([what]) => what.replace(/ \d+, .*/, ''))
+    return [...new Set(found)].map(what => `${path.slice(fleet.directory.length + 1)}: ${what}`)
+  }).sort()
+}
+
+t.test('values and keys are only where they may be', async t => {
+  for (const name of NODES) {
+    writeFileSync(join(fleet.directory, `${name}.log.json`), (await on(name, ['log', 'export'])).stdout)
+    writeFileSync(join(fleet.directory, `${name}.state.json`), (await on(name, ['state', 'export'])).stdout)
+  }
+  const texts = traces()
+  t.same(searchFiles(t, texts), [
+    'b/secrets.key: key', 'c/secrets.key: key', 'd/secrets.key: key', 'seen: value', 'with/secrets.key: key',
+    'without/secrets.key: key'
+  ])
+  const processes = [...NODES].flatMap(name => {
+    const pid = readFileSync(join(fleet.agent(name).dataDir, 'agent.pid'), 'utf8').trim()
+    return [pid, ...readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(word => word !== '')]
+  })
+  t.ok(processes.length >= 2 * NODES.length, 'agents and roles')
+  for (const pid of processes) {
+    const shown = Buffer.concat(['cmdline', 'environ'].map(file => readFileSync(`/proc/${pid}/${file}`)))
+    t.same(texts.filter(([, text]) => shown.includes(text)), [], `process ${pid}`)
+  }
+})

@@ -1,0 +1,60 @@
+/**
+ * An earlier release, built from this repository's history, for tests of what the two promises of CONTRIBUTING.md keep:
+ * its data opens, and its agents, programs and roles work beside today's.
+ *
+ * Runs git, tar and npm; writes below `tmp`, where later runs find it again. Node runs no TypeScript in node_modules.
+ */
+import { type ExecFileSyncOptions, execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
+
+const ROOT = join(import.meta.dirname, '../..')
+const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
+
+/** The commit of release 0.1.1. */
+export const PREVIOUS_RELEASE = 'c15f5f9d'
+
+export interface OldRelease {
+  /** Its checkout, with all that it needs installed. */
+  readonly root: string
+  /** The program `hivemind` as it was. */
+  readonly hivemind: string
+}
+
+/** @returns null when the history here does not reach back to the commit */
+export function oldRelease (commit: string): OldRelease | null {
+  const root = join(ROOT, 'tmp', 'releases', commit)
+  if (!existsSync(root)) {
+    if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0) return null
+    mkdirSync(dirname(root), { recursive: true })
+    // Test files run side by side: one builds, and the others wait for it.
+    execFileSync('flock', [`${root}.lock`, process.execPath, import.meta.filename, commit, root], { stdio: 'inherit' })
+  }
+  return { root, hivemind: join(root, 'packages', 'cli', 'bin', 'hivemind.js') }
+}
+
+function build (commit: string, root: string): void {
+  const unfinished = `${root}.unfinished`
+  rmSync(unfinished, { recursive: true, force: true })
+  mkdirSync(unfinished)
+  const archive = execFileSync('git', ['archive', commit], { cwd: ROOT, maxBuffer: 256 * 1024 * 1024 })
+  execFileSync('tar', ['x'], { cwd: unfinished, input: archive })
+  // What npm tells the scripts that it runs would make the inner npm install into this checkout.
+  const inherited = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache)$)/i.test(name))
+  const env = {
+    ...Object.fromEntries(inherited),
+    PATH: `${dirname(process.execPath)}${delimiter}${process.env['PATH']}`
+  }
+  const options: ExecFileSyncOptions = { cwd: unfinished, env, stdio: ['ignore', 2, 'inherit'] }
+  // The steps of its own `npm ci`, with today's faster compiler and without the type check.
+  execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline'], options)
+  execFileSync('npm', ['rebuild', 'node', '--silent'], options)
+  execFileSync(process.execPath, [COMPILER, '-b', '--noCheck'], options)
+  execFileSync(process.execPath, [join('scripts', 'bundle.ts')], options)
+  renameSync(unfinished, root)
+}
+
+if (import.meta.main) {
+  const [commit = '', root = ''] = process.argv.slice(2)
+  if (!existsSync(root)) build(commit, root)
+}

@@ -1,0 +1,154 @@
+/**
+ * Goal: Django with production settings passes its check and its test, and works behind a proxy that ends TLS.
+ * Method: Debian's Django, gunicorn and HAProxy around a real agent, set up as in docs/web-applications.md.
+ */
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import t, { type Test } from 'tap'
+import { skip as lacksNginx } from '../../packages/role-nginx/test/nginx.ts'
+import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const [PYTHON, HAPROXY] = ['/usr/bin/python3', '/usr/sbin/haproxy']
+const isInstalled = spawnSync(PYTHON, ['-c', 'import django, gunicorn']).status === 0 &&
+  spawnSync(HAPROXY, ['-v']).status === 0
+const skip = lacksNginx || (!isInstalled && 'needs python3-django, gunicorn and haproxy')
+
+/** Where connections of each come from. */
+const [PROXY, CLIENT] = ['127.0.0.2', '127.0.0.9']
+const ports = {
+  django: await freePort(),
+  nginx: await freePort(),
+  header: await freePort(),
+  protocol: await freePort()
+}
+const fleet = new Fleet()
+const programs: ChildProcess[] = []
+t.teardown(async () => {
+  for (const program of programs) program.kill()
+  endPrograms(fleet)
+  await stopBalancers(fleet)
+})
+
+const file = (name: string): string => join(fleet.directory, name)
+const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+const shows = async (expected: RegExp, ...words: readonly string[]): Promise<boolean> =>
+  await until(`${expected} in ${words.join(' ')}`, async () => expected.test(await hivemind(...words, '-o', 'json')))
+
+function startPrograms (): void {
+  const gunicorn = ['-B', '-m', 'gunicorn', '--threads', '4', '--bind', `127.0.0.1:${ports.django}`, 'django_site']
+  programs.push(spawn(PYTHON, gunicorn, { cwd: import.meta.dirname, stdio: 'ignore' }))
+  execFileSync(
+    'openssl',
+    [
+      'req',
+      '-x509',
+      '-newkey',
+      'rsa:2048',
+      '-nodes',
+      '-subj',
+      '/CN=shop.test',
+      '-addext',
+      'subjectAltName=DNS:shop.test',
+      '-keyout',
+      file('shop.crt.key'),
+      '-out',
+      file('shop.crt')
+    ],
+    { stdio: 'ignore' }
+  )
+  writeFileSync(
+    file('haproxy.cfg'),
+    `defaults
+  mode http
+  timeout connect 1m
+  timeout client 1m
+  timeout server 1m
+listen header
+  bind 127.0.0.1:${ports.header} ssl crt ${file('shop.crt')}
+  option forwardfor
+  http-request set-header X-Forwarded-Proto https
+  server a 127.0.0.1:${ports.nginx} source ${PROXY}
+listen protocol
+  bind 127.0.0.1:${ports.protocol} ssl crt ${file('shop.crt')}
+  http-request set-header X-Forwarded-Proto https
+  server a 127.0.0.1:${ports.nginx} source ${PROXY} send-proxy-v2
+`)
+  programs.push(spawn(HAPROXY, ['-db', '-f', file('haproxy.cfg')], { stdio: ['ignore', 'ignore', 'inherit'] }))
+}
+
+/** A request of a browser to HAProxy, which claims another address. @param form - makes it a POST */
+async function browse (port: number, more: OutgoingHttpHeaders = {}, form?: URLSearchParams) {
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    request({
+      host: '127.0.0.1', port, localAddress: CLIENT, ca: readFileSync(file('shop.crt')), agent: false,
+      method: form === undefined ? 'GET' : 'POST',
+      headers: { host: `shop.test:${port}`, 'x-forwarded-for': '192.0.2.1', ...more }
+    }, resolve).on('error', reject).end(form?.toString())
+  })
+  const { statusCode: status, headers: { 'set-cookie': [cookie = ''] = [] } } = answer
+  const body = await text(answer)
+  return { status, cookie: cookie.replace(/;.*/, ''), page: status === 200 ? JSON.parse(body) : {} }
+}
+
+async function order (t: Test, port: number): Promise<void> {
+  const { cookie, page } = await until('the page, without a redirect', async () => {
+    const answer = await browse(port)
+    return answer.status === 200 && answer
+  })
+  const origin = `https://shop.test:${port}`
+  t.match(page, { url: `${origin}/` })
+  t.equal(page.client, CLIENT)
+  const headers = { cookie, origin, referer: `${origin}/`, 'content-type': 'application/x-www-form-urlencoded' }
+  const form = new URLSearchParams({ item: 'honey', csrfmiddlewaretoken: page.token })
+  t.match(await browse(port, headers, form), { status: 200, page: { ordered: 'honey' } })
+  t.equal((await browse(port, headers, new URLSearchParams({ item: 'honey' }))).status, 403, 'CSRF is checked')
+}
+
+t.test('Django with production settings', { skip }, async t => {
+  startPrograms()
+  await fleet.init()
+  await hivemind('role', 'enable', 'host')
+  await hivemind('role', 'enable', 'nginx', '--set', `port=${ports.nginx}`, '--set', 'address=127.0.0.1',
+    '--set', `trustedProxies=${PROXY}`)
+
+  await t.test('a check says which header it lacks, and passes with both', async t => {
+    const check = `http://127.0.0.1:${ports.django}/healthz`
+    const register = ['service', 'register', 'shop', '--port', String(ports.django), '--check', check]
+    register.push('--interval', '100ms')
+    for (const [header, shown] of [
+      [[], /HTTP 400; it may not accept .*Host: 127\.0\.0\.1/],
+      [['--check-header', 'Host: shop.test'], /HTTP 301; it redirects to HTTPS.*X-Forwarded-Proto: https/],
+      [['--check-header', 'X-Forwarded-Proto: https'], /"passing"/]
+    ] as const) {
+      register.push(...header)
+      await hivemind(...register)
+      t.ok(await shows(shown, 'service', 'list'))
+    }
+  })
+
+  await t.test('the test of a route says what Django dislikes, and passes with the right route', async t => {
+    const add = async (host: string, ...more: readonly string[]): Promise<string> =>
+      await hivemind('route', 'add', host, '--to', 'service:shop', '--test', 'GET /healthz', ...more)
+    await add('other.test')
+    await add('shop.test', '--https', 'off')
+    t.ok(await shows(/status 400, expected 200; it may not accept .*Host: other\.test/, 'route', 'list'))
+    t.ok(await shows(/status 301, expected 200; it redirects to HTTPS/, 'route', 'list'))
+    await hivemind('route', 'remove', 'other.test')
+    await hivemind('route', 'change', 'shop.test', '--https', 'redirect')
+    await until('Django, which sends plain HTTP to HTTPS', async () =>
+      await askStatus({ host: '127.0.0.1', port: ports.nginx }, 'shop.test') === 301)
+  })
+
+  await t.test('it works behind HAProxy with X-Forwarded-For', async t => await order(t, ports.header))
+
+  await t.test('it works behind HAProxy with the PROXY protocol', async t => {
+    await hivemind('role', 'update', 'nginx', '--set', 'proxyProtocol=true')
+    await order(t, ports.protocol)
+  })
+})
