@@ -3,6 +3,7 @@
  *
  * It exits when the agent is gone, sends an invalid message, or when the role has an uncaught error.
  */
+import { flushCompileCache } from 'node:module'
 import { Socket } from 'node:net'
 import type { ErrorDetails, } from '@hivemind/base'
 import { receivedTopics } from './context/broadcasts.ts'
@@ -98,6 +99,7 @@ class RoleMain {
     this.#cluster = begin.cluster ?? this.#cluster
     const role = await loadRole(begin.path)
     if ('code' in role) return this.#unfit(role)
+    flushCompileCache() // Node saves compiled code at the exit otherwise, which a killed process does not reach.
     const chosen = await chooseSettings(role, begin)
     if ('refusal' in chosen) return this.#unfit(chosen.refusal)
     const { config, unusable } = chosen

@@ -95,10 +95,11 @@ export class RoleProcess {
         HIVEMIND_ROLE: role,
         PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
         HOME: directory,
-        // Of the agent's environment, a role gets only which certificate authorities to trust.
+        // Of the agent's environment, a role gets only which certificate authorities to trust, and Node's cache.
         NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
         NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],
-        ...(account === null ? {} : { USER: account.user })
+        // The agent runs the compiled code in that folder, so it is only for roles of the same account.
+        ...(account === null ? { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] } : { USER: account.user })
       },
       ...(account === null ? {} : { uid: account.uid, gid: account.gid }),
       stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe']
