@@ -49,5 +49,6 @@ export const REGRESSIONS: readonly Known[] = [
 /** Events that occur in one seed of twenty, so that each test run covers them. */
 export const RARE: readonly Known[] = [
   kernel(94, 'two nodes join with a single-use token, and the second is fenced'),
-  kernel(56, 'a peer tells a voter what it had on disk before it knows of the voter\'s last start')
+  kernel(56, 'a peer tells a voter what it had on disk before it knows of the voter\'s last start'),
+  kernel(36, 'a bit flips on the disk of a node that is down')
 ]

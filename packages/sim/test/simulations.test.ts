@@ -9,6 +9,12 @@ import t from 'tap'
 import { add, failureText, newSummary, run, type SimulationName, type Summary } from '../src/index.ts'
 import { RARE, REGRESSIONS } from './known-seeds.ts'
 
+/**
+ * `npm run test:sweeps` takes all seeds. The sample has the first seed that finds each planted bug (docs/mutants.md),
+ * and every fault.
+ */
+const SEEDS = process.env['SWEEP'] === 'all' ? { raft: 240, kernel: 70 } : { raft: 80, kernel: 24 }
+
 async function live (simulation: SimulationName, from: number, seeds: number): Promise<Summary> {
   const sum = newSummary()
   for (let seed = from; seed < from + seeds; seed++) add(sum, await run({ simulation, seed }))
@@ -16,8 +22,8 @@ async function live (simulation: SimulationName, from: number, seeds: number): P
   return sum
 }
 
-t.test('240 Raft simulations violate no property, and every fault occurs', async t => {
-  const { failures, counts } = await live('raft', 1, 240)
+t.test(`${SEEDS.raft} Raft simulations violate no property, and every fault occurs`, async t => {
+  const { failures, counts } = await live('raft', 1, SEEDS.raft)
   t.same(failures.map(failureText), [])
   for (const what of [
     'messages lost', 'messages duplicated', 'messages replayed', 'messages reordered', 'messages dropped by partitions',
@@ -30,8 +36,8 @@ t.test('240 Raft simulations violate no property, and every fault occurs', async
   ]) t.ok((counts[what] ?? 0) > 0, what)
 })
 
-t.test('70 kernel simulations violate no property, and every fault occurs', async t => {
-  const { failures, counts } = await live('kernel', 1, 70)
+t.test(`${SEEDS.kernel} kernel simulations violate no property, and every fault occurs`, async t => {
+  const { failures, counts } = await live('kernel', 1, SEEDS.kernel)
   t.same(failures.map(failureText), [])
   for (const what of [
     'messages lost', 'messages reordered', 'two-way partitions', 'one-way partitions',

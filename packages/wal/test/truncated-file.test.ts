@@ -4,6 +4,7 @@
  */
 import t from 'tap'
 import { outcomeOf, writtenLog } from './fixtures/corruption.ts'
+import { casesOf } from './fixtures/sweep.ts'
 
 const written = await writtenLog()
 
@@ -16,7 +17,7 @@ for (const [which, name] of [['sealed', written.sealed], ['active', written.acti
     t.test(`the log survives when the ${which} segment is ${how} from any byte on`, async t => {
       const wrong: string[] = []
       const kinds = { intact: 0, damaged: 0, amnesia: 0 }
-      for (let at = 0; at < original.length; at++) {
+      for (const at of casesOf(original.length)) {
         const outcome = await outcomeOf(written, name, corrupt(at))
         kinds[outcome.kind]++
         if (outcome.wrong !== null) wrong.push(`from byte ${at}: ${outcome.kind}, ${outcome.wrong}`)
