@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { POOL } from '@hivemind/contracts'
 import { type Decider, type Replay, replayTrace } from '../packages/role-fleet/src/waits/trace-replay.ts'
-import { oldRelease, PREVIOUS_RELEASE } from '../test/support/old-release.ts'
+import { oldRelease, RELEASES } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { type Trace, tracesOf } from './measure/load-traces.ts'
 import { type Figures, sendToAgents } from './measure/scaled-service.ts'
@@ -33,7 +33,7 @@ const { values } = parseArgs({
   options: { set: { type: 'string', default: 'held-out' }, traces: { type: 'string' }, agents: { type: 'boolean' } }
 })
 if (values.set !== 'tuning' && values.set !== 'held-out') throw new Error('--set: expected tuning or held-out')
-const old = oldRelease(PREVIOUS_RELEASE)
+const old = oldRelease(RELEASES['0.1.1'])
 if (old === null) throw new Error('the history of this checkout does not reach back to release 0.1.1')
 const traces = tracesOf(values.set, values.traces)
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { oldRelease } from '../support/old-release.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
 import { freePort } from '../support/ports.ts'
 
 const fleet = new Fleet()
@@ -123,7 +123,7 @@ t.test('a role follows the tags of nodes, and a token gives a new node its tags'
   await until('the end on b', async () => (await held()).join() === 'd')
 })
 
-const old = oldRelease('7b01a1e')
+const old = oldRelease(RELEASES['0.1.0'])
 t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
   const [cluster, port] = [new Fleet(), await freePort()]
   t.teardown(async () => {

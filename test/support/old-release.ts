@@ -11,8 +11,9 @@ import { delimiter, dirname, join } from 'node:path'
 const ROOT = join(import.meta.dirname, '../..')
 const COMPILER = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
 
-/** The commit of release 0.1.1. */
-export const PREVIOUS_RELEASE = 'c15f5f9d'
+/** The commit of each release. They have the data formats 1, 2 and 3. */
+export const RELEASES = { '0.1.0': '7b01a1e', '0.1.1': 'c15f5f9d', '0.1.2': '360ef3ef' } as const
+export type Version = keyof typeof RELEASES
 
 export interface OldRelease {
   /** Its checkout, with all that it needs installed. */
@@ -46,9 +47,13 @@ function build (commit: string, root: string): void {
     PATH: `${dirname(process.execPath)}${delimiter}${process.env['PATH']}`
   }
   const options: ExecFileSyncOptions = { cwd: unfinished, env, stdio: ['ignore', 2, 'inherit'] }
-  // The steps of its own `npm ci`, with today's faster compiler and without the type check.
-  execFileSync('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline'], options)
-  execFileSync('npm', ['rebuild', 'node', '--silent'], options)
+  // The steps of its own `npm ci`, with the libraries of its packages but today's tools, and without the type check.
+  const onlyLibraries = ['--workspaces', '--include-workspace-root=false']
+  execFileSync(
+    'npm',
+    ['ci', ...onlyLibraries, '--ignore-scripts', '--no-audit', '--no-fund', '--prefer-offline'],
+    options
+  )
   execFileSync(process.execPath, [COMPILER, '-b', '--noCheck'], options)
   execFileSync(process.execPath, [join('scripts', 'bundle.ts')], options)
   renameSync(unfinished, root)

@@ -1,5 +1,5 @@
 /**
- * A cluster of the previous release that uses its roles: three voters with a network of their own each, and a machine
+ * A cluster of an earlier release that uses its roles: three voters with a network of their own each, and a machine
  * of a pool. This process shares the network of `a`, and runs the applications and the cloud provider there.
  *
  * Creates network namespaces as root; starts agents, nginx, sshd, QEMU and runc.
@@ -11,9 +11,9 @@ import { type AddressInfo, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { FakeProvider, type Machine, TOKEN } from '../../packages/clouds/test/fake-provider.ts'
 import type { Cleanup } from '../support/cleanup.ts'
-import { HOSTS, VmHosts } from '../support/vm-hosts.ts'
 import { expectOk, type Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
+import { HOSTS, VmHosts } from '../support/vm-hosts.ts'
 import { Installations, type Release } from './installations.ts'
 
 export const APP_TOKEN = 'a secret of the team'

@@ -1,12 +1,15 @@
 /**
- * Goal: every command line that worked with release 0.1.1 works today, and means the same. Method: the lines of its
- * manual, the examples of its commands and a line for each option go to the programs of both releases. Commands of the
- * core are parsed. Those of roles are run against an agent that records the ask, whose input both roles then read.
+ * Goal: every command line that worked with release 0.1.1 or 0.1.2 works today, and means the same. Method: the lines
+ * of its manual, the examples of its commands and a line for each option go to the programs of both releases. Commands
+ * of the core are parsed. Those of roles are run against an agent that records the ask, whose input both roles read.
+ *
+ * Roles: all.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
+import { draw, prng } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/role'
 import t, { type Test } from 'tap'
@@ -16,51 +19,27 @@ import type { CommandIo } from '../../packages/cli/src/framework/context.ts'
 import { globalOptions, readOptions } from '../../packages/cli/src/framework/options.ts'
 import { answering, problem } from '../../packages/cli/test/answering.ts'
 import { ran, ranLite } from '../../packages/cli/test/running.ts'
-import { oldRelease, PREVIOUS_RELEASE } from '../support/old-release.ts'
-import { callsIn, codeInManual, PUBLIC_KEY } from './manual.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { callsIn, PUBLIC_KEY } from './manual.ts'
+import { loadCommandLine, type OldCommandLine, rolesIn, type Words } from './old-command-line.ts'
 
-const { root } = oldRelease(PREVIOUS_RELEASE) ?? {}
-if (root === undefined) {
-  t.pass('', { skip: 'the history does not contain the commit' })
-  process.exit()
-}
-
-type Words = readonly string[]
 type Input = Readonly<Record<string, unknown>>
-interface OldCli {
-  readonly commands: Readonly<Record<string, () => Promise<AnyCommand>>>
-  readonly findCommand: (argv: Words) => { readonly type: string, readonly name: string, readonly rest: Words }
-  readonly commandOf: (role: string, command: NonNullable<Role['commands']>[number]) => AnyCommand
-  readonly globalOptions: typeof globalOptions
-  readonly readOptions: typeof readOptions
-  readonly ran: typeof ran
-  readonly ranLite: typeof ranLite
-}
 
-const importOld = async (paths: Words): Promise<object[]> =>
-  await Promise.all(paths.map(async path => await import(join(root, 'packages', `${path}.ts`))))
-const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>
-  new Map((modules as ReadonlyArray<{ readonly role: Role }>).map(({ role }) => [role.manifest.name, role]))
+/** How many lines of each manual and of its examples do something; the others only name a command. */
+const LINES = { '0.1.1': { core: 491, roles: 140 }, '0.1.2': { core: 579, roles: 229 } } as const
+/** At least so many lines give the settings of a role. */
+const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2 } as const
 
-const old: OldCli = Object.assign({}, ...await importOld([
-  'cli/src/commands/index', 'cli/test/running',
-  ...['command-lookup', 'options', 'role-commands'].map(name => `cli/src/framework/${name}`)
-]))
-const oldRoles = rolesIn(await importOld([
-  'role-hypervisor/src/placement/role', 'role-ssh-proxy/src/quota-role',
-  ...['certificates', 'dns', 'fleet', 'floating-ip', 'host', 'hypervisor', 'nginx', 'package-server', 'ssh-proxy']
-    .map(name => `role-${name}/src/index`)
-]))
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
-const oldCore = await Promise.all(Object.values(old.commands).map(async load => await load()))
-const oldOfRoles = [...oldRoles].flatMap(([name, { commands = [] }]) => commands.map(one => old.commandOf(name, one)))
+/** The release that is being compared. */
+let old: OldCommandLine
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-'))
 const FILE = join(directory, 'file')
 writeFileSync(FILE, PUBLIC_KEY)
 const decline = () => ({ problem: problem({ code: 'HIVE_ROLE_DECLINED', status: 409, exit: 6, retry: 'no' }) })
 const agent = await answering({
-  'command-list': () => ({ items: [...oldRoles].map(([role, { commands = [] }]) => ({ role, commands })) }),
+  'command-list': () => ({ items: [...old.roles].map(([role, { commands = [] }]) => ({ role, commands })) }),
   'role-ask': decline, 'role-look': decline
 })
 t.teardown(() => {
@@ -73,18 +52,49 @@ const SILENT_IO: CommandIo = {
   env: { HIVEMIND_ADDR: agent.addr }
 }
 
-const code = codeInManual(root).filter(line => !line.endsWith(' [options]')) // Those describe the syntax.
-const examples = [...oldCore, ...oldOfRoles].flatMap(command => command.examples)
-const typedLines = [
-  ...new Map([...code, ...examples].flatMap(line => callsIn(line)).map(argv => [argv.join(' '), argv])).values()
-]
+function typedLines (): Words[] {
+  const examples = [...old.core, ...old.ofRoles].flatMap(command => command.examples)
+  const calls = [...old.code, ...examples].flatMap(line => callsIn(line))
+  return [...new Map(calls.map(argv => [argv.join(' '), argv])).values()]
+}
 
 /** Values to try for an option of a role; its schema accepts some. */
 const SAMPLES: Words = [
-  '1', '60', '1024', 'word', 'one,two', '', '10m', '2G', '50GB/month', '10/s', '2030-01-31', 'zone=ams', '/path',
-  '10.20.0.1', '10.20.0.1,10.20.0.2', 'shop.test', 'http://127.0.0.1:8080', 'tcp://127.0.0.1:80', 'service:web',
-  'a'.repeat(64), '["one,two"]', '{}', '{"a":"b"}', '[]', PUBLIC_KEY
+  '1h',
+  '10MiB',
+  '1',
+  '60',
+  '1024',
+  'word',
+  'one,two',
+  '',
+  '10m',
+  '2G',
+  '50GB/month',
+  '10/s',
+  '2030-01-31',
+  'zone=ams',
+  '/path',
+  '10.20.0.1',
+  '10.20.0.1,10.20.0.2',
+  'shop.test',
+  'http://127.0.0.1:8080',
+  'tcp://127.0.0.1:80',
+  'service:web',
+  'a'.repeat(64),
+  '["one,two"]',
+  '{}',
+  '{"a":"b"}',
+  '[]',
+  PUBLIC_KEY
 ]
+
+/** Of the values that an option accepted, a seeded sample is compared; `npm run test:sweeps` compares all. */
+const ACCEPTED_MAX = process.env['SWEEP'] === 'all' ? Infinity : 3
+const source = { prng: prng(Number(process.env['SEED'] ?? 1)) }
+const shuffled = (lines: readonly Words[]): Words[] =>
+  lines.map(line => ({ line, place: draw(source, 1_000_000) })).sort((one, other) => one.place - other.place)
+    .map(({ line }) => line)
 
 /** KEY=VALUE options no longer split at commas, which lost parts of their values. */
 const isCorrected = (name: string, value: string): boolean => name === 'environment' && value.includes(',')
@@ -101,12 +111,16 @@ async function attempt<Result> (work: () => Result | Promise<Result>): Promise<R
 const only = (names: Input, values: Input): Input =>
   Object.fromEntries(Object.keys(names).map(name => [name, values[name]]))
 
-/** Compare how both programs read a line. @returns whether it was a command of the core in 0.1.1 */
+const oldOptions = (command: AnyCommand, words: Words): ReturnType<typeof readOptions> =>
+  old.readOptions({ ...old.globalOptions, ...command.options }, words, command.unlisted)
+
+/** Compare how both programs read a line. @returns whether it was a command of the core before */
 async function compareCore (t: Test, argv: Words): Promise<boolean> {
   const before = await attempt(async () => {
-    const { name, rest } = old.findCommand(argv)
-    const command = oldCore.find(one => one.name === name) as AnyCommand
-    const { options, operands } = old.readOptions({ ...old.globalOptions, ...command.options }, rest)
+    const found = await old.findCommand(argv, SILENT_IO)
+    const { name = found.command?.name, rest } = found
+    const command = old.core.find(one => one.name === name) as AnyCommand
+    const { options, operands } = oldOptions(command, rest)
     return fits(command, operands.length) ? { name, options, operands } : null
   })
   if (before === null) return false
@@ -116,8 +130,9 @@ async function compareCore (t: Test, argv: Words): Promise<boolean> {
     const { command, rest } = found
     const { options, operands } = readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
     // An option that may be repeated now has a list of its one value.
+    const wasList = (name: string): boolean => Array.isArray((before.options as Input)[name])
     const values = Object.entries(only(before.options, options))
-      .map(([name, value]) => [name, Array.isArray(value) && value.length === 1 ? value[0] : value])
+      .map(([name, value]) => [name, Array.isArray(value) && value.length === 1 && !wasList(name) ? value[0] : value])
     return fits(command, operands.length) && { name: command.name, options: Object.fromEntries(values), operands }
   })
   t.strictSame(now, before, argv.join(' '))
@@ -146,22 +161,22 @@ function readBy (roles: ReadonlyMap<string, Role>, sent: Sent | string): Sent | 
 
 /** Commands get a file of this test, wherever the manual has its own. */
 function withOwnFiles (argv: Words, command: AnyCommand): Words {
-  const declared = [...oldRoles.values()]
+  const declared = [...old.roles.values()]
     .flatMap(({ commands = [] }) => commands)
     .find(({ about }) => about === command.about)
   const files = declared?.fields.filter(({ kind }) => kind === 'file').map(({ name }) => name) ?? []
-  const { options, operands } = old.readOptions({ ...old.globalOptions, ...command.options }, argv.slice(2))
+  const { options, operands } = oldOptions(command, argv.slice(2))
   const paths = files.map(name => (options as Input)[name] ?? operands[declared?.arguments.indexOf(name) ?? -1])
   return argv.map((word, at) => at >= 2 && paths.includes(word) ? FILE : word)
 }
 
-/** Compare what a line asks of a role, in both releases and between them. @returns whether it worked in 0.1.1 */
+/** Compare what a line asks of a role, in both releases and between them. @returns whether it worked before */
 async function compareAsks (t: Test, typed: Words): Promise<boolean> {
-  const command = oldOfRoles.find(({ name }) => name === typed.slice(0, 2).join(' '))
+  const command = old.ofRoles.find(({ name }) => name === typed.slice(0, 2).join(' '))
   const argv = command === undefined ? null : await attempt(() => withOwnFiles(typed, command))
   if (argv === null) return false
   const sentBefore = await askOf(old.ran, argv)
-  const before = readBy(oldRoles, sentBefore)
+  const before = readBy(old.roles, sentBefore)
   if (typeof before === 'string') return false
   const sentNow = await askOf(ran, argv)
   const withOldFields = (read: Sent | string): unknown =>
@@ -169,7 +184,7 @@ async function compareAsks (t: Test, typed: Words): Promise<boolean> {
   t.strictSame({
     today: withOldFields(readBy(newRoles, sentNow)),
     withOldProgram: withOldFields(readBy(newRoles, sentBefore)),
-    withOldRole: readBy(oldRoles, sentNow)
+    withOldRole: readBy(old.roles, sentNow)
   }, { today: before, withOldProgram: before, withOldRole: before }, argv.join(' '))
   return true
 }
@@ -179,7 +194,7 @@ function shortestLine (command: AnyCommand, without: string): Words {
   const [argv = []] = command.examples.flatMap(line => callsIn(line))
     .filter(words => words.join(' ').startsWith(command.name))
   const name = command.name.split(' ')
-  const { options, operands } = old.readOptions({ ...old.globalOptions, ...command.options }, argv.slice(name.length))
+  const { options, operands } = oldOptions(command, argv.slice(name.length))
   const missing = command.operands.slice(operands.length).filter(({ optional }) => optional !== true)
   const required = Object.entries(command.options)
     .filter(([option, { about, kind }]) => option !== without && kind === 'text' && about.endsWith('(required)'))
@@ -195,42 +210,49 @@ function spellings (name: string, { kind, short, choices, value }: OptionRow, te
   return names.flatMap(one => values.filter(text => !isCorrected(name, text)).map(text => [one, text]))
 }
 
-t.test('the lines of the manual and the examples of commands mean the same', async t => {
-  const counts = { core: 0, roles: 0 }
-  for (const argv of typedLines) {
-    if (await compareCore(t, argv)) counts.core++
-    else if (await compareAsks(t, argv)) counts.roles++
-  }
-  t.strictSame(counts, { core: 491, roles: 140 }, 'all lines but those that only name a command')
-})
+for (const version of ['0.1.1', '0.1.2'] as const) {
+  const { root } = oldRelease(RELEASES[version]) ?? {}
+  t.test(`release ${version}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
+    old = await loadCommandLine(version, root ?? '')
 
-t.test('every option of every command means the same', async t => {
-  for (const command of [...oldCore, ...oldOfRoles]) {
-    const [compare, texts] = oldCore.includes(command) ? [compareCore, ['one,two']] : [compareAsks, SAMPLES]
-    for (const [name, row] of Object.entries(command.options)) {
-      let isTried = false
-      for (const words of spellings(name, row, name === 'on' ? ['b'] : texts))
-        isTried = await compare(t, [...shortestLine(command, name), ...words]) || isTried
-      if (!isTried) t.fail(`0.1.1 accepts no sample for ${command.name} --${name}`)
-    }
-  }
-})
+    t.test('the lines of the manual and the examples of commands mean the same', async t => {
+      const counts = { core: 0, roles: 0 }
+      for (const argv of typedLines()) {
+        if (await compareCore(t, argv)) counts.core++
+        else if (await compareAsks(t, argv)) counts.roles++
+      }
+      t.strictSame(counts, LINES[version])
+    })
 
-t.test('the settings of roles in the manual mean the same', async t => {
-  for (const argv of typedLines.filter(words => words[0] === 'role' && words.includes('--config'))) {
-    const [name = '', text = ''] = [argv[2], argv[argv.indexOf('--config') + 1]]
-    const before = await attempt(() => oldRoles.get(name)?.readConfig(JSON.parse(text)) ?? null)
-    if (before !== null && 'config' in before)
-      t.hasStrict(newRoles.get(name)?.readConfig(JSON.parse(text)), before, argv.join(' '))
-  }
-  t.ok(t.count > 10)
-})
+    t.test('every option of every command means the same', async t => {
+      for (const command of [...old.core, ...old.ofRoles]) {
+        const [compare, texts] = old.core.includes(command) ? [compareCore, ['one,two']] : [compareAsks, SAMPLES]
+        for (const [name, row] of Object.entries(command.options)) {
+          let accepted = 0
+          for (const words of shuffled(spellings(name, row, name === 'on' ? ['b'] : texts)))
+            if (accepted < ACCEPTED_MAX && await compare(t, [...shortestLine(command, name), ...words])) accepted++
+          if (accepted === 0) t.fail(`the old program accepts no sample for ${command.name} --${name}`)
+        }
+      }
+    })
 
-t.test('hivemind-lite accepts its lines', async t => {
-  const given = { env: { HIVEMIND_ADDR: `unix://${join(directory, 'no-agent.sock')}` }, stop: AbortSignal.abort() }
-  const ofHelp = (await old.ranLite(['--help'], given)).out.match(/(?<=^ {2})[a-z][a-z-]+/gm) ?? []
-  const lines = [...code.flatMap(line => callsIn(line, 'hivemind-lite')), ...ofHelp.map(command => [command])]
-  t.ok(lines.length > 10)
-  for (const argv of lines)
-    t.equal((await ranLite(argv, given)).exit, (await old.ranLite(argv, given)).exit, argv.join(' '))
-})
+    t.test('the settings of roles in the manual mean the same', async t => {
+      for (const argv of typedLines().filter(words => words[0] === 'role' && words.includes('--config'))) {
+        const [name = '', text = ''] = [argv[2], argv[argv.indexOf('--config') + 1]]
+        const before = await attempt(() => old.roles.get(name)?.readConfig(JSON.parse(text)) ?? null)
+        if (before !== null && 'config' in before)
+          t.hasStrict(newRoles.get(name)?.readConfig(JSON.parse(text)), before, argv.join(' '))
+      }
+      t.ok(t.count >= SETTINGS_MIN[version], `${t.count} lines`)
+    })
+
+    t.test('hivemind-lite accepts its lines', async t => {
+      const given = { env: { HIVEMIND_ADDR: `unix://${join(directory, 'no-agent.sock')}` }, stop: AbortSignal.abort() }
+      const ofHelp = (await old.ranLite(['--help'], given)).out.match(/(?<=^ {2})[a-z][a-z-]+/gm) ?? []
+      const lines = [...old.code.flatMap(line => callsIn(line, 'hivemind-lite')), ...ofHelp.map(command => [command])]
+      t.ok(lines.length > 10)
+      for (const argv of lines)
+        t.equal((await ranLite(argv, given)).exit, (await old.ranLite(argv, given)).exit, argv.join(' '))
+    })
+  })
+}

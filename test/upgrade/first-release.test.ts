@@ -3,6 +3,8 @@
  * Method: a cluster of three voters and a member is made and filled by the programs of that commit, then each agent is
  * replaced by today's while both write, in the order that `upgrade status` gives. One goes back and forth again, and
  * nodes of both releases join on the way. The role was written for the first release and is never touched.
+ *
+ * Roles: host.
  */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,14 +14,14 @@ import { connect } from '@hivemind/api'
 import t, { type Test } from 'tap'
 import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
 import type { Row } from '../support/logs.ts'
-import { oldRelease } from '../support/old-release.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
 import { freePort } from '../support/ports.ts'
 import { keepAppending, logErrors, newLedger } from '../support/writers.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
 const { version: VERSION } =
   JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
-const old = oldRelease('7b01a1e')
+const old = oldRelease(RELEASES['0.1.0'])
 const directory = mkdtempSync(join(tmpdir(), 'hm-first-'))
 const NODES = ['a', 'b', 'c', 'd'] as const
 const NEWCOMERS = ['old', 'new', 'late'] as const

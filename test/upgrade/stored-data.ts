@@ -1,7 +1,9 @@
 /** What an upgrade must keep. */
 
 /** Commands that list what is stored, with the fields that must never change. */
-export const LISTS: Readonly<Record<string, readonly string[]>> = {
+export type Lists = Readonly<Record<string, readonly string[]>>
+
+export const LISTS: Lists = {
   'secret list': ['name', 'version', 'roles'],
   'person list': ['name', 'permission'],
   'route list': ['name', 'to'],
