@@ -1,29 +1,30 @@
 /**
  * Goal: guests shut down cleanly with their node, come back with it, and outlive restarts of the agent. Method: a real
- * virtual machine in a container that boots systemd; runc does not work there. It is long, and needs `REBOOT=1`.
+ * virtual machine in a container that boots systemd; runc does not work there.
+ *
+ * Roles: hypervisor.
  */
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { makeDemoGuest } from '@hivemind/role-hypervisor/demo-guest'
 import t from 'tap'
+import { lacksForGuests } from '../../packages/role-hypervisor/test/guest-image.ts'
+import { assemble, ROOT } from '../../packaging/assemble.ts'
 import { Container, prepareContainers } from '../support/container.ts'
 import { until } from '../support/fleet.ts'
 
-const ROOT = join(import.meta.dirname, '../..')
 const HOME = '/var/lib/hivemind/roles/hypervisor'
 const PROGRAMS = [
   '/usr/bin/qemu-system-x86_64', '/usr/bin/qemu-img', '/usr/bin/genisoimage', '/usr/share/qemu', '/usr/share/seabios',
   '/usr/lib/x86_64-linux-gnu/qemu'
 ]
 
-if (process.env['REBOOT'] === undefined) {
-  t.pass('', { skip: 'a long trial: set REBOOT=1' })
+const skip = lacksForGuests() || prepareContainers()
+if (skip !== false) {
+  t.pass('', { skip })
   process.exit()
 }
-const problem = prepareContainers()
-if (problem !== false) throw new Error(problem)
 const folder = mkdtempSync(join(tmpdir(), 'hm-'))
 const node = new Container()
 t.teardown(async () => {
@@ -37,13 +38,12 @@ async function awaitGuest (): Promise<void> {
 
 const pid = (): string => node.run('pidof qemu-system-x86_64')
 
-/** As docs/install.md describes it for systems without the Debian package. */
+/** The files of the tarball, as docs/install.md describes it for systems without the Debian package. */
 function install (): void {
-  const words = [join(ROOT, 'scripts/package.ts'), '--to', folder, '--only', 'tarballs']
-  const [tarball = ''] = execFileSync(process.execPath, words, { encoding: 'utf8' }).split('\n')
-  const command = join(folder, 'hivemind')
-  writeFileSync(command, '#!/bin/sh\nexec node /opt/package/bin/hivemind.cjs "$@"\n', { mode: 0o755 })
-  node.run(`tar -C /opt -xf ${node.copyIn(tarball)}`)
+  const [programs, command] = [join(folder, 'package'), join(folder, 'hivemind')]
+  assemble(programs)
+  writeFileSync(command, '#!/bin/sh\nexec node /opt/bin/hivemind.cjs "$@"\n', { mode: 0o755 })
+  node.run(`mv ${node.copyIn(programs)} ${node.copyIn(join(ROOT, 'bin'))} /opt`)
   node.run(`mv ${node.copyIn(process.execPath)} ${node.copyIn(command)} /usr/bin`)
   for (const unit of ['hivemind.service', 'hivemind-guests.service'])
     node.run(`mv ${node.copyIn(join(ROOT, 'packaging', unit))} /etc/systemd/system`)

@@ -1,9 +1,9 @@
 /**
- * Debian in a container that boots systemd. Needs root, `debootstrap` and `systemd-nspawn`. The root file system is
- * built once, which takes minutes, and kept in `node_modules/.cache`.
+ * Debian in a container that boots systemd. Needs root, `mmdebstrap` and `systemd-nspawn`. The root file system is
+ * built once, which takes a minute, and kept in `node_modules/.cache`.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { until } from './fleet.ts'
@@ -18,7 +18,7 @@ const OPTIONS = ['--register=no', '--keep-unit', '--private-network']
 /** Build the root file system if necessary. @returns why no container can run here, or false */
 export function prepareContainers (): string | false {
   if (process.getuid?.() !== 0) return 'needs root'
-  const missing = ['debootstrap', 'systemd-nspawn', 'nsenter', 'dpkg-deb'].filter(name =>
+  const missing = ['mmdebstrap', 'systemd-nspawn', 'nsenter', 'dpkg-deb'].filter(name =>
     spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0)
   if (missing.length > 0) return `${missing.join(', ')} not installed`
   const problem = buildRoot()
@@ -27,17 +27,16 @@ export function prepareContainers (): string | false {
   return tried.status !== 0 && `systemd-nspawn does not work here: ${tried.stderr.trim()}`
 }
 
+/** Test files run side by side: one builds, and the others wait for it. */
+const BUILD = `test -e "$0" && exit
+  rm -rf "$0.new" && mmdebstrap --quiet --variant=minbase --include=${PACKAGES} bookworm "$0.new" && mv "$0.new" "$0"`
+
 function buildRoot (): string | false {
-  if (existsSync(CACHED)) return false
-  const building = `${CACHED}.new`
-  rmSync(building, { recursive: true, force: true })
-  mkdirSync(dirname(building), { recursive: true })
-  const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', building]
-  const { status, stdout, signal } = spawnSync('debootstrap', words, { encoding: 'utf8', timeout: BUILD_MS })
-  if (signal !== null) return 'debootstrap did not finish in 15 minutes'
-  if (status !== 0) return `debootstrap failed: ${stdout.slice(-500)}`
-  renameSync(building, CACHED)
-  return false
+  mkdirSync(dirname(CACHED), { recursive: true })
+  const words = [`${CACHED}.lock`, 'sh', '-c', BUILD, CACHED]
+  const { status, stderr, signal } = spawnSync('flock', words, { encoding: 'utf8', timeout: BUILD_MS })
+  if (signal !== null) return 'mmdebstrap did not finish in 15 minutes'
+  return status !== 0 && `mmdebstrap failed: ${stderr.slice(-500)}`
 }
 
 export class Container {
