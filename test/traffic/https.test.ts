@@ -1,6 +1,8 @@
 /**
  * Goal: hosts of routes get certificates that every balancer serves, whatever happens to the node that orders them.
  * Method: the CA pebble, and the real nginx on two of three nodes; then a second pebble, which asks our name server.
+ *
+ * Roles: certificates, dns, nginx.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
@@ -175,6 +177,9 @@ t.test('HTTPS by ACME', { skip }, async t => {
     await hivemind('route', 'add', 'one.apps.test', '--to', to)
     for (const [node, host] of [['a', 'one.apps.test'], ['b', 'any.apps.test']] as const)
       t.equal(await until(host, async () => (await ask(node, host)).status === 200 && host), host)
+    // The wildcard's route also answers for this host, so the requests above do not show that nginx has its own.
+    await until('the redirect', async () => (await ask('a', 'one.apps.test', '/', '')).status === 308)
+    await until('the route of the host', async () => configuration('a').includes('server_name one.apps.test;'))
     t.equal(successor.orders, 4, 'the host below it needs no order')
     const resolver = new Resolver()
     resolver.setServers([nameServer])
