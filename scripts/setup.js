@@ -1,16 +1,19 @@
 /**
  * The first step of `npm start` and `npm test`: installs what is missing, and prints nothing if all is there. With
- * --tests that includes packages of Debian. Starts npm and apt.
+ * --tests or --long-tests that includes the packages of Debian for that suite. Starts npm and apt.
  *
  * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
  */
 // @ts-check
-import { installLine, installPackages, missingPackages } from './setup/debian.js'
+import { installLine, installPackages, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { installModules, missingModules } from './setup/npm.js'
 
-/** @returns {Promise<void>} */
-async function setUpDebian () {
-  const missing = missingPackages()
+/**
+ * @param {readonly string[]} wanted
+ * @returns {Promise<void>}
+ */
+async function setUpDebian (wanted) {
+  const missing = missingPackages(wanted)
   if (missing.length === 0) return
   if (process.getuid?.() === 0) await installPackages(missing)
   else console.error(`Tests that need missing packages are skipped. To install them:\n  ${installLine(missing)}`)
@@ -19,7 +22,8 @@ async function setUpDebian () {
 // Side by side: npm mostly waits for its registry, and then builds on one core.
 const results = await Promise.allSettled([
   missingModules('.').length > 0 && installModules(),
-  process.argv.includes('--tests') && setUpDebian()
+  process.argv.includes('--tests') && setUpDebian(QUICK_PACKAGES),
+  process.argv.includes('--long-tests') && setUpDebian(LONG_PACKAGES)
 ])
 for (const result of results) {
   if (result.status === 'fulfilled') continue

@@ -1,90 +1,102 @@
 /**
- * `npm test [-- PATH...]`: runs the tests; the last line is `N passed, N failed`.
+ * `npm test` and `npm run test:long`: run the tests of one suite; the last line is `N passed, N failed`.
  *
- * --fast skips tests with real agents, and the checks that `npm run check` runs anyway.
- * --rewrite lets text tests write their expected output anew; read the diff. Starts the files; reads the file tree.
+ * Starts the files; reads the file tree.
  */
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { installLine, missingPackages } from './setup/debian.js'
+import { installLine, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { buildPackages } from './testing/build.ts'
-import { missingPaths, REPOSITORY_TEST, type Selection, selectTests } from './testing/files.ts'
-import { runFiles } from './testing/run-files.ts'
-import type { Failure, TapEvent, Totals } from './testing/tap-stream.ts'
+import { changedPaths, reachedTests } from './testing/changes.ts'
+import { findTests, missingPaths, REPOSITORY_TEST, usesAgents } from './testing/files.ts'
+import { Report } from './testing/report.ts'
+import { runFiles, type Worker } from './testing/run-files.ts'
+import { isLong, longestFirst } from './testing/suites.ts'
+
+const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list]
+       npm run test:long -- [PATH... | --changed [REF]] [--list]
+  PATH        the test files there, of both suites
+  --changed   only files that the changes since REF can reach (default: HEAD)
+  --fast      no tests with real agents, and no checks of the repository
+  --rewrite   as --fast, and text tests write their expected output anew; read the diff
+  --list      print the files instead of running them`
 
 const root = join(import.meta.dirname, '..')
-/** Files with real agents that run at the same time. They mostly wait, for disks and for each other. */
-const WORLD_JOBS = 3
+/** Workers that may run real agents: `test/support/ports.ts` has so many ranges. */
+const AGENT_WORKERS = 4
+const SPARE_WORKERS = 3
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: { fast: { type: 'boolean', default: false }, rewrite: { type: 'boolean', default: false } }
-})
+const flag = { type: 'boolean', default: false } as const
+const OPTIONS = { long: flag, changed: flag, fast: flag, rewrite: flag, list: flag }
+type Options = Readonly<Record<keyof typeof OPTIONS, boolean>>
 
-function chosen (): Selection {
-  const { fast, slow: world } = selectTests(root, positionals)
-  if (values.rewrite) return { fast: fast.filter(path => path !== REPOSITORY_TEST), slow: [] }
-  if (!values.fast) return { fast, slow: world }
-  return { fast: fast.filter(path => path !== REPOSITORY_TEST), slow: [] }
+interface Selection {
+  readonly files: readonly string[]
+  readonly advice: readonly string[]
 }
 
-/**
- * Quick tests keep a core busy while tests with real agents wait. A worker that has finished its own helps the others.
- */
-async function run ({ fast, slow }: Selection): Promise<void> {
-  if (slow.length > 0) buildPackages(root)
-  const [quick, world] = [[...fast], [...slow]]
-  const workers = Array.from({ length: Math.max(availableParallelism(), slow.length > 0 ? WORLD_JOBS : 1) }, (_, at) =>
-    at === 0 ? [quick, world] : at < WORLD_JOBS ? [world, quick] : [quick])
-  await runFiles({ root, workers, env: values.rewrite ? { REWRITE: '1' } : {}, tell })
-}
-
-const totals: Totals = { passed: 0, failed: 0, skipped: 0 }
-const failures: Failure[] = []
-/** Files with skipped tests, by the reason. */
-const skips = new Map<string, Set<string>>()
-
-function tellSkips (): void {
-  console.log('\nskipped:')
-  for (const [reason, files] of skips) console.log(`  ${reason || 'no reason given'}: ${[...files].join(', ')}`)
-  const missing = missingPackages()
-  if (missing.length > 0) console.log(`to install the missing packages:\n  ${installLine(missing)}`)
-}
-
-function tell (event: TapEvent): void {
-  if (event.type === 'skip') {
-    skips.set(event.reason, (skips.get(event.reason) ?? new Set<string>()).add(event.file))
-    return
+/** @throws {Error} for wrong arguments */
+function select ({ long, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
+  const isWanted = (file: string): boolean => !(fast || rewrite) || !(usesAgents(file) || file === REPOSITORY_TEST)
+  if (words.length > 0 && !changed) {
+    const absent = missingPaths(root, words)
+    if (absent.length > 0) throw new Error(`no such file or folder: ${absent.join(', ')}`)
+    const files = findTests(root, words).filter(isWanted)
+    if (files.length === 0) throw new Error(`no test file (*.test.ts) in ${words.join(', ')}`)
+    return { files, advice: [] }
   }
-  if (event.type === 'failure') {
-    failures.push(event.failure)
-    const { path, detail } = event.failure
-    console.log(['', `FAIL ${path.join('\n   > ')}`, ...detail.map(row => `     ${row}`), ''].join('\n'))
-    return
-  }
-  const { name, ok, ms, totals: { passed, failed, skipped } } = event
-  totals.passed += passed
-  totals.failed += failed
-  totals.skipped += skipped
-  const tests = `${passed + failed} tests${skipped > 0 ? `, ${skipped} skipped` : ''}`
-  console.log(`${ok ? 'ok  ' : 'FAIL'} ${name}  ${tests}  ${Math.round(ms)} ms`)
+  if (words.length > 1) throw new Error(`--changed takes one commit, found ${words.join(' ')}`)
+  const all = findTests(root, []).filter(isWanted)
+  const paths = changed ? changedPaths(root, words[0] ?? 'HEAD') : []
+  const reached = changed ? reachedTests(root, all, paths) : all
+  const files = reached.filter(file => long ? isLong(file) : !isLong(file) || isOfChangedRole(file, paths))
+  const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
+  const left = long ? 0 : reached.length - files.length
+  return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
 }
 
-const absent = missingPaths(root, positionals)
-const selection = absent.length > 0 ? { fast: [], slow: [] } : chosen()
-if (absent.length > 0) {
-  console.error(`no such file or folder: ${absent.join(', ')}`)
-  process.exitCode = 2
-} else if (selection.fast.length + selection.slow.length === 0) {
-  console.error(`no test file (*.test.ts) in ${positionals.join(', ') || 'the repository'}`)
-  process.exitCode = 2
-} else {
-  const startedMs = performance.now()
-  await run(selection)
-  if (skips.size > 0) tellSkips()
-  if (failures.length > 0) console.log(`\nfailed:\n${failures.map(({ path }) => `  ${path.join(' > ')}`).join('\n')}`)
-  console.log(`\n${totals.skipped} skipped, ${Math.round((performance.now() - startedMs) / 1000)} s`)
-  console.log(`${totals.passed} passed, ${totals.failed} failed`)
-  process.exitCode = totals.failed > 0 ? 1 : 0
+/** The tests of a role with its real program are long, but a change to that role should not go without them. */
+function isOfChangedRole (file: string, changed: readonly string[]): boolean {
+  const [folder] = /^packages\/role-[^/]+\//.exec(file) ?? []
+  return folder !== undefined && changed.some(path => path.startsWith(folder))
 }
+
+/** One worker more than there are cores, since files also wait. A worker that has finished its own helps the others. */
+function workersFor (files: readonly string[]): Worker[] {
+  const [agents, others] = [files.filter(usesAgents), files.filter(file => !usesAgents(file))]
+  const steady = availableParallelism() + 1
+  return Array.from({ length: steady + SPARE_WORKERS }, (_, at) => ({
+    queues: at === 0 ? [others, agents] : at < AGENT_WORKERS ? [agents, others] : [others], isSpare: at >= steady
+  }))
+}
+
+async function run ({ files, advice }: Selection, { rewrite }: Options): Promise<number> {
+  const report = new Report(files.length, console.log)
+  if (files.some(usesAgents)) buildPackages(root)
+  const env = rewrite ? { REWRITE: '1' } : {}
+  await runFiles({ root, workers: workersFor(longestFirst(files)), env, tell: event => report.add(event) })
+  const missing =
+    report.totals.skipped === 0 ? [] : missingPackages(files.some(isLong) ? LONG_PACKAGES : QUICK_PACKAGES)
+  report.end([
+    ...(missing.length > 0 ? [`to install the missing packages:\n  ${installLine(missing)}`] : []),
+    ...advice
+  ])
+  return report.totals.failed > 0 ? 1 : 0
+}
+
+/** @returns null after it has printed what is wrong */
+function readArguments (): { readonly options: Options, readonly selection: Selection } | null {
+  try {
+    const { values, positionals } = parseArgs({ allowPositionals: true, options: OPTIONS })
+    return { options: values, selection: select(values, positionals) }
+  } catch (error) {
+    console.error(`${(error as Error).message.trim()}\n${USAGE}`)
+    return null
+  }
+}
+
+const given = readArguments()
+if (given === null) process.exitCode = 2
+else if (given.options.list) for (const file of given.selection.files) console.log(file)
+else process.exitCode = await run(given.selection, given.options)

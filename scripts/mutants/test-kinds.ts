@@ -3,8 +3,9 @@
  *
  * Reads the file tree.
  */
-import { basename } from 'node:path'
-import { selectTests } from '../testing/files.ts'
+import { readFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { findTests, usesAgents } from '../testing/files.ts'
 import { type Mutant, type PackageName, packageOf } from './mutant.ts'
 
 /** Kinds of tests, the cheapest first. */
@@ -15,15 +16,11 @@ export type TestKind = Exclude<Kind, 'simulation'>
 type Simulation = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries'
 
 /** Simulations that run the code of a package, the fastest first. */
-const SIMULATIONS_OF: Readonly<Record<PackageName, readonly Simulation[]>> = {
+const SIMULATIONS_OF: Readonly<Partial<Record<PackageName, readonly Simulation[]>>> = {
   raft: ['raft', 'kernel', 'restores'],
   kernel: ['kernel', 'restores'],
   control: ['kernel'],
-  wal: ['kernel'],
-  agent: [],
-  api: [],
-  swim: [],
-  feed: []
+  wal: ['kernel']
 }
 
 /** Roles, tasks and cron jobs run in one simulation only. */
@@ -38,29 +35,32 @@ export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
     ? ['tasks']
     : mutant.file === 'join/never-ready.ts' ? ['joins']
     : mutant.rows.includes('M9') ? ['forgeries']
-    : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)]
+    : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)] ?? []
 
 /** The API client is tested against the server in the agent. */
 const SERVER = /^packages\/agent\/test\/http\//
-const SLOW = /\/(crash|flipped-|torn-anywhere|throughput)/
+const SLOW = /\/(crash|bit-flips-|truncated-file|throughput)/
 
 /**
- * Test files of one kind for the package of a mutant: first the one named after the mutated file, slow ones last.
+ * Test files of one kind for the package of a mutant: first the one named after the mutated file, then those that
+ * import it, and slow ones last.
  */
 export function testsOf (root: string, mutant: Mutant, kind: TestKind): readonly string[] {
   const packageName = packageOf(mutant)
-  const own = selectTests(root, [`packages/${packageName}/test`]).fast
-  const server =
-    packageName === 'api' ? selectTests(root, ['packages/agent/test']).fast.filter(path => SERVER.test(path)) : []
+  const own = findTests(root, [`packages/${packageName}/test`]).filter(path => !usesAgents(path))
+  const server = packageName === 'api' ? findTests(root, ['packages/agent/test']).filter(path => SERVER.test(path)) : []
   return [...own, ...server]
     .filter(path => kindOf(path) === kind)
-    .sort((one, other) => rank(mutant, one) - rank(mutant, other))
+    .map(path => ({ path, rank: rank(mutant, path, readFileSync(join(root, path), 'utf8')) }))
+    .sort((one, other) => one.rank - other.rank)
+    .map(({ path }) => path)
 }
 
-function rank ({ file }: Mutant, path: string): number {
-  if (basename(path) === `${basename(file, '.ts')}.test.ts`) return 0
-  if (SLOW.test(path)) return 3
-  return SERVER.test(path) === file.startsWith('http/') ? 1 : 2
+function rank ({ file, test = basename(file, '.ts') }: Mutant, path: string, text: string): number {
+  if (basename(path) === `${test}.test.ts`) return 0
+  if (SLOW.test(path)) return 4
+  if (text.includes(`/src/${file}'`)) return 1
+  return SERVER.test(path) === file.startsWith('http/') ? 2 : 3
 }
 
 function kindOf (path: string): TestKind {

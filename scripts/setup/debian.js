@@ -4,30 +4,45 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { runProgram } from './program.js'
 
-/**
- * - Run by roles: nginx with its modules and lua-cjson, openssh, qemu, ovmf, genisoimage, runc, conmon, dnsmasq-base,
- *   wireguard, bzip2 (layers of images).
- * - Workloads: busybox-static (guests), postgresql, python3-django with gunicorn and haproxy, python3-grpcio.
- * - Other parties: pebble (a certificate authority), knot (a secondary name server), unbound (a resolver), prometheus,
- *   docker-registry.
- * - Clients and tools: ansible-core, buildah, skopeo, chromium, curl, iputils-ping, knot-dnsutils, openssl, tcpdump,
- *   bind9-dnsutils and jq (examples of the manual), fish and zsh (completion scripts).
- * - Faults: iproute2 and nftables (partitions), mount, e2fsprogs, xfsprogs and btrfs-progs (power cuts, full disks),
- *   faketime (wrong clocks), strace (failing syncs).
- * - `npm run test:system`: debootstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
- */
-const PACKAGES = `
-  ansible-core btrfs-progs busybox-static conmon curl debootstrap dnsmasq-base e2fsprogs faketime fish genisoimage iproute2
-  buildah bzip2 chromium docker-registry skopeo
-  gunicorn haproxy postgresql python3-django
-  iputils-ping knot knot-dnsutils libnginx-mod-http-lua libnginx-mod-stream lua-cjson mount nftables nginx
-  openssh-client openssh-server openssl pebble prometheus python3-grpcio qemu-system-x86 qemu-utils runc strace
-  ovmf systemd-container unbound xfsprogs zsh
-  bind9-dnsutils jq tcpdump wireguard-go wireguard-tools
-`.trim().split(/\s+/)
-
 /** Guests boot any kernel in /boot. Containers have none. */
 const KERNEL = `linux-image-cloud-${process.arch === 'x64' ? 'amd64' : process.arch}`
+
+/** @param {string} text */
+const words = text => text.trim().split(/\s+/)
+
+/**
+ * What `npm test` needs.
+ *
+ * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
+ *   nftables, mount, e2fsprogs (volumes), bzip2 (layers of images), openssl.
+ * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl.
+ */
+export const QUICK_PACKAGES = words(`
+  nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
+  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs bzip2 openssl
+  pebble busybox-static buildah curl
+`)
+
+/**
+ * What `npm run test:long` needs.
+ *
+ * - Virtual machines: qemu, ovmf, genisoimage, and a kernel.
+ * - Workloads: postgresql, python3-django with gunicorn and haproxy, python3-grpcio.
+ * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry.
+ * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
+ *   (examples of the manual), fish and zsh (completion scripts).
+ * - Faults: xfsprogs and btrfs-progs (power cuts, full disks), faketime (wrong clocks), strace (failing syncs).
+ * - Machines with systemd: mmdebstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
+ */
+export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
+  qemu-system-x86 qemu-utils ovmf genisoimage
+  postgresql python3-django gunicorn haproxy python3-grpcio
+  knot unbound prometheus docker-registry
+  ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
+  xfsprogs btrfs-progs faketime strace
+  mmdebstrap systemd-container
+`)]
+
 /** Installing the kernel would take half a minute and change how the machine boots; its files are enough. */
 const UNPACK_KERNEL = `set -euo pipefail
   directory=$(mktemp -d) && trap 'rm --recursive "$directory"' EXIT && cd "$directory"
@@ -43,17 +58,17 @@ const SERVICES = new Map([
 const INSTALL = ['apt-get', 'install', '--yes', '--no-install-recommends']
 
 /**
- * @param {readonly string[]} [wanted]
+ * @param {readonly string[]} wanted
  * @returns {string[]} those that are not installed; none on a system without dpkg, where each test says what it lacks
  */
-export function missingPackages (wanted = PACKAGES) {
+export function missingPackages (wanted) {
   // biome-ignore lint/suspicious/noTemplateCurlyInString: these are fields of dpkg-query
   const format = '--showformat=${db:Status-Status} ${Package}\\n'
   const { stdout, error } = spawnSync('dpkg-query', ['--show', format, ...wanted], { encoding: 'utf8' })
   if (error !== undefined) return []
   const lines = stdout.split('\n')
   const hasKernel = existsSync('/boot') && readdirSync('/boot').some(name => name.startsWith('vmlinuz-'))
-  return [...wanted.filter(name => !lines.includes(`installed ${name}`)), ...hasKernel ? [] : [KERNEL]]
+  return wanted.filter(name => name === KERNEL ? !hasKernel : !lines.includes(`installed ${name}`))
 }
 
 /** @param {readonly string[]} packages */

@@ -1,4 +1,8 @@
-/** Runs the examples against a cluster of real agents and compares their output. */
+/**
+ * Runs the examples against a cluster of real agents and compares their output.
+ *
+ * Roles: all.
+ */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'

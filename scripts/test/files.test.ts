@@ -1,8 +1,9 @@
-/** Selects test files in a small repository: quick tests first, tests with real agents apart. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+/** Finds test files in a small repository, and divides those of this one into suites. */
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { LONGEST, missingPaths, selectTests } from '../testing/files.ts'
+import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
+import { isLong, LONG_IN_PACKAGES, LONGEST, longestFirst, QUICK_SCENARIOS } from '../testing/suites.ts'
 
 const paths = [
   'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts', 'packages/raft/test/harness.ts',
@@ -10,31 +11,38 @@ const paths = [
   'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts', 'test/fleet.ts'
 ]
 
-t.test('all test files are found, those with real agents separately', async t => {
-  const root = repository(t.testdir())
-  t.same(selectTests(root, []), {
-    fast: [
-      'packages/net/test/c.test.ts', 'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts',
-      'scripts/test/f.test.ts'
-    ],
-    slow: ['scripts/test/g.world.test.ts', 'test/h.test.ts']
-  })
+t.test('all test files are found', async t => {
+  t.same(findTests(repository(t.testdir()), []), [
+    'packages/net/test/c.test.ts', 'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts',
+    'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts'
+  ])
 })
 
-t.test('a path selects the test files below it once', async t => {
-  const root = repository(t.testdir())
-  t.same(selectTests(root, ['packages/raft/', 'packages/raft/test/a.test.ts']), {
-    fast: ['packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts'], slow: []
-  })
-  t.same(selectTests(root, ['test/h.test.ts']).slow, ['test/h.test.ts'])
+t.test('tests with real agents are told apart', async t => {
+  t.same(findTests(repository(t.testdir()), []).filter(usesAgents), ['scripts/test/g.world.test.ts', 'test/h.test.ts'])
 })
+
+t.test('a path selects the test files below it once, however it is typed', async t => {
+  const root = repository(t.testdir())
+  t.same(findTests(root, ['packages/raft/', 'packages/raft/test/a.test.ts']), [
+    'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts'
+  ])
+  t.same(findTests(root, ['test/h.test.ts', './test', join(root, 'test')]), ['test/h.test.ts'])
+})
+
+const all = findTests(join(import.meta.dirname, '..', '..'), [])
 
 t.test('the longest files start first', async t => {
-  const root = join(import.meta.dirname, '..', '..')
-  t.same(LONGEST.filter(path => !existsSync(join(root, path))), [], 'all of them exist')
-  const { fast, slow } = selectTests(root, [])
-  t.same([...slow, ...fast].filter(path => LONGEST.includes(path)), LONGEST)
-  t.ok(LONGEST.includes(slow[0] ?? '') && LONGEST.includes(fast[0] ?? ''))
+  t.same(longestFirst(all).slice(0, LONGEST.length), LONGEST)
+  t.same(longestFirst(all).sort(), all)
+})
+
+t.test('every file that a suite names exists', async t => {
+  t.same([...QUICK_SCENARIOS, ...LONG_IN_PACKAGES].filter(file => !all.includes(file)), [])
+})
+
+t.test('a new scenario is long, and a new test of a package is quick', async t => {
+  t.same(['test/dns/new.test.ts', 'packages/raft/test/new.test.ts'].map(isLong), [true, false])
 })
 
 t.test('paths that do not exist are reported', async t => {

@@ -1,11 +1,16 @@
 /** Runs small test files as `npm test` does: each result counts, and files that break in any way fail. */
-import { readFileSync, symlinkSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { runSystem, unavailable } from '../../test/support/cleanup.ts'
+import { isAlive, until } from '../../test/support/fleet.ts'
 import { type Queue, runFiles } from '../testing/run-files.ts'
 import type { TapEvent } from '../testing/tap-stream.ts'
 
 const TAP = "import t from 'tap'\n"
+/** A file that passes after it has run a line of shell code. */
+const running = (line: string): string => `import { spawnSync } from 'node:child_process'
+${TAP}t.equal(spawnSync('sh', ['-ec', ${JSON.stringify(line)}], { stdio: 'inherit' }).status, 0)`
 const FILES = {
   'passes.ts': `${TAP}t.test('one', async t => { t.pass() })\nt.test('two', async t => { t.pass() })`,
   'fails.ts': `${TAP}t.test('one', async t => { t.equal(1, 2, 'numbers agree') })`,
@@ -19,16 +24,29 @@ t.test('one', async t => { t.pass() })`,
   'forgets.ts': "console.log('tests nothing')",
   'writes.ts': `import { appendFileSync } from 'node:fs'
 ${TAP}appendFileSync('workers', process.env.TAP_JOB_ID)
-t.pass()`
+t.pass()`,
+  'starts.ts': running('sleep infinity 2>&- & echo $! > pid'),
+  'hides-a-process.ts': running('root=$PWD; cd $TMPDIR; setsid env -i sh -c "echo \\$\\$ > $root/pid; exec sleep infinity" >&- 2>&- &' +
+    ' until test -s $root/pid; do sleep 0.01; done'),
+  'mounts.ts': running(`cd $TMPDIR; mkdir point; mount -t tmpfs none point; truncate -s 1M disk; losetup --find disk
+    ip netns add hm-$PPID-a; echo $TMPDIR hm-$PPID-a > $OLDPWD/names`),
+  'uses-roles.ts': `/**\n * Roles: dns.\n */\n${running('printf "dns\\nplacement\\nours\\n" > $TEST_USED_ROLES')}`
 }
 
 interface Results { readonly root: string, readonly events: readonly TapEvent[] }
 
-async function results (t: Test, workers: readonly (readonly Queue[])[]): Promise<Results> {
+async function results (t: Test, queues: readonly (readonly Queue[])[]): Promise<Results> {
   const root = t.testdir(FILES)
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(root, 'node_modules'))
   const events: TapEvent[] = []
-  await runFiles({ root, workers, tell: event => { events.push(event) } })
+  await runFiles({
+    root,
+    workers: queues.map(queues => ({ queues })),
+    graceMs: 0,
+    tell: event => {
+      events.push(event)
+    }
+  })
   return { root, events }
 }
 
@@ -53,4 +71,38 @@ t.test('a worker whose own queue is empty helps the others', async t => {
   const { root, events } = await results(t, [[shared], [[], shared]])
   t.equal(events.length, 4)
   t.match(readFileSync(join(root, 'workers'), 'utf8'), /^(?=.*0)(?=.*1)[01]{4}$/)
+})
+
+const failuresIn = (events: readonly TapEvent[]): string[] =>
+  events.flatMap(event => event.type === 'failure' ? event.failure.path.slice(-1) : [])
+
+for (const [file, what] of [['starts.ts', 'has its output'], ['hides-a-process.ts', 'has no variables']] as const) {
+  t.test(`a file fails if it leaves a process behind that ${what}, and the process is killed`, async t => {
+    const { root, events } = await results(t, [[[file]]])
+    const pid = Number(readFileSync(join(root, 'pid'), 'utf8'))
+    t.match(failuresIn(events), [`left behind: process ${pid}: `])
+    t.match(events.at(-1), { type: 'file', ok: false })
+    await until('the end of the process', async () => !isAlive(pid))
+  })
+}
+
+t.test('a file is not blamed for what another one leaves behind', async t => {
+  const { events } = await results(t, [[['starts.ts']], [['passes.ts']]])
+  t.match(events.find(event => event.type === 'file' && event.name === 'passes.ts'), { ok: true })
+})
+
+const skip = unavailable('ip', 'losetup')
+
+t.test('a file fails if it leaves a mount, a loop device or a namespace, and these are removed', { skip }, async t => {
+  const { root, events } = await results(t, [[['mounts.ts']]])
+  const [folder = '', namespace = ''] = readFileSync(join(root, 'names'), 'utf8').trim().split(' ')
+  t.match(failuresIn(events), [`mount ${folder}/point`, /loop device loop\d+: .*disk/, `namespace ${namespace}`])
+  t.notOk(existsSync(folder))
+  t.notMatch(runSystem('ip', 'netns', 'list'), namespace)
+  await until('the end of the loop device', async () => !runSystem('losetup', '--all').includes(folder))
+})
+
+t.test('a file fails if it runs a shipped role that it does not declare', async t => {
+  const { events } = await results(t, [[['uses-roles.ts']]])
+  t.same(failuresIn(events), ['undeclared role: add hypervisor to the line "Roles:" of the first comment'])
 })

@@ -1,7 +1,8 @@
 /**
  * Builds the packages for `npm ci`, `npm start` and tests with real agents, which run the bundled programs as users do.
  *
- * Compares modification times; starts the compiler and the bundler if a source is newer than the bundle.
+ * Compares modification times; starts the compiler and the bundler if a source is newer than the bundle. It does not
+ * check types, which would take four times as long: `npm test` does that once, for sources and tests together.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
@@ -21,7 +22,7 @@ export function buildPackages (root: string): void {
   const bundledMs = modifiedMs(join(packages, 'agent', 'bundle', 'main.js'))
   if (sources.every(path => modifiedMs(path) < bundledMs)) return
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
-  for (const words of [[compiler, '-b'], [bundler]]) {
+  for (const words of [[compiler, '-b', '--noCheck'], [bundler]]) {
     const { status } = spawnSync(process.execPath, words, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] })
     if (status !== 0) throw new Error(`the build failed with exit code ${status}: node ${words.join(' ')}`)
   }

@@ -1,48 +1,35 @@
-/** Selects test files. Reads the file tree. */
+/** Finds test files. Reads the file tree. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { join } from 'node:path'
-
-export interface Selection {
-  readonly fast: readonly string[]
-  /** Tests with real agents, in `test/` at the root or named `*.world.test.ts`. They need a build. */
-  readonly slow: readonly string[]
-}
+import { join, relative, resolve } from 'node:path'
 
 const SUFFIX = '.test.ts'
-const WORLD = 'test'
+const SCENARIOS = 'test'
 /** Types, lint, tidy and docs as a test; `npm run check` runs them directly. */
 export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
 
-/** Files that take a minute or more start first: at the end, the others would wait for them. */
-export const LONGEST: readonly string[] = [
-  'test/installation/system.test.ts', 'test/upgrade/previous-release.test.ts', 'test/upgrade/first-release.test.ts',
-  'test/installation/install-from-git.test.ts', 'test/installation/install.test.ts', 'test/roles/roles.test.ts',
-  ...['applications', 'cluster', 'guests', 'traffic'].map(name => `test/manual/${name}.test.ts`),
-  'packages/sim/test/simulations.test.ts', REPOSITORY_TEST, 'packages/wal/test/truncated-file.test.ts',
-  'packages/wal/test/bit-flips-sealed.test.ts', 'packages/wal/test/bit-flips-active.test.ts'
-]
-
 /**
- * Test files below the given paths, or all test files of the repository, in the order in which they start.
+ * Test files below the given paths, or all test files of the repository, sorted.
  *
  * @param root - folder of the repository
  * @param paths - files or folders, relative to the root
  */
-export function selectTests (root: string, paths: readonly string[]): Selection {
-  const found = paths.length > 0 ? paths.flatMap(path => testsUnder(root, path.replace(/\/+$/, ''))) : allTests(root)
-  const files = [...new Set([...LONGEST.filter(path => found.includes(path)), ...found.sort()])]
-  return { fast: files.filter(path => !isSlow(path)), slow: files.filter(isSlow) }
+export function findTests (root: string, paths: readonly string[]): string[] {
+  const isAll = paths.length === 0 || paths.some(path => resolve(root, path) === root)
+  const found = isAll ? allTests(root) : paths.flatMap(path => testsUnder(root, relative(root, resolve(root, path))))
+  return [...new Set(found)].sort()
 }
 
 /** Paths that do not exist: a run with a misspelt path must fail. */
 export const missingPaths = (root: string, paths: readonly string[]): string[] =>
-  paths.filter(path => !existsSync(join(root, path)))
+  paths.filter(path => !existsSync(resolve(root, path)))
 
-const isSlow = (path: string): boolean => path.startsWith(`${WORLD}/`) || path.endsWith(`.world${SUFFIX}`)
+/** Tests with real agents are in `test/` at the root, or named `*.world.test.ts`. They need a build. */
+export const usesAgents = (path: string): boolean =>
+  path.startsWith(`${SCENARIOS}/`) || path.endsWith(`.world${SUFFIX}`)
 
 function allTests (root: string): string[] {
   const packages = readdirSync(join(root, 'packages')).map(name => `packages/${name}/test`)
-  const folders = [...packages, 'scripts/test', WORLD].filter(path => existsSync(join(root, path)))
+  const folders = [...packages, 'scripts/test', SCENARIOS].filter(path => existsSync(join(root, path)))
   return folders.flatMap(path => testsUnder(root, path))
 }
 

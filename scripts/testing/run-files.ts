@@ -1,22 +1,39 @@
 /**
- * Runs test files side by side.
+ * Runs test files side by side, each with a temporary folder of its own.
  *
  * Starts each file as a program of its own. tap's runner would load a library for coverage into every process that a
  * test starts, agents and commands included: that costs as much CPU time as a short test.
  */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, existsSync, mkdtempSync, readFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { cpus, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
+import { undeclaredRoles } from './declared-roles.ts'
+import { removeLeftovers } from './leftovers.ts'
+import { bundleLibraries } from './libraries.ts'
 import { readEnd, readLine, type TapEvent, tapReader } from './tap-stream.ts'
 
-/** Files that wait for a worker, in their order. Each worker takes from the first queue that has any. */
+/** Files that wait for a worker, in their order. */
 export type Queue = string[]
+
+export interface Worker {
+  /** It takes from the first queue that has any file. */
+  readonly queues: readonly Queue[]
+  /** It begins a file only while the processor has time left, because the running ones mostly wait. */
+  readonly isSpare?: boolean
+}
 
 export interface RunOptions {
   readonly root: string
-  /** The queues of each worker. */
-  readonly workers: readonly (readonly Queue[])[]
+  readonly workers: readonly Worker[]
   readonly env?: Readonly<Record<string, string>>
+  /** How long the processes of a file may outlive it. */
+  readonly graceMs?: number
   /** Gets the failures of a file and its result, when it has ended. */
   readonly tell: (event: TapEvent) => void
 }
@@ -27,46 +44,98 @@ export interface RunOptions {
  */
 const FILE_SECONDS = 1_800
 const LAST_WORDS_MS = 10_000
+const GRACE_MS = 20_000
+/** A spare worker watches the processor for so long, and begins a file if this share of its time was idle. */
+const WATCH_MS = 1_000
+const IDLE_SHARE = 0.2
 /** All tests, commands and agents share their compiled code; each new agent would compile its own otherwise. */
 const COMPILED = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'compiled')
 /** Other files need the other cores, so threads that collect garbage only wait for each other. */
-const NODE_OPTIONS = ['--conditions=hivemind-src', '--single-threaded-gc', '--min-semi-space-size=32']
+const NODE_OPTIONS = [
+  '--conditions=hivemind-src', '--single-threaded-gc', '--min-semi-space-size=32',
+  `--import=${import.meta.resolve('./loader.ts')}`
+]
 
-export async function runFiles ({ root, workers, env = {}, tell }: RunOptions): Promise<void> {
-  await Promise.all(workers.map(async (queues, worker) => {
-    const next = (): string | undefined => queues.find(queue => queue.length > 0)?.shift()
-    for (let file = next(); file !== undefined; file = next())
-      for (const event of await runFile(root, file, { ...env, TAP_JOB_ID: String(worker) })) tell(event)
+export async function runFiles (options: RunOptions): Promise<void> {
+  await bundleLibraries()
+  await Promise.all(options.workers.map(async ({ queues, isSpare = false }, worker) => {
+    while (queues.some(queue => queue.length > 0)) {
+      if (isSpare && await idleShare() < IDLE_SHARE) continue
+      const file = queues.find(queue => queue.length > 0)?.shift()
+      if (file !== undefined) for (const event of await runFile(options, file, worker)) options.tell(event)
+    }
   }))
 }
 
-async function runFile (root: string, file: string, env: Readonly<Record<string, string>>): Promise<TapEvent[]> {
+async function idleShare (): Promise<number> {
+  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0)
+  const before = idleMs()
+  await delay(WATCH_MS)
+  return (idleMs() - before) / (WATCH_MS * cpus().length)
+}
+
+async function runFile (options: RunOptions, file: string, worker: number): Promise<TapEvent[]> {
+  const { root, env, graceMs = GRACE_MS } = options
   const startedMs = performance.now()
+  const temporary = mkdtempSync(join(tmpdir(), 't')) // The paths of sockets below it have at most 107 bytes.
+  chmodSync(temporary, 0o1777)
+  const usedRoles = join(temporary, 'used-roles')
+  const own = { TAP_JOB_ID: String(worker), TMPDIR: temporary, TEST_USED_ROLES: usedRoles }
   const child = spawn(process.execPath, [...NODE_OPTIONS, file], {
-    cwd: root, env: { ...environment(), ...env }, stdio: ['ignore', 'pipe', 'inherit']
+    cwd: root, env: { ...environment(), ...env, ...own }, stdio: ['ignore', 'pipe', 'inherit']
   })
-  const ended = new Promise<string>((resolve, reject) => {
-    child.once('error', reject).once('close', (code, signal) => resolve(signal ?? `exit code ${code}`))
-  })
+  // The output ends only with the leftovers, if they have inherited it.
+  const output = linesOf(child.stdout)
+  const end = await endOf(child)
+  const testdir = join(root, '.tap', 'fixtures', file.replace(/[^\w.-]+/g, '-'))
+  const leftovers = await removeLeftovers({ pid: child.pid ?? 0, paths: [temporary, testdir] }, graceMs)
+  const used = existsSync(usedRoles) ? readFileSync(usedRoles, 'utf8').split('\n') : []
+  const undeclared = undeclaredRoles(readFileSync(join(root, file), 'utf8'), used)
+  await rm(temporary, { recursive: true, force: true, maxRetries: 10 })
+  const faults = [
+    ...leftovers.map(text => `left behind: ${text}`),
+    ...undeclared.map(name => `undeclared role: add ${name} to the line "Roles:" of the first comment`)
+  ]
+  return eventsOf(file, { lines: await output, end, faults, ms: performance.now() - startedMs })
+}
+
+async function linesOf (input: Readable): Promise<string[]> {
+  const lines: string[] = []
+  for await (const line of createInterface({ input })) lines.push(line)
+  return lines
+}
+
+/** @returns its signal or exit code, as text */
+async function endOf (child: ChildProcess): Promise<string> {
   const limits = [
     setTimeout(() => child.kill('SIGALRM'), FILE_SECONDS * 1_000),
     setTimeout(() => child.kill('SIGKILL'), FILE_SECONDS * 1_000 + LAST_WORDS_MS)
   ]
-  const reader = tapReader()
-  const events = readLine(reader, `# Subtest: ${file}`)
-  let [isPlanned, hasFailure] = [false, false]
-  for await (const line of createInterface({ input: child.stdout })) {
-    isPlanned ||= /^1\.\.[1-9]/.test(line)
-    hasFailure ||= /^not ok (?!.* # (SKIP|TODO)\b)/.test(line)
-    events.push(...readLine(reader, `    ${line}`))
-  }
-  const end = await ended
+  const [code, signal] = await once(child, 'exit') as [number | null, string | null]
   for (const limit of limits) clearTimeout(limit)
-  const isOk = end === 'exit code 0' && isPlanned && !hasFailure
-  const ms = performance.now() - startedMs
-  events.push(...readLine(reader, `${isOk ? '' : 'not '}ok 1 - ${file} # time=${ms}ms`))
-  if (!isOk) for (const row of ['---', `end: ${end}${isPlanned ? '' : ', before the last test'}`, '...'])
-    events.push(...readLine(reader, `  ${row}`))
+  return signal ?? `exit code ${code}`
+}
+
+interface Outcome {
+  readonly lines: readonly string[]
+  readonly end: string
+  /** What the runner has found wrong with the file. */
+  readonly faults: readonly string[]
+  readonly ms: number
+}
+
+/** Reads the output of a file as that of a subtest, with a failed assertion for each fault. */
+function eventsOf (file: string, { lines, end, faults, ms }: Outcome): TapEvent[] {
+  const isPlanned = lines.some(line => /^1\.\.[1-9]/.test(line))
+  const inner = [...lines, ...faults.map(fault => `not ok 0 - ${fault}`)]
+  const isOk = end === 'exit code 0' && isPlanned && !inner.some(line => /^not ok (?!.* # (SKIP|TODO)\b)/.test(line))
+  const reader = tapReader()
+  const events = [
+    `# Subtest: ${file}`,
+    ...inner.map(line => `    ${line}`),
+    `${isOk ? '' : 'not '}ok 1 - ${file} # time=${ms}ms`,
+    ...isOk ? [] : ['  ---', `  end: ${end}${isPlanned ? '' : ', before the last test'}`, '  ...']
+  ].flatMap(line => readLine(reader, line))
   return [...events, ...readEnd(reader)]
 }
 

@@ -2,19 +2,21 @@
  * Goal: one Compose file and `hivemind apply` give a service that is updated without a failed request, and a bad
  * version does no harm. No write reaches the real database twice during a shadow. Method: three real agents with
  * networks of their own, buildah, runc and nginx, and steady requests.
+ *
+ * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Explanation, resourceIn } from '@hivemind/api'
 import t from 'tap'
 import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { get, Load } from './load.ts'
-import { APP, DB, migrationsAt, Shop, WEB } from './shop.ts'
 import { Cleanup } from '../support/cleanup.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
 import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
 import { readLog } from '../support/logs.ts'
 import { endsOf, otherEnds } from '../support/why.ts'
+import { get, Load } from './load.ts'
+import { APP, DB, migrationsAt, Shop, WEB } from './shop.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

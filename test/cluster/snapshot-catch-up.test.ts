@@ -5,8 +5,8 @@
  */
 import t from 'tap'
 import { Fleet, until } from '../support/fleet.ts'
-import { setRetention } from './retention.ts'
 import { appendNumbers, newLedger } from '../support/writers.ts'
+import { setRetention } from './retention.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

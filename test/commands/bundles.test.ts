@@ -1,4 +1,8 @@
-/** What the commands and role processes load at their start. `npm run bench -- startup` measures the commands. */
+/**
+ * What the commands and role processes load at their start. `npm run bench -- startup` measures the commands.
+ *
+ * Roles: all.
+ */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,8 @@
 /**
  * Goal: a configuration makes a new cluster what it says, once; a refused one changes nothing; and --prune removes only
  * what it created. Method: one agent with real roles, and the command line.
+ *
+ * Roles: all.
  */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,8 @@
 /**
  * Goal: `hivemind lab fleet`, `lab web` and `lab vm` do what they show, print their figures, and leave nothing behind.
  * Method: the commands with few clients, and with the real agents, sshd, ssh and nginx.
+ *
+ * Roles: all.
  */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

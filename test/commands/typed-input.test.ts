@@ -1,6 +1,8 @@
 /**
  * Goal: what people type and save is stored as they mean it, or refused with its position; never changed silently.
  * Method: a real agent; commands with arguments, files, stdin and variables in the forms of editors and other tools.
+ *
+ * Roles: dns, host.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'

@@ -2,6 +2,8 @@
  * Goal: each page of the console is usable in a large cluster, also with a keyboard, on a phone and in the dark.
  * Method: Chromium and axe-core. console/large-cluster.ts says what is real and what is made up. The time of each page
  * until its data is drawn is printed: from a click, and for the largest ones also from the start of the console.
+ *
+ * Roles: all.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,9 +12,9 @@ import axe from 'axe-core'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
-import { expectOk, Fleet } from '../support/fleet.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'ui', 'bundle')
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block']

@@ -1,6 +1,8 @@
 /**
  * Goal: the web console is live, and only those who may can use it. Method: Chromium on the host of the voter `a`,
  * through its HTTPS port and through `hivemind ui`; a member `b` runs a container. It prints how long changes take.
+ *
+ * Roles: all.
  */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -12,13 +14,13 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { IMAGE, writeImage } from '../../packages/cli/src/commands/lab/app/shop.ts'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { NO_BROWSER, openBrowser } from './browser.ts'
-import { banner, button, heading, show, statusFrom, text, tokenOf, Visitor } from './visitor.ts'
 import { Cleanup } from '../support/cleanup.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
 import { expectOk, run, startCommand, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
 import { openProvider, signInAs } from '../support/openid-provider.ts'
 import { freePort } from '../support/ports.ts'
+import { NO_BROWSER, openBrowser } from './browser.ts'
+import { banner, button, heading, show, statusFrom, text, tokenOf, Visitor } from './visitor.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {

@@ -1,4 +1,8 @@
-/** `hivemind dns import` with a real agent and its name server. */
+/**
+ * `hivemind dns import` with a real agent and its name server.
+ *
+ * Roles: dns.
+ */
 import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

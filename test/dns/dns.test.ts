@@ -2,6 +2,8 @@
  * Goal: all name servers return a service registered on a host, and drop it when the host fails; without a quorum they
  * still answer, with the age of the data; a name server that starts then gets the names from another one. Method: one
  * voter (DNS_VOTERS=3 for three), two hosts and two name servers as real agents, queried with a resolver.
+ *
+ * Roles: dns, host.
  */
 import { Resolver } from 'node:dns/promises'
 import { rmSync } from 'node:fs'

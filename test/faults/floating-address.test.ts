@@ -2,6 +2,8 @@
  * Goal: an address answers again soon after the node that has it fails, and never two nodes have it. Method: a real
  * nginx on two nodes, a client that asks every 10 ms, and the addresses that the kernels have. `npm run torture --
  * --faults address` does it with all faults, and compares the times with limits.
+ *
+ * Roles: floating-ip.
  */
 import t from 'tap'
 import { Cleanup } from '../support/cleanup.ts'

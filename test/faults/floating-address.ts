@@ -7,10 +7,10 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { AddressClient, longestPause } from './address-client.ts'
 import { type Cleanup, unavailable } from '../support/cleanup.ts'
+import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 import { Network, networkUnavailable } from '../support/host-network.ts'
+import { AddressClient, longestPause } from './address-client.ts'
 
 /** @returns why the address cannot be tested here; false if it can */
 export const addressUnavailable = (): string | false => networkUnavailable() || unavailable('nginx', 'perl')

@@ -6,9 +6,9 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
 import { type Agent, expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 import { isServed } from '../support/ports.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
 import { Image, imagesUnavailable } from './disk-image.ts'
 
 const MEGABYTES = 64

@@ -5,8 +5,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { until } from '../support/fleet.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import { until } from '../support/fleet.ts'
 import { imagesUnavailable } from './disk-image.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from './full-disk.ts'
 import { clusterErrors } from './power-cut.ts'

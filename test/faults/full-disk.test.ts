@@ -3,9 +3,9 @@
  * there is space. Method: a voter on a file system of 20 MB that another file fills.
  */
 import t from 'tap'
+import { Cleanup } from '../support/cleanup.ts'
 import { until } from '../support/fleet.ts'
 import { appendNumbers } from '../support/writers.ts'
-import { Cleanup } from '../support/cleanup.ts'
 import { imagesUnavailable } from './disk-image.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from './full-disk.ts'
 import { clusterErrors } from './power-cut.ts'

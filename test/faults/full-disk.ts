@@ -6,9 +6,9 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import type { Cleanup } from '../support/cleanup.ts'
 import { type Agent, Fleet, until } from '../support/fleet.ts'
 import { appendNumbers, type Ledger, newLedger } from '../support/writers.ts'
-import type { Cleanup } from '../support/cleanup.ts'
 import { Image } from './disk-image.ts'
 
 const MEGABYTES = { ext4: 20, btrfs: 160 }

@@ -4,8 +4,8 @@
  * namespaces, whose addresses the test changes.
  */
 import t from 'tap'
-import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { Network, networkUnavailable } from '../support/host-network.ts'
 
 const cleanup = new Cleanup()

@@ -6,10 +6,10 @@
  * protocols use TCP. A host that cannot reach the leader takes no writes, even if another host could relay them.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Agent, Fleet } from '../support/fleet.ts'
-import { appendNumbers, type Ledger, newLedger } from '../support/writers.ts'
 import type { Cleanup } from '../support/cleanup.ts'
+import { type Agent, Fleet } from '../support/fleet.ts'
 import { type Cut, hostsWithMajority, Network } from '../support/host-network.ts'
+import { appendNumbers, type Ledger, newLedger } from '../support/writers.ts'
 import { clusterErrors } from './power-cut.ts'
 
 const HOSTS = ['a', 'b', 'c'] as const

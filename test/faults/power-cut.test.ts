@@ -5,8 +5,8 @@
 import type { RandomSource } from '@hivemind/base'
 import { prng } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import type { Agent } from '../support/fleet.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import type { Agent } from '../support/fleet.ts'
 import { type FileSystem, imagesUnavailable } from './disk-image.ts'
 import { cutPower, type PowerCluster, powerCluster } from './power-cut.ts'
 

@@ -7,10 +7,10 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { draw, type RandomSource } from '@hivemind/base'
+import type { Cleanup } from '../support/cleanup.ts'
 import { type Agent, Fleet } from '../support/fleet.ts'
 import { convergedLogs, readLog } from '../support/logs.ts'
 import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../support/writers.ts'
-import type { Cleanup } from '../support/cleanup.ts'
 import { type FileSystem, Image } from './disk-image.ts'
 
 /** Free space for a log. It is small, so that segments are small and power cuts also hit their rotation. */

@@ -5,8 +5,8 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet } from '../support/fleet.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, Fleet } from '../support/fleet.ts'
 import { Image, imagesUnavailable } from './disk-image.ts'
 
 const MEGABYTES = 128

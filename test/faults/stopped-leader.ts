@@ -3,9 +3,10 @@
  *
  * Sends SIGSTOP and SIGCONT to agents. Bug classes RF11, RF12.
  */
+
+import type { Cleanup } from '../support/cleanup.ts'
 import { type Agent, Fleet, until } from '../support/fleet.ts'
 import { appendNumbers, type Ledger, newLedger } from '../support/writers.ts'
-import type { Cleanup } from '../support/cleanup.ts'
 import { clusterErrors } from './power-cut.ts'
 
 export interface StopResult {

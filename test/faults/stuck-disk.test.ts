@@ -6,9 +6,9 @@
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
+import { unavailable } from '../support/cleanup.ts'
 import { type Agent, expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 import { isServed } from '../support/ports.ts'
-import { unavailable } from '../support/cleanup.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -1,6 +1,8 @@
 /**
  * Goal: the daily work with a container is possible from a laptop. Method: a real container on the voter `a`, and
  * commands that reach it over HTTPS at `b`, which does not vote and so passes every stream on.
+ *
+ * Roles: hypervisor.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

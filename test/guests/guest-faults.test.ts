@@ -4,10 +4,12 @@
  *
  * GUEST_ROUNDS sets the number of rounds through all orders, and GUEST_FIRST the first one. 17 rounds have every
  * moment.
+ *
+ * Roles: hypervisor.
  */
 import t from 'tap'
-import { GuestCluster, killsOf, VERBS } from './guests.ts'
 import { expectOk, isAlive, until } from '../support/fleet.ts'
+import { GuestCluster, killsOf, VERBS } from './guests.ts'
 
 const ROUNDS = Number(process.env['GUEST_ROUNDS'] ?? 1)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 0)

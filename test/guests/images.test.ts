@@ -2,6 +2,8 @@
  * Goal: an operator brings images for containers into a cluster, from a registry and from a laptop, and they run.
  * Method: two real agents, of which only `b` is a hypervisor; commands reach `a` over HTTPS through a proxy that
  * counts.
+ *
+ * Roles: hypervisor.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,9 +13,9 @@ import { CountingProxy } from '../../packages/role-hypervisor/test/counting-prox
 import { BASE_BYTES, MB, OciLayout, randomLayer } from '../../packages/role-hypervisor/test/oci-layout.ts'
 import { HTPASSWD, lacksForRegistry, push, startRegistry } from '../../packages/role-hypervisor/test/registry.ts'
 import { tarArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { guestsUnavailable } from '../support/vm-hosts.ts'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
+import { guestsUnavailable } from '../support/vm-hosts.ts'
 
 const skip = lacksForRegistry() || guestsUnavailable()
 if (skip !== false) {

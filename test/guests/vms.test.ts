@@ -1,6 +1,8 @@
 /**
  * Goal: a virtual machine and a container do everything that a user can order, on three nodes, and answer on the
  * network. Method: real agents with a network of their own each, the commands of users, QEMU and runc.
+ *
+ * Roles: dns, hypervisor, nginx.
  */
 import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync } from 'node:fs'
@@ -8,8 +10,8 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { guestsUnavailable, HOSTS, VmHosts } from '../support/vm-hosts.ts'
 import { until } from '../support/fleet.ts'
+import { guestsUnavailable, HOSTS, VmHosts } from '../support/vm-hosts.ts'
 
 const skip = guestsUnavailable()
 if (skip !== false) {

@@ -1,6 +1,8 @@
 /**
  * Goal: npm installs the repository from its git URL, with everything that the release package contains. Method: npm
  * clones the last commit of this checkout, builds it, and installs the result in an empty folder.
+ *
+ * Roles: all.
  */
 import t from 'tap'
 import { Machine, ROOT } from '../support/installation.ts'

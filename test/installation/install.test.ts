@@ -1,6 +1,8 @@
 /**
  * Goal: the tarballs of `npm run package` install with npm and nothing but Node 24, and work for an account that cannot
  * write to the installation. Method: the commands of the README in empty folders.
+ *
+ * Roles: all.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'

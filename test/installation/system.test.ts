@@ -1,6 +1,8 @@
 /**
  * Goal: the Debian package and its service do what docs/install.md says, from the installation to the purge. Method:
  * a container that boots systemd. Its steps build on each other.
+ *
+ * Roles: all.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,8 @@
+/**
+ * The commands of the pages on guests work as they stand.
+ *
+ * Roles: all.
+ */
 import { followSessions } from './reader.ts'
 import { SESSIONS } from './sessions.ts'
 

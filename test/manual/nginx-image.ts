@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { copyPackages } from '../support/debian-root.ts'
 import { runSystem } from '../support/cleanup.ts'
+import { copyPackages } from '../support/debian-root.ts'
 
 const FILES = {
   'etc/nginx/nginx.conf': `user root; pid /var/lib/nginx/pid; error_log stderr; events {}

@@ -1,6 +1,8 @@
 /**
  * Goal: a node that has moved is found under its name, and one that others do not reach says so itself. Method: real
  * agents on loopback addresses, a name server, and a port without a listener.
+ *
+ * Roles: dns.
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'

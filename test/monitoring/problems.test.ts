@@ -3,6 +3,8 @@
  * and a healthy one says nothing. Method: all shipped roles on real agents, with nginx, pebble, runc and fake
  * providers, in a network namespace of their own. HIVEMIND_TEST_HEALTHY_SECONDS=600 makes the healthy phase last ten
  * minutes.
+ *
+ * Roles: all.
  */
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'

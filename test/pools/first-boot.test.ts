@@ -1,14 +1,16 @@
 /**
  * Goal: what holds up a new machine is in `fleet list`, and stays in the log. Method: real agents on a fake provider,
  * whose user data reports a step and waits, and a team's role with a port on which nothing listens at first.
+ *
+ * Roles: fleet, package-server.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, until } from '../support/fleet.ts'
-import { MachineCluster } from './machine-cluster.ts'
 import { freePort } from '../support/ports.ts'
+import { MachineCluster } from './machine-cluster.ts'
 
 const SHOP = `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'

@@ -4,6 +4,8 @@
  * machines are real agents. In each round the pool grows and shrinks by one, and kill -9 hits one step.
  *
  * FLEET_ROUNDS sets the number of rounds, and FLEET_FIRST the first one.
+ *
+ * Roles: fleet.
  */
 import t from 'tap'
 import { until } from '../support/fleet.ts'

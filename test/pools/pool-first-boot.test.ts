@@ -2,8 +2,8 @@
 import t from 'tap'
 import { ATTACHED, FAKED, KEY_ONLY_IMAGE } from '../../packages/clouds/test/fake-provider.ts'
 import { withChecks } from '../../packages/role-fleet/src/machines/first-boot.ts'
-import { CloudWorld } from './cloud-world.ts'
 import { freePort } from '../support/ports.ts'
+import { CloudWorld } from './cloud-world.ts'
 
 const ORDERED = {
   digitalocean: { ssh_keys: [71], vpc_uuid: '73', tags: { 2: 'hivemind-firewall:72' } },

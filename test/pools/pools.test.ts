@@ -1,6 +1,8 @@
 /**
  * `hivemind pool` as a user types it, on three voters and the provider `local`, whose machine is a real agent. No
  * `hivemind` is on the PATH of roles.
+ *
+ * Roles: fleet.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,8 @@
 /**
  * Goal: a cluster that is restored with --paused does no work beside the real one until an operator starts it, and one
  * without that option says what it starts. Method: a real agent with a role and a job, and its backup.
+ *
+ * Roles: certificates, host.
  */
 import { join } from 'node:path'
 import t from 'tap'

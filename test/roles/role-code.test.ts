@@ -2,6 +2,8 @@
  * Goal: the cluster delivers the code of a role to nodes that do not have its directory. Method: three voters and a
  * plain member, which packs a role with a package from npm; then its directory changes, nodes leave, join and are
  * killed, and files are damaged.
+ *
+ * Roles: dns.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,8 @@
 /**
  * Goal: what runs under an agent, and who else uses its machine, gets nothing of the agent's.
  * Method: one real agent that inherited a file itself, with roles, a health check and a managed process.
+ *
+ * Roles: host.
  */
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -3,6 +3,8 @@
  * audit log say who it was.
  * Method: all roles of the catalogue work on a voter, and then on a member that does not vote. An ask checks its caller
  * before its input, so an invalid input tells who is allowed, and changes nothing.
+ *
+ * Roles: all.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

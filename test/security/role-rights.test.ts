@@ -2,6 +2,8 @@
  * Goal: a request to a role gives nobody a program or a file of another node, and the role of a team can
  * declare the same.
  * Method: a voter `a` and a member `b` with the roles host and package-server; root, an operator and an admin on `b`.
+ *
+ * Roles: host.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,8 @@
 /**
  * Goal: users of the role ssh-proxy reach the permitted targets and nothing else; disabling one ends the sessions of
  * nobody else, and a restart of the agent those of nobody. Method: two nodes with the real sshd, and ssh clients.
+ *
+ * Roles: ssh-proxy.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, readlinkSync } from 'node:fs'

@@ -1,6 +1,8 @@
 /**
  * Goal: an ssh proxy can stand on the public internet. Method: a voter and a proxy with the real sshd, and ssh clients,
  * all in network and mount namespaces of their own, from which nothing else can be reached.
+ *
+ * Roles: ssh-proxy.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,8 +12,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
-import { Client, serveEcho, serveSink } from './ssh-clients.ts'
 import { endsOf } from '../support/why.ts'
+import { Client, serveEcho, serveSink } from './ssh-clients.ts'
 
 if (process.getuid?.() !== 0 || spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh']).status !== 0) {
   t.pass('', { skip: 'needs root, sshd and ssh' })

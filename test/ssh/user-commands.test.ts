@@ -1,6 +1,8 @@
 /**
  * Goal: `hivemind user` behaves like the commands of the core, also while no proxy answers. Method: a voter with the
  * role accounts, and one proxy.
+ *
+ * Roles: ssh-proxy.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -11,8 +11,8 @@ import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import type { Rollout } from '../../packages/cli/src/commands/application/follow.ts'
 import { skip as lacksNginx } from '../../packages/role-nginx/test/nginx.ts'
 import { type Cleanup, runSystem, unavailable } from './cleanup.ts'
-import { Network } from './host-network.ts'
 import { type Agent, type CommandResult, expectOk, Fleet, until } from './fleet.ts'
+import { Network } from './host-network.ts'
 
 export const HOSTS = ['a', 'b', 'c'] as const
 const OWN = 'client'

@@ -4,7 +4,9 @@
  * Starts processes, and uses a temporary directory and 127.0.0.1.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
+import {
+  appendFileSync, closeSync, existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -266,7 +268,19 @@ export class Fleet {
   runToEnd (name: string): Promise<CommandResult> { return run(['run', '--data-dir', this.agent(name).dataDir], AGENT) }
 
   /** Roles of a killed agent may write a last time. */
-  #remove (): void { rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 }) }
+  #remove (): void {
+    this.#reportRoles()
+    rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 })
+  }
+
+  /** The runner compares the roles that have run with those that the test declares. Each has left its home. */
+  #reportRoles (): void {
+    const report = process.env['TEST_USED_ROLES']
+    const names = this.#directories.map(directory => join(directory, 'roles')).filter(homes => existsSync(homes))
+      .flatMap(homes => readdirSync(homes))
+    if (report !== undefined) appendFileSync(report, `${names.join('\n')}\n`)
+  }
+
   /** Kill every agent without waiting, for exit handlers. */
   killAll (): void {
     for (const { pid } of this.agents.values()) if (pid !== 0 && isAlive(pid)) process.kill(pid, 'SIGKILL')

@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { lacksForGuests } from '../../packages/role-hypervisor/test/guest-image.ts'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { type AgentPlace, expectOk, Fleet, until } from './fleet.ts'
 import { type Cleanup, unavailable } from './cleanup.ts'
+import { type AgentPlace, expectOk, Fleet, until } from './fleet.ts'
 import { Network } from './host-network.ts'
 
 const run = promisify(execFile)

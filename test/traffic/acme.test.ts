@@ -5,9 +5,9 @@
 import { mock } from 'node:test'
 import type { Harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { AcmeCluster, resource, skip } from './acme-cluster.ts'
 import { until } from '../support/fleet.ts'
 import type { RenewalAnswer } from '../support/pebble.ts'
+import { AcmeCluster, resource, skip } from './acme-cluster.ts'
 
 const cluster = new AcmeCluster()
 const { pebble } = cluster

@@ -1,15 +1,17 @@
 /**
  * Goal: a rolling update goes on only when the updated instance passes the test of its route, and gets traffic.
  * Method: two agents with the real nginx, and a role of a team whose versions answer with the status in a file.
+ *
+ * Roles: host, nginx.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/role-nginx/test/nginx.ts'
 import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../support/balancers.ts'
+import { get } from '../support/clients.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
-import { get } from '../support/clients.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

@@ -1,6 +1,8 @@
 /**
  * Goal: the options of routes work as the manual types them, and applications stay reachable whatever their name, and
  * while their agent is away. Method: the real nginx on node a, and applications on a and b.
+ *
+ * Roles: host, nginx.
  */
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,6 +1,8 @@
 /**
  * Goal: the role nginx listens where its settings and its TCP routes say, whatever it has listened on before. Method:
  * the real nginx and PostgreSQL on one node, in a network namespace.
+ *
+ * Roles: floating-ip, host, nginx.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -12,8 +14,8 @@ import { connect as connectSecurely } from 'node:tls'
 import t from 'tap'
 import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
 import { runSystem, unavailable } from '../support/cleanup.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
 import { isServed } from '../support/ports.ts'
 import { openSession, Postgres, postgresUnavailable, query } from './postgres.ts'
 

@@ -1,6 +1,8 @@
 /**
  * Goal: clients of the role nginx get answers while instances, routes, nginx, the role and agents come and go. Method:
  * the real nginx on two nodes, and web servers that say who they are.
+ *
+ * Roles: host, nginx.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,6 @@
 /**
- * `hivemind apply` with an agent whose answers are hard to get from a real one; test/applications/applications.test.ts has the rest.
+ * `hivemind apply` with an agent whose answers are hard to get from a real one; test/applications/applications.test.ts
+ * has the rest.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

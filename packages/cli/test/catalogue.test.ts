@@ -1,4 +1,8 @@
-/** Every command of the catalogue has the common style, and its help without an agent. */
+/**
+ * Every command of the catalogue has the common style, and its help without an agent.
+ *
+ * Roles: all.
+ */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import t from 'tap'
 import { loadAll } from '../src/framework/catalogue.ts'

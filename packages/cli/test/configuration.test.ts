@@ -1,4 +1,8 @@
-/** Configuration files: what is read, what is refused, what differs from a cluster, and what is exported. */
+/**
+ * Configuration files: what is read, what is refused, what differs from a cluster, and what is exported.
+ *
+ * Roles: all.
+ */
 import type { CronJob, Resource, Role } from '@hivemind/api'
 import { formatRemark, RefusedFile, writeYaml } from '@hivemind/compose'
 import { POOL, ROUTE, USER } from '@hivemind/contracts'

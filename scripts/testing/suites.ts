@@ -1,0 +1,72 @@
+/**
+ * The two suites. `npm test` must end within ten minutes on two cores, with its installs; `npm run test:long` has every
+ * other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
+ */
+import { REPOSITORY_TEST, usesAgents } from './files.ts'
+
+/** One for each thing that the README promises, the longest first. */
+export const QUICK_SCENARIOS: readonly string[] = [
+  'test/applications/update.test.ts', // An application that is updated and rolled back.
+  'test/traffic/https.test.ts', // A route with HTTPS.
+  'test/dns/dns.test.ts',
+  'test/cluster/append-survives-kill.test.ts', // A cluster that loses its leader.
+  'test/roles/roles.test.ts', // A team's role.
+  'test/ssh/ssh-proxy.test.ts',
+  'test/pools/pools.test.ts'
+]
+
+const inPackage = (name: string, files: string): string[] =>
+  files.trim().split(/\s+/).map(file => `packages/${name}/test/${file}.test.ts`)
+
+/** They need a program that is not among `QUICK_PACKAGES` (scripts/setup/debian.js). */
+const WITH_MORE_PROGRAMS: readonly string[] = [
+  ...inPackage('cli', 'completion'),
+  ...inPackage('role-dns', 'challenges dynamic-update resolver resolvers secondary'),
+  ...inPackage('role-hypervisor', `archives guest-image image-pull image-stores images machines migration network-site
+    qemu replicas transfer volume-copies`),
+  ...inPackage('role-nginx', 'grpc')
+]
+
+/** Sweeps, simulations and random inputs that compute for five seconds or more. */
+const SWEEPS: readonly string[] = [
+  ...inPackage('sim', 'simulations determinism swim partial-partitions'),
+  ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property
+    commit-after-truncation`),
+  ...inPackage('kernel', 'next-deadline.property random-inputs.property'),
+  ...inPackage('raft', 'partitions.property'),
+  ...inPackage('net', 'fuzz'),
+  ...inPackage('role-dns', 'workers'),
+  ...inPackage('wire', 'fuzz'),
+  ...inPackage('role-fleet', 'crashes')
+]
+
+/** They wait for real processes, connections and timers for about ten seconds or more. */
+const WAITING: readonly string[] = [
+  ...inPackage('agent', `roles/roles roles/programs roles/role-sdk roles/writes roles/cleanup roles/account
+    roles/last-good-settings roles/process-limits processes/processes`),
+  ...inPackage('role-nginx', 'slow-paths bad-instances calibration clusters shadows websockets'),
+  ...inPackage('role-hypervisor', 'container-programs networks node-trouble'),
+  ...inPackage('net', 'contract-noise contract-tls')
+]
+
+export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...SWEEPS, ...WITH_MORE_PROGRAMS]
+
+export const isLong = (file: string): boolean =>
+  usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)
+
+/** Files that take about a minute or more start first: at the end, the others would wait for them. */
+export const LONGEST: readonly string[] = [
+  REPOSITORY_TEST,
+  ...QUICK_SCENARIOS,
+  ...[
+    'upgrade/previous-release', 'installation/system', 'installation/install-from-git', 'upgrade/second-release',
+    'upgrade/first-release', 'applications/applications',
+    'manual/applications', 'guests/vms', 'manual/traffic', 'guests/node-reboot',
+    'monitoring/monitoring', 'monitoring/problems', 'console/console', 'installation/install', 'manual/guests',
+    'manual/cluster', 'commands/lab-demos', 'security/bad-input', 'security/role-permissions', 'upgrade/command-lines'
+  ].map(name => `test/${name}.test.ts`),
+  ...inPackage('sim', 'simulations')
+]
+
+export const longestFirst = (files: readonly string[]): string[] =>
+  [...new Set([...LONGEST.filter(file => files.includes(file)), ...files])]
