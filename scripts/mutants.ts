@@ -15,6 +15,7 @@ import { makeScratch } from './mutants/scratch-copy.ts'
 import { KINDS } from './mutants/test-kinds.ts'
 import { isFound, type MutantResult, type TestOptions, testMutant } from './mutants/test-run.ts'
 import { typeErrors } from './mutants/type-check.ts'
+import { bundleLibraries } from './testing/libraries.ts'
 
 const USAGE = `usage: npm run mutants -- [--only TEXT] [--kind KIND] [--seeds N] [--all] [--jobs N] [--json] [--write]
                               [--untyped] [--list]
@@ -60,6 +61,7 @@ function write (one: MutantResult): void {
 
 /** Test all mutants; each worker has its own copy of the repository. */
 async function testAll (mutants: readonly Mutant[], jobs: number, seeds: number): Promise<MutantResult[]> {
+  await bundleLibraries()
   const sound = makeScratch(root)
   const copies = Array.from({ length: jobs }, () => makeScratch(root))
   const remove = (): void => { for (const { remove } of [sound, ...copies]) remove() }

@@ -11,11 +11,13 @@ import { KERNEL } from './kernel.ts'
 import type { Mutant } from './mutant.ts'
 import { RAFT_LEADING } from './raft-leading.ts'
 import { RAFT_LOGS } from './raft-logs.ts'
+import { ROLES } from './roles.ts'
 import { SWIM } from './swim.ts'
 import { TASKS } from './tasks.ts'
 import { TRUST } from './trust.ts'
 import { WAL } from './wal.ts'
 
 export const MUTANTS: readonly Mutant[] = [
-  ...RAFT_LOGS, ...RAFT_LEADING, ...KERNEL, ...TRUST, ...CONTROL, ...TASKS, ...WAL, ...AGENT, ...API, ...SWIM, ...FEED
+  ...RAFT_LOGS, ...RAFT_LEADING, ...KERNEL, ...TRUST, ...CONTROL, ...TASKS, ...WAL, ...AGENT, ...API, ...SWIM, ...FEED,
+  ...ROLES
 ]

@@ -1,8 +1,8 @@
 /**
  * Classes of bugs known from systems of this kind; each has at least one planted bug.
  *
- * Pure. RF: Raft as specified and as implemented; D: disks; C: clients; M: members and feeds; T: tasks and roles.
- * Collected from issue trackers, papers and Jepsen reports.
+ * Pure. RF: Raft as specified and as implemented; D: disks; C: clients; M: members and feeds; T: tasks and roles;
+ * R: the work of shipped roles. Collected from issue trackers, papers and Jepsen reports.
  */
 
 export const BUG_CLASSES = {
@@ -63,7 +63,13 @@ export const BUG_CLASSES = {
   M9: 'a member without a vote is believed as if it voted, or writes what it may not',
   T1: 'a task runs twice, out of order, or never',
   T2: 'a cron job runs twice for one time, or misses one',
-  T3: 'a node writes as the holder of a role that it no longer holds'
+  T3: 'a node writes as the holder of a role that it no longer holds',
+  R1: 'a role admits somebody whom it must refuse',
+  R2: 'a role deletes or reuses what is still needed',
+  R3: 'a role misjudges whether something works, or does not say so',
+  R4: 'a role exceeds a limit of money, requests or time',
+  R5: 'traffic goes to the wrong place',
+  R6: 'a role leaves processes behind'
 } as const satisfies Readonly<Record<string, string>>
 
 export type BugClass = keyof typeof BUG_CLASSES

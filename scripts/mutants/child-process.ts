@@ -28,7 +28,8 @@ export function endChildren (): void {
 /** @param silentMs - longest allowed time between two lines of output */
 export async function runNode (root: string, words: readonly string[], silentMs: number): Promise<ChildResult> {
   const startedMs = performance.now()
-  const flags = ['--conditions=hivemind-src', `--max-old-space-size=${HEAP_MEGABYTES}`]
+  const loader = '--import=./scripts/testing/loader.ts'
+  const flags = ['--conditions=hivemind-src', `--max-old-space-size=${HEAP_MEGABYTES}`, loader]
   const child = spawn(process.execPath, [...flags, ...words], {
     cwd: root,
     env: { ...process.env, TAP_BAIL: '1', TAP_TIMEOUT: '240', NODE_COMPILE_CACHE: join(root, '.compiled') },

@@ -6,7 +6,11 @@
 import type { BugClass } from './bug-classes.ts'
 
 /** The package whose source is mutated. It decides which tests and simulations run. */
-export type PackageName = 'raft' | 'kernel' | 'control' | 'wal' | 'agent' | 'api' | 'swim' | 'feed'
+const PACKAGES = [
+  'raft', 'kernel', 'control', 'wal', 'agent', 'api', 'swim', 'feed', 'system', 'role-certificates', 'role-deployer',
+  'role-dns', 'role-fleet', 'role-floating-ip', 'role-hypervisor', 'role-nginx', 'role-notifier', 'role-ssh-proxy'
+] as const
+export type PackageName = (typeof PACKAGES)[number]
 
 export interface Mutant {
   /** `<package>-<what is wrong>`; unique. */
@@ -21,9 +25,16 @@ export interface Mutant {
   readonly text: string
   /** The replacement; it must type-check. */
   readonly becomes: string
+  /** Name of the test file to try first, if it is not named after the file and does not import it. */
+  readonly test?: string
 }
 
-export const packageOf = ({ id }: Mutant): PackageName => id.slice(0, id.indexOf('-')) as PackageName
+/** @throws {Error} when its id does not begin with a package */
+export function packageOf ({ id }: Mutant): PackageName {
+  const found = PACKAGES.find(name => id.startsWith(`${name}-`))
+  if (found === undefined) throw new Error(`${id} begins with none of the packages ${PACKAGES.join(', ')}`)
+  return found
+}
 
 /** Path from the root of the repository. */
 export const pathOf = (mutant: Mutant): string => `packages/${packageOf(mutant)}/src/${mutant.file}`

@@ -3,9 +3,10 @@
  *
  * Starts agents in a temporary directory.
  */
+
+import { setRetention } from '../../test/cluster/retention.ts'
 import { Cleanup } from '../../test/support/cleanup.ts'
 import { Fleet, until } from '../../test/support/fleet.ts'
-import { setRetention } from '../../test/cluster/retention.ts'
 import { appendNumbers, newLedger } from '../../test/support/writers.ts'
 
 const PAYLOAD_PAD = 'x'.repeat(220)

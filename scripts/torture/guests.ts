@@ -6,8 +6,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
-import { guestsUnavailable, HOSTS, VmHosts } from '../../test/support/vm-hosts.ts'
 import { isAlive, until } from '../../test/support/fleet.ts'
+import { guestsUnavailable, HOSTS, VmHosts } from '../../test/support/vm-hosts.ts'
 import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 

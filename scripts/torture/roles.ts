@@ -5,11 +5,11 @@
  * Uses agents, signals, network namespaces and files for their clocks.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Cleanup } from '../../test/support/cleanup.ts'
-import { Network, networkUnavailable } from '../../test/support/host-network.ts'
 import { type Call, overlaps, RoleHolders } from '../../test/faults/role-holders.ts'
 import { clocksUnavailable, SystemClocks } from '../../test/faults/system-clock.ts'
+import type { Cleanup } from '../../test/support/cleanup.ts'
 import { Fleet, until } from '../../test/support/fleet.ts'
+import { Network, networkUnavailable } from '../../test/support/host-network.ts'
 import { newLedger } from '../../test/support/writers.ts'
 import type { Fault } from './fault.ts'
 

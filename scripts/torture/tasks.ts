@@ -7,11 +7,11 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, prng, type RandomSource } from '@hivemind/base'
-import { Cleanup } from '../../test/support/cleanup.ts'
-import { type Agent, Fleet, until } from '../../test/support/fleet.ts'
 import {
   addTasks, attemptsOf, enableRecordingRole, linesOf, numberedLines, taskErrors
 } from '../../test/roles/recording-role.ts'
+import { Cleanup } from '../../test/support/cleanup.ts'
+import { type Agent, Fleet, until } from '../../test/support/fleet.ts'
 
 export interface TaskOptions {
   readonly tasks: number

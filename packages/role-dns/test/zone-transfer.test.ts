@@ -3,7 +3,7 @@ import { createHmac } from 'node:crypto'
 import t from 'tap'
 import { parseKey } from '../src/key-file.ts'
 import { encodeNotify } from '../src/serving/notify-sender.ts'
-import { Signer, verify } from '../src/tsig.ts'
+import { ResponseVerifier, Signer, verify } from '../src/tsig.ts'
 import { keyOf, type Name, parseName } from '../src/wire/name.ts'
 import { readQuery } from '../src/wire/query-reader.ts'
 import { readResponse } from '../src/wire/response-reader.ts'
@@ -142,4 +142,10 @@ t.test('NOTIFY includes the new SOA', async t => {
   const packet = encodeNotify(historyOf(new Zones(VIEW, 42)).zone, 9, null, 0)
   t.equal(packet.readUInt16BE(2), 0x2400)
   t.match(decode(packet), { question: 'hive.test. SOA', answers: [/ 42 /] })
+})
+
+t.test('the answer to a signed request is not believed without a signature', async t => {
+  const [signer, request] = [new Signer(KEY, null), encodeQuery('hive.test SOA')]
+  signer.sign(request, 0)
+  t.equal(new ResponseVerifier(KEY, signer.mac as Buffer).verify(request, null, 0), 'the answer is not signed')
 })

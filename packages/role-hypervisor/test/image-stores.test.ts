@@ -163,3 +163,13 @@ void t.test('two nodes always keep an image, whatever they know of each other', 
     if (holders.size < 2) t.fail(`seed ${seed}: ${holders.size} copies in the end`)
   }
 })
+
+void t.test('a node keeps its copy of an image while the other copies cannot be reached', async t => {
+  const ids = ['a', 'b', 'c', 'd']
+  const deleting = (reachable: boolean): string[] => ids.filter(self => unusedImages({
+    self, others: ids.filter(id => id !== self).map(id => ({ id, reachable, images: ['I'] })),
+    wanted: new Set(['I']), present: new Map([['I', 0]]), nowMs: 10 * DAY_MS
+  }).length > 0)
+  t.equal(deleting(true).length, 2)
+  t.same(deleting(false), [])
+})

@@ -2,7 +2,7 @@
 import { parseMatch } from '@hivemind/contracts'
 import t from 'tap'
 
-import { bySpecificity, keyOf, nameFor } from '../src/routes/match.ts'
+import { bySpecificity, findRoute, keyOf, nameFor } from '../src/routes/match.ts'
 
 t.test('a match is parsed as people write it', async t => {
   t.same(parseMatch('shop.example.com/api/'), { host: 'shop.example.com', path: '/api' })
@@ -33,4 +33,10 @@ t.test('different matches have different keys and names', async t => {
 t.test('more specific paths come first', async t => {
   const sorted = ['/api/x', '/api/*/y', '/api/*', '/api', '/*', '/']
   t.same(sorted.toReversed().map(path => ({ path })).toSorted(bySpecificity).map(({ path }) => path), sorted)
+})
+
+t.test('a path matches whole segments only', async t => {
+  const routes = ['a.b/api', 'a.b/'].map(parseMatch)
+  const found = ['/api', '/api/', '/api/x', '/apiary'].map(path => findRoute(routes, 'a.b', path)?.path)
+  t.same(found, ['/api', '/api', '/api', '/'])
 })

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { parseUntil } from '../src/commands/lift-limits.ts'
 import { clientVariable, parseRate } from '../src/limits/rate.ts'
-import { isPossible, longestBucket } from '../src/limits/shared-limits.ts'
+import { AdmittedElsewhere, isPossible, longestBucket } from '../src/limits/shared-limits.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
@@ -79,4 +79,13 @@ t.test('a report is false if no limit admits so much', async t => {
   t.ok(isPossible({ a: 30, b: 0.1 }, seconds))
   t.notOk(isPossible({ a: 65 }, seconds))
   t.notOk(isPossible(Object.fromEntries(Array.from({ length: 401 }, (_, at) => [at, 1])), seconds))
+})
+
+t.test('only the reports of balancers are read', async t => {
+  const reports = new AdmittedElsewhere()
+  const view = { routes: [{ rate: '1/s', burst: 0 }], balancers: [{ name: 'a' }, { name: 'b' }] }
+  const context = { self: { id: 'A', name: 'a' }, view } as never
+  const tooMuch = { ['0'.repeat(16)]: 3_600 }
+  for (const name of ['b', 'stranger']) await reports.receive(tooMuch, { id: name.toUpperCase(), name }, context)
+  t.same(reports.exaggerating, ['b'])
 })

@@ -4,8 +4,8 @@
  * Uses agents, signals, network namespaces, buildah, runc and nginx. Call `enterOwnNetwork` first.
  */
 import { prng } from '@hivemind/base'
-import { AppHosts, appsUnavailable, HOSTS } from '../../../test/support/app-hosts.ts'
 import { Shop } from '../../../test/applications/shop.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../../../test/support/app-hosts.ts'
 import { Cleanup } from '../../../test/support/cleanup.ts'
 import { expectOk } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'

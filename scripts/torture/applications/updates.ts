@@ -1,7 +1,8 @@
 /** Good and bad versions of an application under load. */
-import type { AppHosts, Applied } from '../../../test/support/app-hosts.ts'
+
 import { Load } from '../../../test/applications/load.ts'
 import { type Flaw, type Shop, WEB } from '../../../test/applications/shop.ts'
+import type { AppHosts, Applied } from '../../../test/support/app-hosts.ts'
 import { until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 

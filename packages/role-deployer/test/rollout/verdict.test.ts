@@ -15,6 +15,7 @@ t.test('a verdict follows from the requests, errors and times of both revisions'
     ['good', figures(1_000, 210), figures(1_000, 200)], ['failing', figures(1_000, 400), figures(1_000, 200)],
     ['good', figures(100, 100), figures(100, 100)],
     ['slow', figures(40, 0, 200), figures(100)], ['open', figures(10, 0, 200), figures(100)],
+    ['open', figures(40, 32, 200), figures(1_000, 800)],
     ['good', figures(40, 0, 60), figures(100)], ['good', figures(40, 0, 200), figures(10)]
   ] as const
   for (const [is, now, before] of cases) t.equal(judge(now, before).is, is, JSON.stringify([now, before]))
