@@ -7,12 +7,12 @@ import { REPOSITORY_TEST, usesAgents } from './files.ts'
 /** One for each thing that the README promises, the longest first. */
 export const QUICK_SCENARIOS: readonly string[] = [
   'test/applications/update.test.ts', // An application that is updated and rolled back.
-  'test/traffic/https.test.ts', // A route with HTTPS.
-  'test/dns/dns.test.ts',
   'test/cluster/append-survives-kill.test.ts', // A cluster that loses its leader.
   'test/roles/roles.test.ts', // A team's role.
-  'test/ssh/ssh-proxy.test.ts',
-  'test/pools/pools.test.ts'
+  'test/pools/pools.test.ts',
+  'test/traffic/https-route.test.ts',
+  'test/ssh/login.test.ts',
+  'test/dns/service-name.test.ts'
 ]
 
 const inPackage = (name: string, files: string): string[] =>
@@ -27,29 +27,38 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('role-nginx', 'grpc')
 ]
 
-/** Sweeps, simulations and random inputs that compute for five seconds or more. */
-const SWEEPS: readonly string[] = [
+/** Sweeps, simulations, random inputs and large inputs, which compute for several seconds. */
+const COMPUTING: readonly string[] = [
   ...inPackage('sim', 'simulations determinism swim partial-partitions'),
-  ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property
-    commit-after-truncation`),
-  ...inPackage('kernel', 'next-deadline.property random-inputs.property'),
-  ...inPackage('raft', 'partitions.property'),
+  ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property commit-after-truncation
+    throughput torn-vote`),
+  ...inPackage('agent', 'http/malformed-requests storage/search-index'),
+  ...inPackage('control', 'limits tasks.property'),
+  ...inPackage('feed', 'forged-messages.property'),
+  ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins'),
   ...inPackage('net', 'fuzz'),
-  ...inPackage('role-dns', 'workers'),
-  ...inPackage('wire', 'fuzz'),
-  ...inPackage('role-fleet', 'crashes')
+  ...inPackage('raft', 'partitions.property random-inputs.property leader-lease.property'),
+  ...inPackage('role-deployer', 'rollout/crashes rollout/shadows'),
+  ...inPackage('role-dns', 'answers workers'),
+  ...inPackage('role-fleet', 'crashes computed-pool'),
+  ...inPackage('swim', 'step.property probe-set.property'),
+  ...inPackage('wire', 'fuzz')
 ]
 
-/** They wait for real processes, connections and timers for about ten seconds or more. */
+/** They start many real processes or connections, and wait for their timers. */
 const WAITING: readonly string[] = [
   ...inPackage('agent', `roles/roles roles/programs roles/role-sdk roles/writes roles/cleanup roles/account
-    roles/last-good-settings roles/process-limits processes/processes`),
-  ...inPackage('role-nginx', 'slow-paths bad-instances calibration clusters shadows websockets'),
-  ...inPackage('role-hypervisor', 'container-programs networks node-trouble'),
-  ...inPackage('net', 'contract-noise contract-tls')
+    roles/last-good-settings roles/process-limits processes/processes replication/log-client http/exactly-once`),
+  ...inPackage('net', 'contract-noise contract-tls admission-gate'),
+  ...inPackage('role', 'scaffold lease'),
+  ...inPackage('role-dns', 'name-server'),
+  ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
+    volumes`),
+  ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
+    websockets`)
 ]
 
-export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...SWEEPS, ...WITH_MORE_PROGRAMS]
+export const LONG_IN_PACKAGES: readonly string[] = [...WAITING, ...COMPUTING, ...WITH_MORE_PROGRAMS]
 
 export const isLong = (file: string): boolean =>
   usesAgents(file) ? !QUICK_SCENARIOS.includes(file) : LONG_IN_PACKAGES.includes(file)

@@ -1,0 +1,49 @@
+/**
+ * Goal: a user of an ssh proxy logs in with a key and reaches its target, and nobody else does. Method: one real agent
+ * with sshd, and ssh clients; `ssh-proxy.test.ts` has several proxies, quotas and restarts.
+ *
+ * Roles: ssh-proxy.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+import { Client, serveEcho } from './ssh-clients.ts'
+
+const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
+const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
+const fleet = new Fleet()
+t.teardown(async () => {
+  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await fleet.stop()
+})
+
+const hivemind = async (...words: readonly string[]): Promise<string> =>
+  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const keyOf = (user: string): string => join(fleet.directory, `${user}.key`)
+
+t.test('a user reaches the target through the proxy, and a stranger does not', { skip }, async t => {
+  await fleet.init('a')
+  const [echo, port] = [await serveEcho(), await freePort()]
+  const target = `127.0.0.1:${echo.port}`
+  const settings = { port, address: '127.0.0.1', targets: [target] }
+  await hivemind('role', 'enable', 'ssh-proxy', '--on', 'a', '--config', JSON.stringify(settings))
+  for (const user of ['ada', 'eve']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', keyOf(user)])
+  await until('the role accounts', async () => await hivemind('user', 'list', '-o', 'json'))
+  await hivemind('user', 'add', 'ada', readFileSync(`${keyOf('ada')}.pub`, 'utf8'))
+  await until('the user on the proxy', async () => /"state": ?"synced"/.test(await hivemind('user', 'sync', '--json')))
+  const connect = (user: string): Client =>
+    new Client(['-i', keyOf(user), '-p', String(port), '-W', target, `${account}@127.0.0.1`])
+
+  const ada = connect('ada')
+  t.teardown(() => { ada.child.kill() })
+  await ada.echo('one')
+  t.equal(ada.output, 'hello\none\n')
+  const eve = connect('eve')
+  t.not(await eve.ended, 0)
+  t.match(eve.errors, /Permission denied/)
+  t.equal(echo.greeted(), 1)
+})

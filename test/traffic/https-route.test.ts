@@ -1,0 +1,42 @@
+/**
+ * Goal: as the README says, a route gets a certificate by itself. Method: one real agent with nginx, and the CA pebble;
+ * `https.test.ts` has several balancers, renewals and failures.
+ *
+ * Roles: certificates, nginx.
+ */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t from 'tap'
+import { skip as lacksNginx } from '../../packages/role-nginx/test/nginx.ts'
+import { get } from '../support/clients.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { hasPebble, Pebble } from '../support/pebble.ts'
+import { freePort } from '../support/ports.ts'
+
+const skip = lacksNginx || (!hasPebble && 'needs pebble')
+const fleet = new Fleet()
+const pebble = new Pebble(fleet.directory)
+const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
+t.teardown(async () => {
+  server.close().closeAllConnections()
+  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await pebble.stop()
+  await fleet.stop()
+})
+
+const hivemind = async (...words: readonly string[]): Promise<unknown> =>
+  expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
+
+t.test('a new route is served by HTTPS, to which HTTP redirects', { skip }, async t => {
+  const [host, port, httpsPort] = ['127.0.0.1', await freePort(), await freePort()]
+  await Promise.all([fleet.init('a'), pebble.start(port), once(server.listen(0, host), 'listening')])
+  const authority = { agreed: true, directory: pebble.url, caFile: pebble.caFile }
+  await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, httpsPort, address: host }))
+  await hivemind('role', 'enable', 'certificates', '--config', JSON.stringify(authority))
+  await hivemind('route', 'add', 'shop.test', '--to', `http://${host}:${(server.address() as AddressInfo).port}`)
+  const plain = { host, port, headers: { host: 'shop.test' } }
+  const secure = { ...plain, port: httpsPort, servername: 'shop.test', ca: await pebble.root() }
+  await until('the redirect', async () => /^308 /.test(await get(plain)))
+  t.equal(await until('the certificate', async () => await get(secure)), '200 https shop.test')
+})
