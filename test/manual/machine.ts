@@ -51,6 +51,8 @@ export class Machine {
     this.#unshare.stderr.pipe(process.stderr)
   }
 
+  get #link (): string { return `to-${this.#unshare.pid}` }
+
   #install (path: string, text: string): void {
     const file = join(this.#folder, 'files', path)
     mkdirSync(dirname(file), { recursive: true })
@@ -67,10 +69,10 @@ export class Machine {
     await until(`${this.#name} to boot`, async () => this.#unshare.stdout.read() !== null)
     const { pid } = this.#unshare
     const first = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()
-    const [link, byte] = [`to-${pid}`, MACHINES[this.#name]]
+    const byte = MACHINES[this.#name]
     // The same MAC as its predecessor, which the gateway remembers.
     const peer = ['peer', 'name', 'eth0', 'address', `02:00:00:00:00:0${byte}`, 'netns', first]
-    runSystem('ip', 'link', 'add', link, 'up', 'master', BRIDGE, 'type', 'veth', ...peer)
+    runSystem('ip', 'link', 'add', this.#link, 'up', 'master', BRIDGE, 'type', 'veth', ...peer)
     const shell = new Shell(['nsenter', '--target', first, '--net', '--uts', '--pid', '--mount'], this.#env)
     await shell.type(`ip link set lo up; ip link set eth0 up; ip address add 10.0.0.${byte}/24 dev eth0
       ip route add default via ${GATEWAY}`)
@@ -89,6 +91,8 @@ export class Machine {
   /** The kernel ends all its processes, and with them its mounts and devices. */
   async powerOff (): Promise<void> {
     if (this.#unshare.exitCode !== null) return
+    // Its network may outlive its processes for a while, and would refuse the connections to its successor.
+    if (this.#shell !== null) runSystem('ip', 'link', 'delete', this.#link)
     this.#unshare.stdin.end()
     await once(this.#unshare, 'exit')
   }
