@@ -2,6 +2,8 @@
  * Goal: nginx and sshd run under roles as operators expect: a reload and an update of the role interrupt nobody, a
  * killed agent finds them again, and a disabled role closes their ports. Method: the real programs from Debian, one
  * voter that is also the name server, and a resolver.
+ *
+ * Roles: dns, nginx.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'

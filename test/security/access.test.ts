@@ -1,6 +1,8 @@
 /**
  * Goal: on a node that does not vote, people do what their access token permits, and nothing without it.
  * Method: a voter `a`, a member `b`, and the commands of two people on `b`.
+ *
+ * Roles: ssh-proxy.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -3,7 +3,7 @@
  * declare the same.
  * Method: a voter `a` and a member `b` with the roles host and package-server; root, an operator and an admin on `b`.
  *
- * Roles: host.
+ * Roles: host, package-server.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,8 @@
 /**
  * Goal: the value of a secret is found only in the roles that may read it, after a busy life of the cluster. Method:
  * real agents and commands; then every file, export and process is searched for the value and for the key.
+ *
+ * Roles: fleet.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Goal: a rolling update goes on only when the updated instance passes the test of its route, and gets traffic.
  * Method: two agents with the real nginx, and a role of a team whose versions answer with the status in a file.
  *
- * Roles: host, nginx.
+ * Roles: certificates, host, nginx.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -2,7 +2,7 @@
  * Goal: the role nginx listens where its settings and its TCP routes say, whatever it has listened on before. Method:
  * the real nginx and PostgreSQL on one node, in a network namespace.
  *
- * Roles: floating-ip, host, nginx.
+ * Roles: certificates, floating-ip, host, nginx.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
