@@ -22,9 +22,9 @@ function findWorkers (title: string): readonly number[] {
   return processIds().filter(isOurs).sort((one, other) => startOf(one) - startOf(other))
 }
 
-/** Let workers finish their requests and end. */
+/** Let workers finish their requests and end. The manager of the cache would otherwise go on deleting its files. */
 export function quitWorkers (): void {
-  for (const pid of findWorkers('nginx: worker process')) sendSignal(pid, 'SIGQUIT')
+  for (const pid of ['nginx: worker process', 'nginx: cache '].flatMap(findWorkers)) sendSignal(pid, 'SIGQUIT')
 }
 
 function openFiles (pid: number): number {
