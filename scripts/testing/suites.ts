@@ -33,25 +33,27 @@ const COMPUTING: readonly string[] = [
   ...inPackage('wal', `bit-flips-active bit-flips-sealed truncated-file crash model.property commit-after-truncation
     throughput torn-vote`),
   ...inPackage('agent', 'http/malformed-requests storage/search-index'),
-  ...inPackage('control', 'limits tasks.property'),
-  ...inPackage('feed', 'forged-messages.property'),
-  ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins'),
+  ...inPackage('compose', 'syntax.property'),
+  ...inPackage('control', 'limits tasks.property exactly-once.property malformed-entries.property'),
+  ...inPackage('feed', 'forged-messages.property convergence.property'),
+  ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins text second-hand-reports'),
   ...inPackage('net', 'fuzz'),
   ...inPackage('raft', 'partitions.property random-inputs.property leader-lease.property'),
   ...inPackage('role-deployer', 'rollout/crashes rollout/shadows'),
   ...inPackage('role-dns', 'answers workers'),
   ...inPackage('role-fleet', 'crashes computed-pool'),
   ...inPackage('swim', 'step.property probe-set.property'),
-  ...inPackage('wire', 'fuzz')
+  ...inPackage('wire', 'fuzz fast-path.property')
 ]
 
 /** They start many real processes or connections, and wait for their timers. */
 const WAITING: readonly string[] = [
   ...inPackage('agent', `roles/roles roles/programs roles/role-sdk roles/writes roles/cleanup roles/account
     roles/last-good-settings roles/process-limits processes/processes replication/log-client http/exactly-once`),
-  ...inPackage('net', 'contract-noise contract-tls admission-gate'),
+  ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
   ...inPackage('role', 'scaffold lease'),
   ...inPackage('role-dns', 'name-server'),
+  ...inPackage('role-fleet', 'user-data machine-namespaces'),
   ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
     volumes`),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
