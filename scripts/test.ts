@@ -3,8 +3,9 @@
  *
  * Starts the files; reads the file tree.
  */
+import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { installLine, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { buildPackages } from './testing/build.ts'
@@ -13,6 +14,7 @@ import { findTests, missingPaths, REPOSITORY_TEST, usesAgents } from './testing/
 import { Report } from './testing/report.ts'
 import { runFiles, type Worker } from './testing/run-files.ts'
 import { isLong, longestFirst } from './testing/suites.ts'
+import type { TapEvent } from './testing/tap-stream.ts'
 
 const USAGE = `usage: npm test -- [PATH... | --changed [REF]] [--fast] [--rewrite] [--list]
        npm run test:long -- [PATH... | --changed [REF]] [--list]
@@ -26,6 +28,7 @@ const root = join(import.meta.dirname, '..')
 /** Workers that may run real agents: `test/support/ports.ts` has so many ranges. */
 const AGENT_WORKERS = 4
 const SPARE_WORKERS = 3
+const EXIT_INTERRUPTED = 130
 
 const flag = { type: 'boolean', default: false } as const
 const OPTIONS = { long: flag, changed: flag, fast: flag, rewrite: flag, list: flag }
@@ -40,9 +43,10 @@ interface Selection {
 function select ({ long, changed, fast, rewrite }: Options, words: readonly string[]): Selection {
   const isWanted = (file: string): boolean => !(fast || rewrite) || !(usesAgents(file) || file === REPOSITORY_TEST)
   if (words.length > 0 && !changed) {
-    const absent = missingPaths(root, words)
+    const paths = words.map(fromRoot)
+    const absent = missingPaths(root, paths)
     if (absent.length > 0) throw new Error(`no such file or folder: ${absent.join(', ')}`)
-    const files = findTests(root, words).filter(isWanted)
+    const files = findTests(root, paths).filter(isWanted)
     if (files.length === 0) throw new Error(`no test file (*.test.ts) in ${words.join(', ')}`)
     return { files, advice: [] }
   }
@@ -54,6 +58,12 @@ function select ({ long, changed, fast, rewrite }: Options, words: readonly stri
   const command = ['npm run test:long', ...changed ? ['-- --changed', ...words] : []].join(' ')
   const left = long ? 0 : reached.length - files.length
   return { files, advice: left === 0 ? [] : [`to run the ${left} files of long tests too:\n  ${command}`] }
+}
+
+/** npm runs this in the root, and says in which folder it was called. A path may begin in either. */
+function fromRoot (path: string): string {
+  const typed = resolve(process.env['INIT_CWD'] ?? root, path)
+  return existsSync(typed) ? relative(root, typed) || '.' : path
 }
 
 /** The tests of a role with its real program are long, but a change to that role should not go without them. */
@@ -75,7 +85,16 @@ async function run ({ files, advice }: Selection, { rewrite }: Options): Promise
   const report = new Report(files.length, console.log)
   if (files.some(usesAgents)) buildPackages(root)
   const env = rewrite ? { REWRITE: '1' } : {}
-  await runFiles({ root, workers: workersFor(longestFirst(files)), env, tell: event => report.add(event) })
+  const interruption = new AbortController()
+  const stop = interruption.signal
+  // npm passes Ctrl-C on, so it may arrive twice.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interruption.abort())
+  const tell = (event: TapEvent): void => { if (!stop.aborted) report.add(event) }
+  await runFiles({ root, workers: workersFor(longestFirst(files)), env, stop, tell })
+  if (stop.aborted) {
+    console.error('interrupted; the processes and files of the running tests were removed')
+    return EXIT_INTERRUPTED
+  }
   const missing =
     report.totals.skipped === 0 ? [] : missingPackages(files.some(isLong) ? LONG_PACKAGES : QUICK_PACKAGES)
   report.end([

@@ -42,7 +42,12 @@ t.test('without a change no test is reached, and every declaration of roles is v
 })
 
 t.test('a role that does not exist cannot be declared', async t => {
-  t.throws(() => declaredRoles('/**\n * Roles: dns, ngnix.\n */'), /there is no role-ngnix/)
+  t.throws(() => declaredRoles('a.ts', '/**\n * Roles: dns, ngnix.\n */'), /a.ts declares .* there is no role-ngnix/)
+  t.same(
+    declaredRoles('a.ts', '/**\n * Roles: nginx, dns\n */'),
+    ['role-nginx', 'role-dns'],
+    'the full stop is optional'
+  )
 })
 
 t.test('committed, edited, moved and new files are changes', async t => {
@@ -56,5 +61,5 @@ t.test('committed, edited, moved and new files are changes', async t => {
   for (const name of ['edited', 'né w']) writeFileSync(join(root, name), '')
   t.same(changedPaths(root, 'HEAD').sort(), ['edited', 'moved', 'né w', 'there'])
   t.same(changedPaths(root, 'HEAD~').sort(), ['committed', 'edited', 'moved', 'né w', 'there'])
-  t.throws(() => changedPaths(root, 'nowhere'), /bad revision/)
+  t.throws(() => changedPaths(root, 'nowhere'), /git knows no commit nowhere/)
 })

@@ -30,12 +30,16 @@ t.pass()`,
     ' until test -s $root/pid; do sleep 0.01; done'),
   'mounts.ts': running(`cd $TMPDIR; mkdir point; mount -t tmpfs none point; truncate -s 1M disk; losetup --find disk
     ip netns add hm-$PPID-a; echo $TMPDIR hm-$PPID-a > $OLDPWD/names`),
+  'hangs.ts': running('setsid sleep infinity >&- 2>&- & echo $! $TMPDIR > names; exec sleep infinity'),
+  'misspells.ts': `/**\n * Roles: dsn.\n */\n${TAP}t.pass()`,
   'uses-roles.ts': `/**\n * Roles: dns.\n */\n${running('printf "dns\\nplacement\\nours\\n" > $TEST_USED_ROLES')}`
 }
 
 interface Results { readonly root: string, readonly events: readonly TapEvent[] }
 
-async function results (t: Test, queues: readonly (readonly Queue[])[]): Promise<Results> {
+async function results (
+  t: Test, queues: readonly (readonly Queue[])[], stop = new AbortController().signal
+): Promise<Results> {
   const root = t.testdir(FILES)
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(root, 'node_modules'))
   const events: TapEvent[] = []
@@ -43,6 +47,7 @@ async function results (t: Test, queues: readonly (readonly Queue[])[]): Promise
     root,
     workers: queues.map(queues => ({ queues })),
     graceMs: 0,
+    stop,
     tell: event => {
       events.push(event)
     }
@@ -57,7 +62,8 @@ t.test('tests are counted', async t => {
 
 for (const [file, reason] of [
   ['fails.ts', 'numbers agree'], ['leaves.ts', 'two'], ['dies.ts', 'SIGKILL'], ['crashes.ts', 'exit code 1'],
-  ['forgets.ts', 'before the last test'], ['prepares.ts', 'no cluster'], ['hides.ts', 'unnoticed']
+  ['forgets.ts', 'before the last test'], ['prepares.ts', 'no cluster'], ['hides.ts', 'unnoticed'],
+  ['misspells.ts', 'misspells.ts declares the role dsn']
 ]) {
   t.test(`${file} fails`, async t => {
     const { events } = await results(t, [[[file ?? '']]])
@@ -89,6 +95,19 @@ for (const [file, what] of [['starts.ts', 'has its output'], ['hides-a-process.t
 t.test('a file is not blamed for what another one leaves behind', async t => {
   const { events } = await results(t, [[['starts.ts']], [['passes.ts']]])
   t.match(events.find(event => event.type === 'file' && event.name === 'passes.ts'), { ok: true })
+})
+
+t.test('an interruption ends the file that runs, removes what it leaves, and begins no other', async t => {
+  const interruption = new AbortController()
+  const ended = results(t, [[['hangs.ts', 'passes.ts']]], interruption.signal)
+  const names = (): string =>
+    existsSync(join(t.testdirName, 'names')) ? readFileSync(join(t.testdirName, 'names'), 'utf8') : ''
+  await until('its process', async () => names().endsWith('\n'))
+  interruption.abort()
+  t.same((await ended).events.flatMap(event => event.type === 'file' ? event.name : []), ['hangs.ts'])
+  const [pid, folder = ''] = names().trim().split(' ')
+  t.notOk(existsSync(folder))
+  await until('the end of the process', async () => !isAlive(Number(pid)))
 })
 
 const skip = unavailable('ip', 'losetup')

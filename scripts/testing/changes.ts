@@ -4,7 +4,7 @@
  * A test reaches its helpers, and every package that it or a helper imports or starts, with all that those depend on.
  * The agent depends on every shipped role, but runs only those that are enabled, so a test declares these itself.
  */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { declaredRoles, ROLE_PACKAGES } from './declared-roles.ts'
@@ -24,6 +24,8 @@ const READERS: ReadonlyArray<readonly [changed: RegExp, tests: RegExp]> = [
 export function changedPaths (root: string, ref: string): string[] {
   const git = (...words: readonly string[]): string[] =>
     execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' }).split('\0').filter(path => path !== '')
+  if (spawnSync('git', ['rev-parse', '--verify', '--quiet', '--end-of-options', ref], { cwd: root }).status === 1)
+    throw new Error(`--changed takes a commit and no path, and git knows no commit ${ref}`)
   const differing = git('diff', '--name-only', '--no-renames', '-z', '--end-of-options', ref, '--')
   return [...differing, ...git('ls-files', '--others', '--exclude-standard', '-z')]
 }
@@ -62,7 +64,7 @@ class Graph {
   }
 
   reachedBy (test: string): ReadonlySet<string> {
-    const reached = new Set([test, ...declaredRoles(this.#read(test)).map(name => `packages/${name}`)])
+    const reached = new Set([test, ...declaredRoles(test, this.#read(test)).map(name => `packages/${name}`)])
     for (const unit of reached) {
       const edges = this.#edges.get(unit) ?? (this.#packages.has(unit) ? this.#dependencies(unit) : this.#named(unit))
       this.#edges.set(unit, edges)

@@ -5,7 +5,7 @@
  * test starts, agents and commands included: that costs as much CPU time as a short test.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { chmodSync, existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { undeclaredRoles } from './declared-roles.ts'
+import { declarationFaults } from './declared-roles.ts'
 import { removeLeftovers } from './leftovers.ts'
 import { bundleLibraries } from './libraries.ts'
 import { readEnd, readLine, type TapEvent, tapReader } from './tap-stream.ts'
@@ -34,6 +34,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>
   /** How long the processes of a file may outlive it. */
   readonly graceMs?: number
+  /** Ends the files that run, removes what they leave, and begins no more. */
+  readonly stop?: AbortSignal
   /** Gets the failures of a file and its result, when it has ended. */
   readonly tell: (event: TapEvent) => void
 }
@@ -59,8 +61,8 @@ const NODE_OPTIONS = [
 export async function runFiles (options: RunOptions): Promise<void> {
   await bundleLibraries()
   await Promise.all(options.workers.map(async ({ queues, isSpare = false }, worker) => {
-    while (queues.some(queue => queue.length > 0)) {
-      if (isSpare && await idleShare() < IDLE_SHARE) continue
+    while (queues.some(queue => queue.length > 0) && !options.stop?.aborted) {
+      if (isSpare && (await idleShare() < IDLE_SHARE || options.stop?.aborted)) continue
       const file = queues.find(queue => queue.length > 0)?.shift()
       if (file !== undefined) for (const event of await runFile(options, file, worker)) options.tell(event)
     }
@@ -75,7 +77,7 @@ async function idleShare (): Promise<number> {
 }
 
 async function runFile (options: RunOptions, file: string, worker: number): Promise<TapEvent[]> {
-  const { root, env, graceMs = GRACE_MS } = options
+  const { root, env, stop, graceMs = GRACE_MS } = options
   const startedMs = performance.now()
   const temporary = mkdtempSync(join(tmpdir(), 't')) // The paths of sockets below it have at most 107 bytes.
   chmodSync(temporary, 0o1777)
@@ -86,15 +88,15 @@ async function runFile (options: RunOptions, file: string, worker: number): Prom
   })
   // The output ends only with the leftovers, if they have inherited it.
   const output = linesOf(child.stdout)
-  const end = await endOf(child)
+  const end = await endOf(child, stop)
   const testdir = join(root, '.tap', 'fixtures', file.replace(/[^\w.-]+/g, '-'))
-  const leftovers = await removeLeftovers({ pid: child.pid ?? 0, paths: [temporary, testdir] }, graceMs)
+  const owner = { pid: child.pid ?? 0, paths: [temporary, testdir] }
+  const leftovers = await removeLeftovers(owner, stop?.aborted ? 0 : graceMs)
   const used = existsSync(usedRoles) ? readFileSync(usedRoles, 'utf8').split('\n') : []
-  const undeclared = undeclaredRoles(readFileSync(join(root, file), 'utf8'), used)
   await rm(temporary, { recursive: true, force: true, maxRetries: 10 })
   const faults = [
     ...leftovers.map(text => `left behind: ${text}`),
-    ...undeclared.map(name => `undeclared role: add ${name} to the line "Roles:" of the first comment`)
+    ...declarationFaults(file, readFileSync(join(root, file), 'utf8'), used)
   ]
   return eventsOf(file, { lines: await output, end, faults, ms: performance.now() - startedMs })
 }
@@ -106,7 +108,8 @@ async function linesOf (input: Readable): Promise<string[]> {
 }
 
 /** @returns its signal or exit code, as text */
-async function endOf (child: ChildProcess): Promise<string> {
+async function endOf (child: ChildProcess, stop: AbortSignal | undefined): Promise<string> {
+  using _listener = stop && addAbortListener(stop, () => child.kill('SIGKILL'))
   const limits = [
     setTimeout(() => child.kill('SIGALRM'), FILE_SECONDS * 1_000),
     setTimeout(() => child.kill('SIGKILL'), FILE_SECONDS * 1_000 + LAST_WORDS_MS)
