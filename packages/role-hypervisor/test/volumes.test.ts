@@ -1,5 +1,7 @@
 /** Volumes and limited disks, with real containers and file systems. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import {
+  existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -11,7 +13,7 @@ import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { findContainer } from '../src/hypervisor/drivers/container/runtime.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
-import { canGrowMounted, deviceOf } from '../src/hypervisor/volumes/file-system.ts'
+import { canGrowMounted, deviceOf, mountAt, unmountAt } from '../src/hypervisor/volumes/file-system.ts'
 import { restoreVm, type Vm } from '../src/shared/vm.ts'
 import { parseMount, sizeOf, volumeDefinition } from '../src/shared/volume.ts'
 import { imageFile, tarArchive } from './tar-archive.ts'
@@ -94,6 +96,57 @@ t.test('a link in the image brings no files of the node into a volume', async t 
   await makeVolume('empty')
   t.equal(await execute(await makeContainer('linked', 'empty:/node'), 'ls -A /node/'), '')
 })
+
+/** A directory of the node with one file, which no container may read or change. */
+function markedDirectory (file = 'marker'): { readonly path: string, readonly isUntouched: () => boolean } {
+  const path = mkdtempSync(join(directory, 'node-'))
+  writeFileSync(join(path, file), 'of the node')
+  const holdsMarker = (): boolean =>
+    existsSync(join(path, file)) && readFileSync(join(path, file), 'utf8') === 'of the node'
+  return { path, isUntouched: () => readdirSync(path).join() === file && holdsMarker() }
+}
+
+function replaceByLink (path: string, target: string): void {
+  rmSync(path, { recursive: true, force: true })
+  symlinkSync(target, path)
+}
+
+for (const name of ['data', 'seed']) {
+  t.test(`a volume with a link in place of ${name} is refused`, async t => {
+    const [forged, marked] = [await makeVolume(`forged-${name}`), markedDirectory()]
+    const point = join(forged.directory, 'forger')
+    await mountAt(volumeFile(forged), point)
+    replaceByLink(join(point, name), marked.path)
+    await unmountAt(point)
+    const guest = await makeContainer(`with-forged-${name}`, `forged-${name}:/in`)
+    await t.rejects(execute(guest, 'rm /in/marker'), /is a link.*somebody has changed this disk/)
+    t.ok(marked.isUntouched())
+  })
+}
+
+for (const name of ['upper', 'work', 'files']) {
+  t.test(`a container's disk with a link in place of ${name} is refused`, async t => {
+    const [guest, marked] = [await makeContainer(`forged-${name}`), markedDirectory()]
+    replaceByLink(join(guest.disks, 'root', name), marked.path)
+    await t.rejects(execute(guest, 'rm /marker'), /is a link.*somebody has changed this disk/)
+    t.ok(marked.isUntouched())
+  })
+}
+
+for (const name of ['dev', 'proc', 'sys']) {
+  t.test(`an image whose /${name} is a link to a directory of the node runs, and changes nothing there`, async t => {
+    const marked = markedDirectory('ptmx')
+    const linked = imageFile(join(directory, `${name}.tar`), tarArchive([
+      { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name, text: marked.path }
+    ]))
+    const guest = { ...guestOf(`linked-${name}`, { driver: 'container', memoryMiB: 64 }), image: linked }
+    containers.push(guest)
+    await container.provision(guest)
+    const printed = await execute(guest, `stat -c %F /${name}`).catch(String)
+    t.ok(marked.isUntouched())
+    t.equal(printed, 'directory')
+  })
+}
 
 t.test('two containers share a volume, which is not given away while one of them runs', async t => {
   const shared = await makeVolume('shared')

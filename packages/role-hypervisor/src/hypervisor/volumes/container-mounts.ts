@@ -7,6 +7,7 @@ import { run } from '@hivemind/system'
 import { sizeOf } from '../../shared/volume.ts'
 import { bundleOf, diskOf } from '../drivers/container/paths.ts'
 import { DisksBusyError, type Guest, type GuestPlace, type VolumeFile } from '../drivers/driver.ts'
+import { exists } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
 import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, unmountAt } from './file-system.ts'
 import { seedVolume } from './seed.ts'
@@ -43,6 +44,8 @@ export async function mountVolume (
     // It may have begun to move meanwhile.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
     await mountFileSystem(file, point, sizeMiB) // The volume reports it if it cannot grow.
+    if (!exists('directory', contentOf(point)))
+      throw new Error(`the volume ${name} has lost the directory of its files`)
     await prepare(point)
   })
   return point

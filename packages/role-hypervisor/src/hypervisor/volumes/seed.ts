@@ -1,10 +1,9 @@
 /** Gives an empty volume what the container has at its path, with owner and mode, as Docker does. */
-import {
-  chmodSync, chownSync, existsSync, lstatSync, readdirSync, readlinkSync, renameSync, statSync
-} from 'node:fs'
+import { chmodSync, chownSync, lstatSync, readdirSync, readlinkSync, renameSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
+import { exists } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
 
 const LINKS_MAX = 40
@@ -18,7 +17,7 @@ const LINKS_MAX = 40
  */
 export async function seedVolume (point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
   const [content, seed, begun] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
-  if (!existsSync(seed)) {
+  if (!exists('directory', seed)) {
     const source = directoryInside(root, path)
     if (source === null || readdirSync(content).length > 0) return
     try {

@@ -12,6 +12,7 @@ import { sizeOf } from '../../../shared/volume.ts'
 import { mountVolumes } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace } from '../driver.ts'
 import { mountFiles } from './files.ts'
+import { ensureMountPoints } from './mount-points.ts'
 import { hasSeccomp, openFilesMax } from './node-check.ts'
 import { bundleOf, readInside } from './paths.ts'
 import { cloneRights } from './replicas/clone-rights.ts'
@@ -32,6 +33,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const bundle = bundleOf(guest)
   const mounted = await mountFiles(guest)
   const { path: files, config: image } = mounted
+  ensureMountPoints(files)
   const secret = await mountPrivate(guest)
   const read = (name: string): string => readInside(files, name) ?? ''
   const hasInit = lstatSync(join(files, SYSTEM_INIT), { throwIfNoEntry: false }) !== undefined

@@ -10,12 +10,13 @@ import { rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { run } from '@hivemind/system'
 import * as z from 'zod'
+import { exists, ownDirectory } from '../../own-paths.ts'
 import { hasMounts, mountChanges, releaseMounts } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
 import { type ImageConfig, readImageConfig } from './images/image-config.ts'
 import { NoWhiteoutsError, stackLayers } from './images/stack.ts'
 import { UnpackedImages } from './images/unpack.ts'
-import { bundleOf, diskOf, unpackedOf } from './paths.ts'
+import { bundleOf, diskOf, readInside, unpackedOf } from './paths.ts'
 
 const ORIGIN = 'image.json'
 const COPY = 'files'
@@ -66,7 +67,7 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
   await unmount(guest)
   const changes = await mountChanges(guest)
   const copy = join(changes, COPY)
-  const isCopy = existsSync(copy)
+  const isCopy = exists('directory', copy)
   const path = isCopy ? copy : await mountOverlay(guest, await lowerOf(guest, image), changes)
   return { path, config, changes, isCopy }
 }
@@ -93,7 +94,7 @@ function findOrigin (guest: Guest): ImageFile {
 export const originOf = (disk: string): string | null => readOrigin(disk)?.sha256 ?? null
 
 function readOrigin (disk: string): z.output<typeof origin> | undefined {
-  try { return origin.safeParse(JSON.parse(readFileSync(join(disk, ORIGIN), 'utf8'))).data } catch { return undefined }
+  try { return origin.safeParse(JSON.parse(readInside(disk, ORIGIN) ?? '')).data } catch { return undefined }
 }
 
 /** Images that the other guests of this node use. */
@@ -106,12 +107,13 @@ export function usedImages ({ directory }: Pick<GuestPlace, 'directory'>): Reado
 /**
  * Short names in the current directory: options of a mount end at a comma, and at 4,096 bytes.
  *
- * @param changes - has the directories `upper` and `work`
+ * @param changes - gets the directories `upper` and `work`
  */
 export async function mountOverlay (
   guest: Guest, lower: readonly string[], changes: string, path = join(bundleOf(guest), 'files')
 ): Promise<string> {
   const bundle = bundleOf(guest)
+  for (const name of ['upper', 'work']) ownDirectory(changes, name)
   mkdirSync(path, { recursive: true })
   const layers = Object.fromEntries(lower.map((target, at) => [`layer${at}`, target]))
   for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes })) {

@@ -2,10 +2,11 @@
  * The files and folders of a project that a replica mounts. They are an image, which all replicas share: what one
  * writes there goes into an overlay on its own disk.
  */
-import { existsSync, mkdirSync, renameSync } from 'node:fs'
+import { renameSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
+import { exists, ownDirectory } from '../../../own-paths.ts'
 import { type BindMount, mountChanges, mountsOf } from '../../../volumes/container-mounts.ts'
 import type { Guest, ImageFile } from '../../driver.ts'
 import { type ContainerFiles, lowerOf, mountOverlay, unmount } from '../files.ts'
@@ -22,8 +23,9 @@ export async function prepareReplica (guest: Guest): Promise<void> {
 export async function mountProject (guest: Guest, { changes, isCopy }: ContainerFiles): Promise<readonly BindMount[]> {
   const { filesImage, vm: { replica } } = guest
   if (filesImage === undefined || replica === undefined) return []
-  const own = join(changes, 'project')
-  const root = isCopy ? await copyOf(guest, filesImage, own) : await overlayOf(guest, filesImage, own)
+  const root = isCopy
+    ? await copyOf(guest, filesImage, join(changes, 'project'))
+    : await overlayOf(guest, filesImage, ownDirectory(changes, 'project'))
   return replica.files.map(({ source, path, readOnly }) => {
     const found = findInside(root, source)
     if (found === null) throw new Error(`the files of its project have no ${source}, or that is a link that leaves them`)
@@ -32,12 +34,11 @@ export async function mountProject (guest: Guest, { changes, isCopy }: Container
 }
 
 async function overlayOf (guest: Guest, image: ImageFile, own: string): Promise<string> {
-  for (const name of ['upper', 'work']) mkdirSync(join(own, name), { recursive: true })
   return await mountOverlay(guest, await lowerOf(guest, image), own, join(mountsOf(guest), 'project'))
 }
 
 async function copyOf (guest: Guest, image: ImageFile, own: string): Promise<string> {
-  if (existsSync(own)) return own
+  if (exists('directory', own)) return own
   const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, guest.signal)
   await rm(`${own}.new`, { recursive: true, force: true })
   await run('cp', ['--archive', '--reflink=auto', '--', files, `${own}.new`], { signal: guest.signal })
