@@ -138,6 +138,15 @@ t.test('a service with rights gets an imported image only by its content', async
     [{ application: { services: [{ spec: { image: 'tools' } }] }, hashes: { tools: HASH } }])
 })
 
+t.test('an operator chooses no image in an application of which one service has rights', async t => {
+  const beside = (image: string): string => `image: "${image}" }\n  helper: { image: "helper:1", privileged: true`
+  const imported = { 'resource-list': () => ({ items: [{ ...IMAGE, name: 'redis' }] }) }
+  t.match(await apply(t, imported, [], undefined, beside('redis')),
+    { exit: 6, err: /service helper gets rights.*imported the image redis/ })
+  const [order] = ordersIn((await apply(t, {}, [], undefined, beside('nginx:1'))).asked)
+  t.equal(order?.application.services.find(({ name }) => name === 'web')?.spec.image, 'app-shop.ffffffffffffffff')
+})
+
 t.test('a file from outside the project is sent only with --allow-outside', async t => {
   const outside = mkdtempSync(join(tmpdir(), 'hive-'))
   t.teardown(() => rmSync(outside, { recursive: true }))

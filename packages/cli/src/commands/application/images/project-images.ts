@@ -20,16 +20,22 @@ export const pullOption = {
 const sourceOf = (image: Build | Pull): string => image.kind === 'pull' ? image.reference : 'build'
 const keyOf = (value: object): string => JSON.stringify(value)
 
-/** The imported image that a service means, if there is one. @throws {HivemindError} HIVE_CLI_REFUSED */
+/**
+ * The imported image that a reference means, if there is one.
+ *
+ * @param trusted - a service of the application that needs an admin
+ * @throws {HivemindError} HIVE_CLI_REFUSED
+ */
 function importedOf (
-  { name: service, spec }: ProjectService, reference: string, present: ReadonlyMap<string, string>
+  reference: string, present: ReadonlyMap<string, string>, trusted: ProjectService | undefined
 ): NamedImage | undefined {
   const [name = '', digest] = reference.split('@sha256:')
   const sha256 = present.get(name)
   if (sha256 === undefined || (digest ?? sha256) !== sha256) return undefined
-  if (digest !== undefined || !needsAdmin(spec)) return { name, sha256 }
-  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service} gets rights on its node, and any operator ` +
-    `may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if you trust it`))
+  if (digest !== undefined || trusted === undefined) return { name, sha256 }
+  throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${trusted.name} gets rights on its node, and any ` +
+    `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
+    'you trust it'))
 }
 
 export class ProjectImages {
@@ -45,16 +51,15 @@ export class ProjectImages {
   constructor (project: Project, present: ReadonlyMap<string, string>, running: AppStatus['services']) {
     this.#project = project
     const secretFiles = [...project.files, ...project.privateFiles, join(project.directory, '.env')]
-    const inUse = new Map(running.map(({ imageSource, image }) => [imageSource, image]))
-    // What runs with rights on a node must not be what an operator has chosen.
-    for (const { image, spec } of project.services) if (needsAdmin(spec)) inUse.delete(sourceOf(image))
-    for (const service of project.services) {
-      const { image, pack } = service
+    // Services share volumes and passwords. So if one has rights on a node, an operator may choose the image of none.
+    const trusted = project.services.find(({ spec }) => needsAdmin(spec))
+    const inUse = new Map(trusted === undefined ? running.map(({ imageSource, image }) => [imageSource, image]) : [])
+    for (const { image, pack } of project.services) {
       if (pack.length > 0 && !this.#packed.has(keyOf(pack)))
         this.#packed.set(keyOf(pack), listFiles(pack, secretFiles))
       if (image.kind === 'build') continue
       const kept = image.always === true ? undefined : inUse.get(image.reference)
-      const imported = importedOf(service, image.reference, present)
+      const imported = importedOf(image.reference, present, trusted)
       if (imported !== undefined) this.#names.set(keyOf(image), this.#expect(imported))
       else if (kept !== undefined && present.has(kept)) this.#names.set(keyOf(image), kept)
     }
