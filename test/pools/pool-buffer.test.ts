@@ -23,6 +23,22 @@ t.test('a refused machine is no room, and no reason to order more', async t => {
   t.match(await world.cluster.ask('pool'), [{ reason: '1 free connections, below 5' }])
 })
 
+t.test('a lower maximum cancels the refused order, and keeps the machine that works', async t => {
+  await using world = await CloudWorld.start()
+  await world.addPool({ maximum: 2 })
+  await world.pass(20)
+  world.fake.soldOut.add('small in ams3')
+  world.load = { active: 9, capacity: 10 }
+  await world.pass(70)
+  const [{ name }] = await world.cluster.ask('pool') as [{ readonly name: string }]
+  await world.cluster.ask('pool-change', { name, maximum: 1 })
+  await world.pass(20)
+  t.same((await world.states()).filter(state => state !== 'failed'), ['ready'])
+  world.fake.soldOut.clear()
+  await world.pass(1_000)
+  t.same(await world.states(), ['ready'])
+})
+
 t.test('the room of voters that take clients counts', async t => {
   await using world = await CloudWorld.start()
   world.voters.set('a', { active: 0, capacity: 10, accepting: true })

@@ -74,10 +74,16 @@ const TABLE: ReadonlyArray<readonly [title: string, machines: string, expected: 
     'drain m1: 3 machines, and 2 are allowed', { maximum: 2 }],
   ['an idle pool shrinks', 'ready 1, ready 0', 'drain m1: 19 free connections, and 8 are enough'],
   [
-    'a machine that the provider refuses does not keep a pool from shrinking',
+    'an idle pool cancels an order before it drains a machine',
     'ready 1, ready 0, wanted',
-    'drain m1: 19 free connections, and 8 are enough'
+    'drain m2: 19 free connections, and 8 are enough'
   ],
+  ['a lower maximum cancels an order, and keeps the machine that works', 'ready 0, wanted',
+    'drain m1: 2 machines, and 1 are allowed', { maximum: 1 }],
+  ['a lower budget takes orders first, and then machines that boot', 'ready 0, joined, booting, requested, wanted',
+    'drain m4, drain m3, drain m2: 5 machines, and 2 are allowed', { price: 400, budget: 800 }],
+  ['a pool without a ready machine shrinks too', 'booting, wanted',
+    'drain m1: 2 machines, and 1 are allowed', { maximum: 1 }],
   [
     'a machine that may never arrive replaces none',
     'ready 0, wanted',

@@ -65,6 +65,7 @@ export interface PoolState {
   readonly waits?: Waits | string | undefined
 }
 
+/** In the order in which a machine passes them. */
 const ARRIVING: ReadonlySet<MachineState> = new Set(['wanted', 'requested', 'booting', 'joined'])
 const WITH_NODE: ReadonlySet<MachineState> = new Set(['ready', 'draining'])
 
@@ -113,6 +114,25 @@ export function decide (
   policy: Policy, statistics: ReadonlyMap<string, Statistic>, machines: readonly ScaledMachine[], now: number,
   waits?: Waits | string
 ): Decision {
+  const decision = decideOnLoads({ policy, statistics, machines, now, waits })
+  return cancelOrdersFirst(decision, livingIn({ machines, statistics, now }))
+}
+
+/**
+ * A machine that works must not go in favour of one that may never come. So whatever makes a pool shrink, machines that
+ * are not ready go first, and the next decision tells whether that was enough.
+ */
+function cancelOrdersFirst (decision: Decision, living: readonly ScaledMachine[]): Decision {
+  const { change, reasons } = decision
+  const cancelled = leastAdvanced(living).slice(0, change.drain.length).map(({ name }) => name)
+  return cancelled.length === 0 ? decision : { change: { ...NO_CHANGE, drain: cancelled, retire: true }, reasons }
+}
+
+/** The machines that are not ready and may go, orders before those that boot. */
+const leastAdvanced = (machines: readonly ScaledMachine[]): readonly ScaledMachine[] => [...ARRIVING].flatMap(state =>
+  machines.filter(machine => machine.state === state && !machine.holdsData).sort((a, b) => b.since - a.since))
+
+function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState): Decision {
   if (policy.paused !== undefined && policy.paused !== '') return nothing(`paused: ${policy.paused}`)
   const living = livingIn({ machines, statistics, now })
   const limit = limitOf(policy, living)
@@ -131,8 +151,10 @@ export function decide (
   const unsure = typeof waits === 'string' ? waits : incomplete(ready, statistics)
   if (unsure !== null) return nothing(unsure)
   const loads = loadsOf(ready)
-  if (staying > limit)
-    return drain(byUse(loads).slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
+  if (staying > limit) {
+    const dispensable = [...leastAdvanced(arriving).map(machine => ({ machine })), ...byUse(loads)]
+    return drain(dispensable.slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
+  }
   const large = unpaidIn(policy, [...arriving, ...ready], loads)
   if (large !== undefined) {
     const change = { ...NO_CHANGE, drain: [large.name], retire: true } as const
@@ -280,6 +302,7 @@ const byUse = (loads: readonly Load[]): readonly Load[] => loads.filter(({ machi
 /** The same, with large machines first: the last machine of a pool stays, whatever it costs. */
 const byWeight = (loads: readonly Load[]): readonly Load[] =>
   byUse(loads).toSorted((a, b) => weightOf([b.machine]) - weightOf([a.machine]))
-const namesOf = (loads: readonly Load[]): readonly string[] => loads.map(({ machine }) => machine.name)
-const drain = (loads: readonly Load[], why: string): Decision =>
+const namesOf = (loads: ReadonlyArray<Pick<Load, 'machine'>>): readonly string[] =>
+  loads.map(({ machine }) => machine.name)
+const drain = (loads: ReadonlyArray<Pick<Load, 'machine'>>, why: string): Decision =>
   ({ change: { ...NO_CHANGE, drain: namesOf(loads) }, reasons: [why] })

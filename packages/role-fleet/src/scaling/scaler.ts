@@ -147,8 +147,10 @@ export class Scaler {
       const why = state === 'ready' ? 'a spare has taken its place' : machine.reason
       await enterState(machine, { state, reason: why, spare: true }, since, context, cause)
     }
-    for (const machine of named(drain))
-      await enterState(machine, { state: 'draining', reason, ...retire && { retired: true } }, now, context, cause)
+    for (const machine of named(drain)) {
+      const state = deletionStateOf(machine)
+      await enterState(machine, { state, reason, ...retire && { retired: true } }, now, context, cause)
+    }
   }
 
   /** Check limits and create machines, one after the other, so that each check sees the machines before. */
