@@ -87,6 +87,20 @@ t.test('an unknown column of ticks stops the import, in any language', async t =
     t.throws(() => plan(`name;${column}`), { message: 'may be about access' })
 })
 
+t.test('an unknown column of dates or amounts stops the import until it is ignored', async t => {
+  for (const [heading, cell] of [
+    ['Paid through', '2027-01-31'], ['Bezahlt bis', '31.01.2027'], ['Renews', '1/31/27 0:00'], ['Due', 'Jan 31, 2027'],
+    ['Due', '31-Jan-27'], ['Data cap (GB)', '50'], ['Plan', '1,5 TB'], ['Plan', '50GB/month']
+  ] as const) {
+    const text = `name;${heading}\nada;n/a\nbob;${cell}`
+    t.throws(() => plan(text), { message: `the column "${heading}" may be about access` }, cell)
+    t.equal(readUserFile(text, undefined, [heading]).users.length, 2)
+  }
+  t.throws(() => plan('name,\nada,50'), { message: 'the column 2 may be about access' })
+  t.equal(readUserFile('name,\nada,50', undefined, ['2']).users.length, 1)
+  t.equal(plan('name;Phone;Office\nada;+49 30 1234567;second floor').notes.length, 2)
+})
+
 t.test('a quota may have a decimal comma, but no separator that could be one of thousands', async t => {
   const planOf = (quota: string) => plan(`name;Monthly quota (GB)\nada;${quota}`)
   t.same(planOf('1,5').steps[0]?.fields, planOf('1.5').steps[0]?.fields)

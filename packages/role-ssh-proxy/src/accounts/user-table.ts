@@ -28,6 +28,15 @@ const IMPORTANT = new RegExp(String.raw`expir|valid|until|\bends?\b|quota|limit|
 /** A column that is a tick or its absence may be about access whatever its heading says, and in any language. */
 const FLAG = /^(?:|yes|no|y|n|true|false|x|ja|nein|nee|wahr|falsch|oui|non|vrai|faux|s[ií]|verdadero|falso)$/i
 
+/** Dates and amounts may be an end or a quota under any heading: `31.01.2027`, `Jan 31, 2027`, `50`, `1,5 GB/month`. */
+const DATE =
+  /^\d{1,4}[-./]\d{1,2}[-./]\d{1,4}(?!\d)|^(?:\d{1,2}\.?[ -])?\p{L}{3,10}\.?[ -](?:\d{1,2},? )?\d{2}(?:\d{2})?$/u
+const AMOUNT = new RegExp(String.raw`^\d[\d.,]{0,15} ?(?:${UNIT}|[KMGT]o?)?(?: ?(?:${PERIOD}))?$`, 'i')
+
+/** @param cells - of a column that is not read */
+const mayBeAboutAccess = (heading: string, cells: readonly string[]): boolean => IMPORTANT.test(heading) ||
+  (heading !== '' && cells.every(cell => FLAG.test(cell))) || cells.some(cell => DATE.test(cell) || AMOUNT.test(cell))
+
 export interface UserTable {
   readonly rows: readonly UserRow[]
   /** The number of columns. */
@@ -48,8 +57,8 @@ export function readUserTable (text: string, ignored: readonly string[]): UserTa
   const skipped = [...headings.entries()]
     .filter(([at]) => !read.has(at) && rows.some(({ cells }) => (cells[at] ?? '') !== ''))
   const important = skipped.find(([at, heading]) =>
-    (IMPORTANT.test(heading) || (heading !== '' && rows.every(({ cells }) => FLAG.test(cells[at] ?? '')))) &&
-    !ignored.some(one => one.toLowerCase() === heading.toLowerCase()))
+    mayBeAboutAccess(heading, rows.map(({ cells }) => cells[at] ?? '')) &&
+    !ignored.some(one => one.toLowerCase() === (heading || String(at + 1)).toLowerCase()))
   if (important !== undefined) {
     throw new Error(`the column ${shown(...important)} may be about access, and is unknown or repeats another one. ` +
       `Name it as one of ${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`)
