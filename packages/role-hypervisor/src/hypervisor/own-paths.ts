@@ -4,18 +4,33 @@
  *
  * A guest sees only what is below these paths, so it cannot change them after the check.
  */
-import { lstatSync, mkdirSync } from 'node:fs'
+import { type Dirent, lstatSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 type Kind = 'directory' | 'file'
+
+export class ChangedDiskError extends Error {}
+
+export const changedDisk = (found: string): Error =>
+  new ChangedDiskError(`${found}: somebody has changed this disk, perhaps on the node that it came from`)
 
 /** @throws when something of another kind is there */
 export function exists (kind: Kind, path: string): boolean {
   const found = lstatSync(path, { throwIfNoEntry: false })
   if (found === undefined) return false
   if (kind === 'directory' ? found.isDirectory() : found.isFile()) return true
-  throw new Error(`${path} is ${found.isSymbolicLink() ? 'a link' : `no ${kind}`}, and hivemind has made a ${kind} ` +
-    'there: somebody has changed this disk, perhaps on the node that it came from')
+  throw changedDisk(
+    `${path} is ${found.isSymbolicLink() ? 'a link' : `no ${kind}`}, and hivemind has made a ${kind} there`
+  )
+}
+
+/** What is in a directory that only the hypervisor writes to. @throws for anything but files and directories */
+export function ownEntries (directory: string): readonly Dirent[] {
+  const entries = readdirSync(directory, { withFileTypes: true })
+  const other = entries.find(entry => !entry.isFile() && !entry.isDirectory())
+  if (other === undefined) return entries
+  const kind = other.isSymbolicLink() ? 'a link' : 'a special file'
+  throw changedDisk(`${join(directory, other.name)} is ${kind}, and hivemind has made none there`)
 }
 
 /** Make what is missing, and follow no link below `base`. @returns the path of the last directory */

@@ -7,7 +7,8 @@ import type { Disk, Vm } from '../../shared/vm.ts'
 import type { SnapshotGuest } from '../commands/snapshots.ts'
 import type { Guest, ImageFile } from '../drivers/driver.ts'
 import { diskPath, VARIABLES } from '../drivers/qemu/command-line.ts'
-import { originOf } from '../drivers/qemu/disks.ts'
+import { attachImage } from '../drivers/qemu/disks.ts'
+import { originOf } from '../drivers/qemu/foreign-disks.ts'
 import { snapshotPath } from '../drivers/qemu/snapshots.ts'
 import { checkSpace, syncFile } from '../images/copy-file.ts'
 import { examine } from '../images/examine.ts'
@@ -33,13 +34,9 @@ export async function copyMachine (
     const disks = filesIn(from).map(name => basename(name, SUFFIX))
     for (const disk of disks) {
       const [source, target] = [diskPath(from, disk), join(directory, diskEntry(disk))]
-      const below = originOf(place)?.disk === disk ? image : null
-      // After a move, the disk may still have the path that the image had on the other node.
-      if (below !== null)
-        await runTool('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', below.path, '-F', below.format, source], {
-          signal
-        })
-      await checkSpace(target, bytesOf([source, ...(below === null ? [] : [below.path])]))
+      const isFromImage = originOf(place)?.disk === disk
+      if (isFromImage) await attachImage(source, image, signal)
+      await checkSpace(target, bytesOf([source, ...isFromImage && image !== null ? [image.path] : []]))
       await runTool('qemu-img', ['convert', '-f', 'qcow2', '-O', 'qcow2', source, target], { signal })
     }
     if (image?.format !== 'kernel') return { disks }

@@ -129,6 +129,13 @@ export interface Driver {
    * never need one.
    */
   readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
+  /**
+   * The file among its disks that may have an ext4 file system which this node mounts, and a place for that during a
+   * move. It arrives as files.
+   */
+  readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace) => string }
+  /** Look at disks that have arrived from another node. @throws when they could lead to other files of this one */
+  readonly checkDisks?: (place: GuestPlace) => void
   /** Do what would delay its start here, while it still runs on another node. It has no disks here yet. */
   readonly prepare?: (guest: Guest) => Promise<void>
   /** Write what the guest is started with. */

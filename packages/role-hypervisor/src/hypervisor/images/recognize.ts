@@ -74,15 +74,23 @@ const QCOW2 = { version: 4, backingOffset: 8, size: 24, encryption: 32, features
 const EXTERNAL_DATA = 4n
 const CONVERT = 'make one that is complete: qemu-img convert -O qcow2 OLD NEW'
 
+export const QCOW2_HEADER_BYTES = 104
+
+/** The other files that QEMU would open for a qcow2 file. */
+export const referencesOf = (head: Buffer): { readonly hasBackingFile: boolean, readonly hasDataFile: boolean } => ({
+  hasBackingFile: head.readBigUInt64BE(QCOW2.backingOffset) !== 0n,
+  // In version 2, the header ends in front of the features.
+  hasDataFile: head.readUInt32BE(QCOW2.version) !== 2 && (head.readBigUInt64BE(QCOW2.features) & EXTERNAL_DATA) !== 0n
+})
+
 /** @returns the size of the disk in MiB */
 function checkQcow2 (head: Buffer): number {
-  const version = head.length < 104 ? 0 : head.readUInt32BE(QCOW2.version)
+  const version = head.length < QCOW2_HEADER_BYTES ? 0 : head.readUInt32BE(QCOW2.version)
   if (version !== 2 && version !== 3)
     throw new Error(`its qcow2 header is damaged, or of version ${version}; expected 2 or 3`)
-  if (head.readBigUInt64BE(QCOW2.backingOffset) !== 0n)
-    throw new Error(`it only has the differences to another file (its backing file); ${CONVERT}`)
-  if (version === 3 && (head.readBigUInt64BE(QCOW2.features) & EXTERNAL_DATA) !== 0n)
-    throw new Error(`its data is in another file; ${CONVERT}`)
+  const { hasBackingFile, hasDataFile } = referencesOf(head)
+  if (hasBackingFile) throw new Error(`it only has the differences to another file (its backing file); ${CONVERT}`)
+  if (hasDataFile) throw new Error(`its data is in another file; ${CONVERT}`)
   if (head.readUInt32BE(QCOW2.encryption) !== 0) throw new Error('it is encrypted, so that no guest can start from it')
   return Math.ceil(Number(head.readBigUInt64BE(QCOW2.size)) / MIB)
 }

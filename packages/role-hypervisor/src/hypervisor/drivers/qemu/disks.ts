@@ -4,20 +4,20 @@
  * On x86, the variables of UEFI move with the guest and are part of its snapshots.
  */
 
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { syncFile } from '../../images/copy-file.ts'
+import { changedDisk } from '../../own-paths.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
 import { architecture } from './architecture.ts'
 import { diskPath, isDisk, VARIABLES } from './command-line.ts'
+import { ORIGIN, originOf } from './foreign-disks.ts'
 
 const MIB = 1_048_576
 /** Size of a disk for which neither the definition nor the image has one. Only what is written takes space. */
 const DEFAULT_MIB = 1_024
-/** Says from which image the first disk was made: the file has only what is different. */
-const ORIGIN = 'image.json'
 
 const diskInfo = z.object({
   'virtual-size': z.int(),
@@ -25,8 +25,6 @@ const diskInfo = z.object({
   'backing-filename-format': z.string().optional(),
   'format-specific': z.object({ data: z.object({ 'data-file': z.string().optional() }).optional() }).optional()
 })
-
-const origin = z.object({ disk: z.string(), sha256: z.string() })
 
 /** Also while QEMU uses it. */
 async function inspect (path: string, format: string, signal?: AbortSignal): Promise<z.output<typeof diskInfo>> {
@@ -88,10 +86,12 @@ export async function createCopyTarget (disk: string, path: string): Promise<voi
   await createFile(path, bytes, image === undefined ? [] : ['-u', '-b', image, '-F', format])
 }
 
-/** SHA-256 of the image that the guest was installed from; null when its disks were empty. */
-export function originOf ({ disks }: Pick<GuestPlace, 'disks'>): z.output<typeof origin> | null {
-  const path = join(disks, ORIGIN)
-  return existsSync(path) ? origin.parse(JSON.parse(readFileSync(path, 'utf8'))) : null
+/** Before qemu-img reads a disk that was made from an image: another node has written the name of its backing file. */
+export async function attachImage (path: string, image: ImageFile | null, signal: AbortSignal): Promise<void> {
+  if (!isDisk(image)) throw changedDisk(`${path} is said to be made from an image that is no disk`)
+  const found = await inspect(path, 'qcow2', signal)
+  if (found['backing-filename'] !== image.path || found['backing-filename-format'] !== image.format)
+    await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], { signal })
 }
 
 /** Before a start: grow disks, and make those that the definition has gained. */
@@ -111,11 +111,8 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
       await createEmpty(path, sizeMiB, signal)
       continue
     }
-    const found = await inspect(path, 'qcow2', signal)
-    // It came from another node, which has the image at another path.
-    if (name === from?.disk && isDisk(image) && found['backing-filename'] !== image.path)
-      await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], { signal })
-    if (sizeMiB * MIB > found['virtual-size'])
+    if (name === from?.disk) await attachImage(path, image, signal)
+    if (sizeMiB > 0 && sizeMiB * MIB > (await inspect(path, 'qcow2', signal))['virtual-size'])
       await run('qemu-img', ['resize', '-q', '-f', 'qcow2', path, String(sizeMiB * MIB)], { signal })
   }
 }
@@ -123,8 +120,15 @@ export async function updateDisks ({ vm, disks, image, signal, log }: Guest): Pr
 /** Give all blocks back to the file system, which never shows their content again, and delete the files. */
 export function wipeDisks ({ disks }: Pick<GuestPlace, 'disks'>): void {
   if (!existsSync(disks)) return
-  for (const entry of readdirSync(disks, { withFileTypes: true, recursive: true }))
-    if (entry.isFile()) truncateSync(join(entry.parentPath, entry.name))
+  truncateFiles(disks)
   for (const name of readdirSync(disks)) rmSync(join(disks, name), { recursive: true })
   syncDirectory(disks)
+}
+
+/** With `recursive`, `readdirSync` would follow a link that another node has sent. */
+function truncateFiles (directory: string): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    if (entry.isDirectory()) truncateFiles(join(directory, entry.name))
+    else if (entry.isFile()) truncateSync(join(directory, entry.name))
+  }
 }

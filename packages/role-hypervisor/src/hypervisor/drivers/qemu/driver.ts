@@ -9,8 +9,9 @@ import { architecture, startOptions } from './architecture.ts'
 import { seedFiles } from './cloud-init.ts'
 import { commandLine, FILES } from './command-line.ts'
 import { beginConsoleLog, consoleFiles, limitConsoleLog, openConsole } from './console.ts'
-import { createDisks, ensureVariables, originOf, updateDisks, wipeDisks } from './disks.ts'
+import { createDisks, ensureVariables, updateDisks, wipeDisks } from './disks.ts'
 import { features } from './features.ts'
+import { checkOwnDisks, originOf } from './foreign-disks.ts'
 import { paddingFor } from './migration/emulation.ts'
 import { liveMigration, resume } from './migration/migration.ts'
 import { endProcess, findProcess, processId, startProcess } from './qemu-process.ts'
@@ -48,6 +49,7 @@ async function define (guest: Guest): Promise<void> {
 async function start (guest: Guest): Promise<void> {
   if ((await status(guest)).process !== 'none') return
   const started = await useDisks(guest, async () => {
+    checkOwnDisks(guest) // They may be on a shared storage, or have arrived under an earlier release.
     finishRestore(guest)
     await updateDisks(guest)
     await ensureVariables(guest)
@@ -103,6 +105,7 @@ export const driver: Driver = {
     wipeDisks(place)
   },
   imageOf: place => originOf(place)?.sha256 ?? null,
+  checkDisks: checkOwnDisks,
   define,
   undefine: endProcess,
   start,

@@ -5,14 +5,17 @@
 
 import { constants, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { copyFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { replaceFile, syncDirectory } from '@hivemind/system'
+import * as z from 'zod'
 import { syncFile } from '../../images/copy-file.ts'
+import { exists } from '../../own-paths.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../driver.ts'
 import { architecture } from './architecture.ts'
 import { blockFiles, diskPath } from './command-line.ts'
 import { createCopyTarget } from './disks.ts'
+import { checkOwnDisks } from './foreign-disks.ts'
 import { dropMirrors } from './migration/mirrors.ts'
 import { findProcess } from './qemu-process.ts'
 import type { Qmp, QmpEvent } from './qmp.ts'
@@ -26,6 +29,8 @@ const RESTORE = 'restore'
 const COPY = 'snapshot-'
 const LOOK_AGAIN_MS = 10
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/
+
+const about = z.object({ createdAt: z.iso.datetime() })
 
 export function snapshotPath ({ disks }: Disks, name: string): string {
   if (!NAME.test(name))
@@ -52,6 +57,7 @@ async function create (place: GuestPlace, name: string): Promise<void> {
   const path = snapshotPath(place, name)
   if (existsSync(path)) throw new Error(`there is a snapshot "${name}" already; remove it first, or use another name`)
   const next = `${path}.new`
+  checkOwnDisks(place)
   removeIncomplete(place)
   mkdirSync(next, { recursive: true, mode: 0o700 })
   const createdAt = new Date().toISOString()
@@ -147,6 +153,7 @@ class JobEnds {
 async function restore (place: GuestPlace, name: string): Promise<void> {
   const path = existing(place, name)
   await useDisks(place, async () => {
+    checkOwnDisks(place)
     finishRestore(place)
     const next = join(place.disks, `${RESTORE}.new`)
     mkdirSync(next, { mode: 0o700 })
@@ -169,18 +176,19 @@ export function finishRestore ({ disks }: Disks): void {
 
 function existing (place: Disks, name: string): string {
   const path = snapshotPath(place, name)
-  if (!existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
+  if (!exists('directory', dirname(path)) || !existsSync(path)) throw new Error(`there is no snapshot "${name}"`)
   return path
 }
 
 function list (place: Disks): readonly Snapshot[] {
+  checkOwnDisks(place)
   const directory = join(place.disks, DIRECTORY)
   if (!existsSync(directory)) return []
   return readdirSync(directory)
     .filter(name => NAME.test(name))
     .map(name => {
       const path = join(directory, name)
-      const { createdAt } = JSON.parse(readFileSync(join(path, ABOUT), 'utf8')) as { readonly createdAt: string }
+      const { createdAt } = about.parse(JSON.parse(readFileSync(join(path, ABOUT), 'utf8')))
       // What it takes on the disk, in which files can have holes.
       const bytes = readdirSync(path).reduce((sum, file) => sum + statSync(join(path, file)).blocks * 512, 0)
       return { name, createdAt, bytes }

@@ -12,7 +12,8 @@ import {
 } from '../../driver.ts'
 import { architecture, startOptions } from '../architecture.ts'
 import { blockFiles, commandLine, diskPath } from '../command-line.ts'
-import { createDisks, ensureVariables, originOf } from '../disks.ts'
+import { createDisks, ensureVariables } from '../disks.ts'
+import { checkOwnDisks, originOf } from '../foreign-disks.ts'
 import { findProcess, type QemuProcess, startProcess } from '../qemu-process.ts'
 import type { Qmp } from '../qmp.ts'
 import { readRun, writeRun } from '../run-record.ts'
@@ -49,6 +50,7 @@ async function receive (
   guest: Guest, key: Buffer, { paddingKiB = 0 }: Machine = {}
 ): Promise<Readonly<Record<string, number>>> {
   const { vm, signal } = guest
+  checkOwnDisks(guest)
   // On a shared storage, they are the ones that the guest uses.
   const isShared = vm.disks.some(({ name }) => existsSync(diskPath(guest.disks, name)))
   if (!isShared) await createDisks(guest)
