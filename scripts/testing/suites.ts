@@ -23,7 +23,7 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'completion'),
   ...inPackage('role-dns', 'challenges dynamic-update resolver resolvers secondary'),
   ...inPackage('role-hypervisor', `archives guest-image image-pull image-stores images machines migration network-site
-    qemu replicas transfer volume-copies`),
+    qemu replicas strangers transfer volume-copies`),
   ...inPackage('role-nginx', 'grpc')
 ]
 
@@ -55,7 +55,7 @@ const WAITING: readonly string[] = [
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'user-data machine-namespaces'),
   ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
-    volumes`),
+    volume-moves volumes`),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
     websockets`)
 ]

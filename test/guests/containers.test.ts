@@ -1,20 +1,21 @@
 /**
  * Goal: the daily work with a container is possible from a laptop. Method: a real container on the voter `a`, and
- * commands that reach it over HTTPS at `b`, which does not vote and so passes every stream on.
+ * commands that reach it over HTTPS at `b`, which does not vote and so passes every stream on. Last, `b` becomes a
+ * hypervisor, and its root tries to reach a file of `a` with a volume that moves there.
  *
  * Roles: hypervisor.
  */
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
 import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
-import { unavailable } from '../support/cleanup.ts'
+import { runSystem, unavailable } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
-const skip = unavailable('runc', 'conmon', 'busybox', 'script')
+const skip = unavailable('runc', 'conmon', 'busybox', 'script', 'mkfs.ext4')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -130,4 +131,33 @@ t.test('on a terminal a program has one, and it ends when its user has gone', as
   await until('its end', async () => (await laptop(isAsleep)).code === 1)
   t.match(await laptop(['vm', 'console', 'web'], 'exit 6\n'), { code: 6 })
   t.notMatch(readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8'), /-input/, 'keys are not audited')
+})
+
+t.test('root on a node that drains itself reaches no file of the voter through a volume', async t => {
+  const [secrets, point] = [join(fleet.agent('a').dataDir, 'of-the-voter'), join(fleet.directory, 'forged')]
+  for (const path of [secrets, point]) mkdirSync(path)
+  writeFileSync(join(secrets, 'marker'), 'untouched')
+  await onVoter('node', 'add', 'b', '--role', 'hypervisor')
+  await onVoter('node', 'tag', 'b', 'first=yes')
+  await onVoter('volume', 'define', 'rows', '--size', '16M')
+  const options = ['--volume', 'rows:/in', '--stop-signal', 'SIGKILL', '--memory', '32M']
+  await define('db', 'echo changed > /in/marker; exec sleep 600', ...options, '--node-tags', 'first=yes')
+  await until('its start on b', async () => await onVoter('vm', 'start', 'db'))
+  await onVoter('node', 'tag', 'a', 'first=yes')
+
+  const { client } = fleet.agent('a')
+  const { id } = await client.vms.get('volume.rows')
+  runSystem('mount', '-o', 'loop', join(fleet.agent('b').dataDir, 'roles/hypervisor/disks', id, 'volume.ext4'), point)
+  renameSync(join(point, 'data'), join(point, 'before'))
+  symlinkSync(secrets, join(point, 'data'))
+  runSystem('umount', point)
+  expectOk(await fleet.run('b', ['node', 'drain', 'b', '--detach']))
+  const outcome = await until('the end of the move', async () => {
+    const { node, state } = (await client.vms.get('db')).metadata
+    if (node === 'a' && state === 'running') return 'it runs on a'
+    const { items } = await client.call('resource-list', { query: { kind: 'vm' } })
+    return String(items.find(({ name }) => name === 'db')?.definition['problem'] ?? '') || null
+  })
+  t.match(outcome, /it did not move.*data is a link/)
+  t.equal(readFileSync(join(secrets, 'marker'), 'utf8'), 'untouched')
 })

@@ -5,7 +5,7 @@
  * Roles: dns, hypervisor, nginx.
  */
 import { spawn } from 'node:child_process'
-import { mkdirSync, readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -205,4 +205,19 @@ t.test('settings of both roles change one at a time, as the manual shows', async
   await cluster.hivemind('role', 'update', 'placement', '--set', 'fence.command=["true","{name}"]')
   t.match(await settingsOf('hypervisor'), { keepRemovedDays: 30, reservedMiB: 0 })
   t.match(await settingsOf('placement'), { fence: { command: ['true', '{name}'] } })
+})
+
+t.test('a disk that has its data in a file of the next node does not arrive there', async t => {
+  const { id, metadata: { node } } = await fleet.agent('a').client.vms.get('twin')
+  const next = HOSTS.find(host => host !== node) ?? ''
+  const marker = join(fleet.agent(next).dataDir, 'marker')
+  const disk = join(fleet.agent(node).dataDir, 'roles/hypervisor/disks', id, 'root.qcow2')
+  runSystem('qemu-img', 'create', '-f', 'qcow2', '-o', `data_file=${marker},data_file_raw=on`, disk, '1M')
+  writeFileSync(marker, 'untouched')
+  const moved = await fleet.run('a', ['vm', 'migrate', 'twin', '--to', next, '--timeout', '60s'])
+  t.match(moved.stderr, /root.qcow2 has its data in another file/)
+  t.equal((await cluster.guest('twin')).node, node)
+  // A start enlarges the disk to the size of its definition.
+  t.match(await fleet.run('a', ['vm', 'start', 'twin', '--timeout', '60s']), { stderr: /has its data in another file/ })
+  t.ok(readFileSync(marker).equals(Buffer.from('untouched')), 'the file of the node is as it was')
 })

@@ -9,6 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { get } from '../support/clients.ts'
 import { until } from '../support/fleet.ts'
+import { type Guest, HOSTS } from '../support/vm-hosts.ts'
 import type { Release } from './installations.ts'
 import { requireRelease } from './require-release.ts'
 
@@ -39,16 +40,53 @@ async function apply (release: Release, version: string): Promise<unknown> {
 const notes = async (): Promise<string> =>
   await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
 
+const listed = async (line: string): Promise<readonly Guest[]> => (await json<readonly Guest[]>('new', 'a', line)).item
+const nodeOfVolume = async (): Promise<string> => (await listed('volume list'))[0]?.node ?? ''
+
+/** `node drain` would report that `fleet` and `certificates` have no other node. */
+async function setDraining (name: string, draining: boolean): Promise<void> {
+  await cluster.fleet.agent('a').client.call('member-drain', { params: { name }, body: { draining } })
+}
+
+/** Drain the nodes of one release, that of the volume last, so that it can only go to the other release. */
+async function drain (nodes: readonly string[]): Promise<void> {
+  const from = await nodeOfVolume()
+  for (const node of [...nodes.filter(one => one !== from), from]) await setDraining(node, true)
+  await until('all guests on the other nodes', async () => {
+    const left = (await listed('vm list')).filter(({ node, state }) => nodes.includes(node) || state !== 'running')
+    if (left.length > 0) throw new Error(JSON.stringify(left))
+    return !nodes.includes(await nodeOfVolume())
+  })
+  for (const node of nodes) await setDraining(node, false)
+}
+
+/** The service has started on three nodes in turn. */
+const MOVED = `200 ${'start one\n'.repeat(3)}`
+let lastNode = ''
+
 t.test('a cluster of 0.1.2 serves its clients', async t => {
   await upgrade.startCluster(old)
   mkdirSync(cluster.path('notes'))
   t.match(await apply('old', 'one'), { outcome: 'serving', release: 1 })
   await upgrade.addClient('the application', notes, /^200 start one\n$/)
   await upgrade.startClients()
-  await upgrade.recordData(t, { 'hive:app list': ['app', 'serving'], 'volume list': ['name', 'node', 'containers'] })
+  await upgrade.recordData(t, { 'hive:app list': ['app', 'serving'], 'volume list': ['name', 'containers'] })
 })
 
 step('nodes of both releases work together', async t => await upgrade.upgradeTwoNodes(t, '0.1.2'))
+
+step('a node with a volume is drained from the old release to the new one, and the other way', async t => {
+  const { items = [] } = await json('new', 'a', 'member list')
+  const old = HOSTS.filter(node => items.some(({ name, version }) => name === node && version === '0.1.2'))
+  const releases: Array<readonly string[]> = [old, HOSTS.filter(node => !old.includes(node))]
+  upgrade.removeClient('the application') // A replica with a volume stops while it moves.
+  for (const nodes of releases[0]?.includes(await nodeOfVolume()) ? releases : releases.reverse()) await drain(nodes)
+  t.equal(await until('its answer', async () => /^200 .*/s.exec(await notes())?.[0]), MOVED)
+  await upgrade.addClient('the application', notes, new RegExp(`^${MOVED}$`))
+  await upgrade.clientsGoOn(t, 'the drains')
+  lastNode = await nodeOfVolume()
+})
+
 step('the other nodes are upgraded, and all data is complete', upgrade.upgradeOtherNodes)
 step('secrets, people, names and users still work', upgrade.useSecretsAndUsers)
 step('roles that release 0.1.2 has enabled report their problems and metrics', upgrade.raiseProblem)
@@ -57,6 +95,7 @@ step('the upgrade is finished, and clients notice nothing', async t => {
   await hivemind('new', 'b', ['upgrade', 'finish'])
   await upgrade.clientsGoOn(t, 'upgrade finish')
   await upgrade.showsAll(t, 'new', 'a', 'all data stays')
+  t.equal(await nodeOfVolume(), lastNode)
 })
 
 step('the unchanged file of the application changes nothing', async t => {
@@ -67,7 +106,7 @@ step('the unchanged file of the application changes nothing', async t => {
 
 step('the next release of the application finds the data in its volume', async t => {
   t.match(await apply('new', 'two'), { outcome: 'serving', release: 2 })
-  t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), '200 start one\nstart two\n')
+  t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)

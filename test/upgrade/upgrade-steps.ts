@@ -108,6 +108,11 @@ export async function startClients (): Promise<void> {
   await addClient('the guest', async () => await get({ host: guestAddress, path: '/no-page' }), /^404 /)
 }
 
+/** For a step that interrupts its service on purpose. */
+export function removeClient (name: string): void {
+  for (const client of clients.splice(clients.findIndex(one => one.name === name), 1)) client.stop()
+}
+
 export function stopClients (): void {
   for (const client of clients.splice(0)) client.stop()
   for (const tunnel of tunnels.splice(0)) tunnel.close()

@@ -16,6 +16,7 @@ import { sharedGuest, writeInstallation } from '../src/hypervisor/guests/shared-
 import { role } from '../src/hypervisor/index.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
 import { restoreVm } from '../src/shared/vm.ts'
+import { replicaOf } from './replica-order.ts'
 import { begun, snapshot } from './snapshot-driver.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-moves-'))
@@ -82,26 +83,46 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
   t.match(move(), { move: 1, source: 'running' })
 })
 
-t.test('the next node has the snapshots of a guest before it receives its disks', async t => {
+/** @param started - what the other node says of a guest that runs. @returns the steps of the next node */
+async function arrive (
+  action: 'receive' | 'fetch', definition: Record<string, unknown>, started: object = {}, isLive = true
+): Promise<readonly string[]> {
   const steps: string[] = []
   const step = (name: string) => async () => { steps.push(name) }
-  const disks = join(directory, 'V3')
-  mkdirSync(disks)
+  const [disks, run] = [mkdtempSync(join(directory, 'disks-')), mkdtempSync(join(directory, 'run-'))]
+  const fact = { move: 1, source: 'running', started: { run: 1, definition: started } }
   const services = {
-    self: 'B', peerOf: () => ({ fact: { move: 1, source: 'running' }, host: '127.0.0.1', port: 1 }),
+    self: 'B', peerOf: () => ({ fact, host: '127.0.0.1', port: 1 }),
     storage: () => ({ path: directory, isShared: false }),
     volume: () => { throw new Error('there are no volumes') },
     transfer: { fetchDisks: step('fetch'), keyFor: async () => Buffer.alloc(32) }
   } as unknown as NodeServices
   const driver = {
-    stop: step('stop'), deprovision: step('wipe'), define: step('define'), migration: { receive: step('receive') }
+    stop: step('stop'), deprovision: step('wipe'), define: step('define'), provision: step('install'),
+    ...isLive && { migration: { receive: step('receive') } }
   } as unknown as Driver
   const mover = new Mover(
-    new GuestFile(join(directory, 'run')), services, new AbortController().signal, async place => place as Guest
+    new GuestFile(run), services, new AbortController().signal, async place => place as Guest
   )
-  const place = { vm: restoreVm('V3', 'db', {}), disks, directory }
-  await mover.run('receive', place, driver)
-  t.same(steps, ['stop', 'wipe', 'fetch', 'define', 'receive'])
+  await mover.run(action, { vm: restoreVm('V3', 'db', definition), disks, directory }, driver)
+  return steps
+}
+
+t.test('the next node has the snapshots of a guest before it receives its disks', async t => {
+  t.same(await arrive('receive', {}), ['stop', 'wipe', 'fetch', 'define', 'receive'])
+})
+
+t.test('the other node brings a running guest into no other network, and offers no running container', async t => {
+  const inLan = { networks: [{ network: 'lan' }] }
+  t.match(await arrive('receive', inLan, { ...inLan, memoryMiB: 64 }), { length: 5 })
+  await t.rejects(arrive('receive', inLan, { networks: [{ network: 'shop' }] }), /network shop.*vm reboot db/)
+  await t.rejects(arrive('receive', { driver: 'container' }, {}, false), /the driver container moves no such guest/)
+})
+
+t.test('a replica with rights on its node takes no files of the other node', async t => {
+  t.same(await arrive('fetch', replicaOf({ rights: { capAdd: [] } })), ['stop', 'wipe', 'fetch'])
+  for (const rights of [{ privileged: true }, { hostPaths: [{ source: '/srv', path: '/srv', readOnly: true }] }])
+    t.same(await arrive('fetch', replicaOf({ rights })), ['stop', 'wipe', 'install'])
 })
 
 t.test('a guest keeps its disks when their storage is shared later', async t => {

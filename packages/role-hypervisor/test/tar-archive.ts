@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import type { ImageFile } from '../src/hypervisor/drivers/driver.ts'
 
 const BLOCK = 512
-const TYPES = { file: '0', hardLink: '1', link: '2', device: '3', directory: '5' } as const
+const TYPES = { file: '0', hardLink: '1', link: '2', device: '3', blockDevice: '4', directory: '5' } as const
 
 export interface TarEntry {
   readonly type: keyof typeof TYPES
@@ -13,13 +13,15 @@ export interface TarEntry {
   readonly text?: string | Buffer
   readonly mode?: number
   readonly uid?: number
+  /** Major and minor number of a device. */
+  readonly numbers?: readonly [number, number]
 }
 
 export function tarArchive (entries: readonly TarEntry[]): Buffer {
   return Buffer.concat([...entries.map(tarEntry), Buffer.alloc(2 * BLOCK)])
 }
 
-function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0 }: TarEntry): Buffer {
+function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0, numbers }: TarEntry): Buffer {
   const content = type === 'file' ? Buffer.from(text) : Buffer.alloc(0)
   const header = Buffer.alloc(BLOCK)
   const number = (value: number, length: number): string => `${value.toString(8).padStart(length - 1, '0')}\0`
@@ -28,6 +30,7 @@ function tarEntry ({ type, name, text = '', mode = 0o755, uid = 0 }: TarEntry): 
   header.write(`        ${TYPES[type]}`, 148)
   if (type !== 'file') header.write(String(text), 157, 100)
   header.write('ustar\0' + '00', 257)
+  if (numbers !== undefined) header.write(numbers.map(one => number(one, 8)).join(''), 329)
   header.write(number(header.reduce((sum, byte) => sum + byte, 0), 7), 148)
   return Buffer.concat([header, content, Buffer.alloc(-content.length & BLOCK - 1)])
 }

@@ -84,7 +84,7 @@ t.test('disks arrive complete over broken connections, with their holes and dire
   const { port, server } = await breaking(5 * MIB, 2)
   t.teardown(() => server.close())
   const path = target('disks')
-  await next.fetchDisks(vm, HOST, port, path, signal)
+  await next.fetchDisks(vm, HOST, port, { directory: path }, signal)
   t.same(readdirSync(path).sort(), ['files', 'root'])
   const { size, blocks } = statSync(join(path, 'root'))
   t.equal(size, 50 * 1_024 * MIB)
@@ -103,7 +103,7 @@ t.test('a fetch goes on where an interrupted one has ended, and removes what doe
   // Wrong in front of what is certainly on the disk, to see that it is not fetched again; and wrong behind it.
   writeFileSync(join(path, 'root.part'), Buffer.concat([Buffer.alloc(64 * MIB, 1), Buffer.alloc(5 * MIB, 2)]))
   writeFileSync(join(path, 'other.part'), '')
-  await next.fetchDisks(vm, HOST, source.port, path, signal)
+  await next.fetchDisks(vm, HOST, source.port, { directory: path }, signal)
   t.same(readdirSync(path), ['root'])
   t.ok(readFileSync(join(path, 'root')).equals(Buffer.concat([Buffer.alloc(64 * MIB, 1), end])))
 })
@@ -114,7 +114,7 @@ t.test('of a guest that runs, only what does not change is fetched', async t => 
   writeFileSync(join(snapshot, 'root'), 'text')
   isRunning = true
   const path = target('beside')
-  await next.fetchDisks(vm, HOST, source.port, path, signal)
+  await next.fetchDisks(vm, HOST, source.port, { directory: path }, signal)
   isRunning = false
   t.same(readdirSync(path, { recursive: true }), ['snapshots', 'snapshots/one', 'snapshots/one/root'])
   rmSync(join(present, 'snapshots'), { recursive: true })
@@ -123,12 +123,18 @@ t.test('of a guest that runs, only what does not change is fetched', async t => 
 t.test('only the next node of a stopped guest gets its disks, and only with the key', async t => {
   const path = target('denied')
   const other = transfer('C')
-  await t.rejects(other.fetchDisks(vm, HOST, source.port, path, signal), /guest V1 does not move to C now/)
+  await t.rejects(
+    other.fetchDisks(vm, HOST, source.port, { directory: path }, signal),
+    /guest V1 does not move to C now/
+  )
   isStopped = false
-  await t.rejects(next.fetchDisks(vm, HOST, source.port, path, signal), /guest V1 does not move to B now/)
+  await t.rejects(
+    next.fetchDisks(vm, HOST, source.port, { directory: path }, signal),
+    /guest V1 does not move to B now/
+  )
   isStopped = true
   const stranger = transfer('B', { secret: async () => Buffer.from('guess') })
-  await t.rejects(stranger.fetchDisks(vm, HOST, source.port, path, signal), /decrypt error|binder/)
+  await t.rejects(stranger.fetchDisks(vm, HOST, source.port, { directory: path }, signal), /decrypt error|binder/)
   t.same(readdirSync(path), [])
 })
 

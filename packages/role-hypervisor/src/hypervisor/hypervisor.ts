@@ -168,7 +168,7 @@ export class Hypervisor {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
       },
-      ports: this.#networks.ports,
+      ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt',
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
       images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
     }
@@ -243,6 +243,7 @@ export class Hypervisor {
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
       mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && pace.mayStart(vm, performance.now()),
+      isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),
       unknownGuests: () => this.#now.config.unknownGuests,
       shutdownMs: () => this.#now.config.shutdownSeconds * 1_000,

@@ -2,7 +2,7 @@
 
 import { DEPLOYER, GUEST_NETWORKS } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
-import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
+import { FILE_MOVES, GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND } from '../shared/image.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
@@ -36,12 +36,12 @@ export const role = defineRole({
   degraded: 'continue',
   watches: {
     members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND],
-    feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]
+    feeds: [MOVES, FILE_MOVES, GUEST_NETWORKS.name, SERVICES]
   },
   observes: [VM_KIND],
   publishes: {
     [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
-    [SERVICES]: { kiB: 256 }
+    [SERVICES]: { kiB: 256 }, [FILE_MOVES]: {}
   },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`],
   config,

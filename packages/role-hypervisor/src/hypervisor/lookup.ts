@@ -118,7 +118,9 @@ export class GuestLookup {
     if (vm?.moveTo !== node || vm.install !== install || guest?.move?.move !== move) return null
     const isRunning = guest.move.source === 'running'
     const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
-    return isReady ? { directory: join(this.#node.storage(vm.storage).path, id), isRunning } : null
+    if (!isReady) return null
+    const fileSystem = this.#node.driver(vm.driver).fileSystem?.name
+    return { directory: join(this.#node.storage(vm.storage).path, id), isRunning, fileSystem }
   }
 
   peerOf ({ id, parent, moveTo }: Vm): MovePeer | null {

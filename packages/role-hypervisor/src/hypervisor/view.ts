@@ -4,7 +4,7 @@
  * Pure. There may be thousands of guests, of which few concern a node, so only changes are looked at.
  */
 import { addressesOf, type MemberRow, type ResourceRow, type StateChanges, type StateTracker } from '@hivemind/role'
-import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
+import { FILE_MOVES, MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
 import {
@@ -51,6 +51,8 @@ export interface View {
   readonly others: readonly OtherNode[]
   /** Whether others take this node for switched off: its guests may have other nodes by now. */
   readonly isFenced: boolean
+  /** Whether the log has a manifest with `FILE_MOVES`. */
+  readonly movesFiles: boolean
   /** Changes together with `vms`. */
   readonly tracked: TrackedLog
 }
@@ -68,7 +70,7 @@ class ViewTracker implements StateTracker<View> {
   #isStale = true
   #view: View = {
     addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
-    net: NO_NETWORK_VIEW, tracked: new TrackedLog(), isFenced: false
+    net: NO_NETWORK_VIEW, tracked: new TrackedLog(), isFenced: false, movesFiles: false
   }
 
   apply ({ members, resources, feeds, lineage }: StateChanges): void {
@@ -114,6 +116,7 @@ class ViewTracker implements StateTracker<View> {
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
       images: validRows(rest, IMAGE_KIND, readImage),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
+      movesFiles: own?.publishes?.includes(FILE_MOVES) === true,
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))
         .map(member => otherNode(member, this.#facts.get(member.id) ?? {}))

@@ -81,6 +81,8 @@ export const hypervisorFact = z.object({
   keptDisks: z.int().min(0).optional(),
   /** Whether it has a replica that should run, for whose successor a shrinking pool waits. */
   runsReplicas: z.boolean().optional(),
+  /** Whether it has the setting `unknownGuests=adopt`. Absent up to release 0.1.2. */
+  adopts: z.boolean().optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
 })
@@ -91,6 +93,12 @@ export const storageProblem = (storage: string): string => `storage ${storage}`
 
 /** Topic on which two hypervisors agree on a move, by `factName`. */
 export const MOVES = 'guest-moves'
+
+/**
+ * A topic without facts, which release 0.1.2 does not declare. The log has it once `upgrade finish` has run, and so no
+ * node can pretend that it still has to send a volume as a whole file system.
+ */
+export const FILE_MOVES = 'guest-file-moves'
 
 export const moveFact = z.object({
   /** Number of the move. */

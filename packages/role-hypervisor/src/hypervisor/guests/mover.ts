@@ -7,6 +7,7 @@ import type { MoveFact } from '../../shared/facts.ts'
 import { startDefinition, type Vm, withDefinition } from '../../shared/vm.ts'
 import { type Driver, type Guest, type GuestPlace, MoveRefusedError } from '../drivers/driver.ts'
 import { shortDefinition } from './guest-report.ts'
+import { fetchChecked, leavesFilesBehind, startedGuest } from './moves/arrival.ts'
 import { checkEmpty, MoveFailures } from './moves/failures.ts'
 import { checkSpace, Preparation } from './moves/preparation.ts'
 import { type Say, seldom, showCopy } from './moves/progress.ts'
@@ -129,12 +130,11 @@ export class Mover {
   }
 
   async #receive (place: GuestPlace, driver: Driver, { peer, signal }: Work): Promise<void> {
-    const { fact, host, port } = peer
-    const { run = place.vm.run, definition = {}, image, machine } = fact.started ?? {}
-    const vm = { ...withDefinition(place.vm, definition), run }
+    const { run = place.vm.run, definition = {}, image, machine } = peer.fact.started ?? {}
+    const vm = { ...startedGuest(place.vm, driver, definition), run }
     await this.#clear(place, driver, 'live')
     // What is beside the disks, such as snapshots. It does not change while the guest moves.
-    if (!this.#isShared(vm)) await this.#node.transfer.fetchDisks(vm, host, port, place.disks, signal)
+    if (!this.#isShared(vm)) await fetchChecked(place, driver, peer, this.#node, signal)
     const guest = { ...await this.#prepare({ ...place, vm }, driver, image), signal }
     this.#file.write(vm, { definition: startDefinition(vm) })
     await driver.define(guest)
@@ -143,7 +143,6 @@ export class Mover {
   }
 
   async #fetch (place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
-    const { fact, host, port } = peer
     const { vm, disks } = place
     const before = this.#file.present
     if (this.#isShared(vm)) {
@@ -151,12 +150,18 @@ export class Mover {
       if (before?.copy === 'live') return this.#file.write(vm, { copy: '' })
       throw new MoveRefusedError(`its disks are not in ${disks}, although the storage ${vm.storage} is shared`)
     }
+    if (leavesFilesBehind(vm)) {
+      await this.#clear(place, driver, 'files')
+      await driver.provision({ ...await this.#prepare(place, driver), signal })
+      return this.#file.write(vm, { install: vm.install })
+    }
     const isBegun = before?.copy === 'files' && before.origin === vm.move && before.copied === vm.install
     if (!isBegun) {
       await this.#clear(place, driver, 'files')
       this.#file.write(vm, { copied: vm.install })
     }
-    await showCopy(this.#node.transfer.fetchDisks(vm, host, port, disks, signal), disks, fact.needs?.bytes ?? 0, say)
+    const copy = fetchChecked(place, driver, peer, this.#node, signal)
+    await showCopy(copy, disks, driver.fileSystem?.pointOf(place), peer.fact.needs?.bytes ?? 0, say)
     // Before they count as complete: the other node may be the last one with the image, and deletes it afterwards.
     const image = driver.imageOf?.(place) ?? null
     if (image !== null) await this.#node.images.get(image, signal, say)

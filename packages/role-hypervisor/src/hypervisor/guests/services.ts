@@ -23,12 +23,19 @@ export interface Networks {
   readonly detach: (vm: Pick<Vm, 'id'>) => Promise<void>
 }
 
+/** Where the disks of a guest arrive. */
+export interface DiskTarget {
+  readonly directory: string
+  /** The file that this node would mount, and whether it is taken as release 0.1.2 sends it. */
+  readonly fileSystem?: { readonly name: string, readonly point: string, readonly mayBeWhole: boolean } | undefined
+}
+
 export interface Transfer {
   /**
    * Fetch the disks of a guest that is stopped at another node, into an empty directory. Of one that runs there, only
    * the directories beside its disks are fetched.
    */
-  readonly fetchDisks: (vm: Vm, host: string, port: number, directory: string, signal: AbortSignal) => Promise<void>
+  readonly fetchDisks: (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal) => Promise<void>
   /** A key that only the hypervisors of the cluster can derive. */
   readonly keyFor: (purpose: string) => Promise<Buffer>
 }
@@ -64,6 +71,8 @@ export interface NodeServices {
   readonly peerOf: (vm: Vm) => MovePeer | null
   /** Whether no other node can have the guest without that this one knows it. */
   readonly isCurrent: (vm: Vm) => boolean
+  /** Whether no node sends disks as release 0.1.2 did any more. */
+  readonly isUpgradeFinished: () => boolean
   /** @throws unless a guest that names it is on this node */
   readonly secret: (name: string) => Promise<string>
   /** Whether it is its turn: after the node has booted, or behind a replica that had its volumes. */

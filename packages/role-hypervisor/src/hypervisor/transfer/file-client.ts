@@ -86,8 +86,8 @@ export class FileClient {
     sent.end()
     const [response] = await once(sent, 'response') as [IncomingMessage]
     if (response.statusCode === 200) return response
-    const text = (await response.setEncoding('utf8').toArray()).join('').slice(0, 500)
-    throw new RefusedError(`${this.#host}: ${text}`)
+    const [text = ''] = await response.setEncoding('utf8').take(1).toArray() as string[] // The rest may have no end.
+    throw new RefusedError(`${this.#host}: ${text.slice(0, 500)}`)
   }
 }
 

@@ -8,12 +8,14 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { dataRanges } from './data-ranges.ts'
+import { sendFileSystem, sizeMiBOf } from './file-systems.ts'
 import type { OfferedDisks, TransferNeeds } from './peer-transfer.ts'
 import { type DiskList, HASH_TRAILER, IDLE_MS, PARTIAL_SUFFIX, readPath } from './protocol.ts'
 import { serverOptions } from './secure-channel.ts'
 import { packTree } from './tree.ts'
 
 const CONNECTIONS_MAX = 256
+const OFFER_MS = 1_000
 
 type Files = Pick<TransferNeeds, 'imageFile' | 'disksOf' | 'log'>
 
@@ -34,7 +36,10 @@ export function makeFileServer (files: Files, key: () => Buffer | null): Server 
   return server
 }
 
-/** `?ranges` tells where a file has data, and `?tree` is the archive of a directory. All else is read in parts. */
+/**
+ * `?ranges` tells where a file has data, and `?tree` is the archive of a directory or a file system. All else is read
+ * in parts.
+ */
 async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: Files): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
   const path = find(pathname, search === '?tree', files)
@@ -42,10 +47,32 @@ async function answer ({ url = '', headers }: IncomingMessage, response: ServerR
   if (search === '?ranges') return sendJson(response, { size: (await stat(path)).size, ranges: await dataRanges(path) })
   const end = new AbortController()
   response.once('close', () => end.abort())
-  if (search === '?tree') return await sendHashed(response, Readable.from(packTree(path, end.signal)))
+  if (search === '?tree') {
+    if ((await stat(path)).isDirectory()) return await sendHashed(response, Readable.from(packTree(path, end.signal)))
+    return await sendFilesIn(path, pathname, response, end.signal, files)
+  }
   const range = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(headers.range ?? '')
   if (range === null) throw new NotHere('expected a range of bytes')
   await sendHashed(response, createReadStream(path, { start: Number(range[1]), end: Number(range[2]) }))
+}
+
+/** Its container cannot start meanwhile. So this ends with the move, however slowly the other node reads. */
+async function sendFilesIn (
+  file: string, pathname: string, response: ServerResponse, signal: AbortSignal, files: Files
+): Promise<void> {
+  const { copy = null, name } = readPath(pathname) ?? {}
+  const isOffered = (): boolean => {
+    try { return copy !== null && files.disksOf(copy)?.fileSystem === name } catch { return false }
+  }
+  if (!isOffered()) throw new NotHere(`${pathname} is no file system`)
+  const watch = setInterval(() => { if (!isOffered()) response.destroy() }, OFFER_MS)
+  try {
+    await sendFileSystem(file, signal, async archive => await sendHashed(response, Readable.from(archive)))
+  } catch (error) {
+    // The other node only sees a broken connection.
+    files.log('warn', `the files of ${file} were not sent: ${(error as Error).message}`)
+    throw error
+  } finally { clearInterval(watch) }
 }
 
 /** @returns a file or a directory, or all disks of a guest */
@@ -61,12 +88,15 @@ function find (pathname: string, isTree: boolean, files: Files): string | Offere
   return join(disks.directory, name)
 }
 
-async function listDisks ({ directory, isRunning }: OfferedDisks): Promise<DiskList> {
+async function listDisks ({ directory, isRunning, fileSystem }: OfferedDisks): Promise<DiskList> {
   const entries = await readdir(directory, { withFileTypes: true })
-  return entries
+  return await Promise.all(entries
     .filter(entry => (entry.isFile() && !isRunning) || entry.isDirectory())
     .filter(({ name }) => !name.endsWith(PARTIAL_SUFFIX))
-    .map(entry => ({ name: entry.name, isTree: entry.isDirectory() }))
+    .map(async entry => ({
+      name: entry.name, isTree: entry.isDirectory(),
+      ...entry.name === fileSystem && { fileSystemMiB: await sizeMiBOf(join(directory, entry.name)) }
+    })))
 }
 
 const sendJson = (response: ServerResponse, value: unknown): void => {

@@ -4,7 +4,7 @@ import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import PQueue from 'p-queue'
 import type { Vm } from '../../shared/vm.ts'
-import type { Transfer } from '../guests/services.ts'
+import type { DiskTarget, Transfer } from '../guests/services.ts'
 import { fetchDisks } from './fetch-disks.ts'
 import { fetchFile } from './fetch-file.ts'
 import { FileClient } from './file-client.ts'
@@ -40,6 +40,8 @@ export interface OfferedDisks {
   readonly directory: string
   /** Then the disks change, and only the directories beside them can be read. */
   readonly isRunning: boolean
+  /** Name of the file that is also offered as the files in it. */
+  readonly fileSystem?: string | undefined
 }
 
 /** What it needs of the node. */
@@ -127,10 +129,10 @@ export class PeerTransfer implements Transfer {
     throw new Error(problems.length === 0 ? 'no other node has it' : problems.join('; '))
   }
 
-  async fetchDisks (vm: Vm, host: string, port: number, directory: string, signal: AbortSignal): Promise<void> {
+  async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
     const source = diskPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#needs.self() })
-    await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, directory, signal))
+    await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, target, signal))
   }
 
   async keyFor (purpose: string): Promise<Buffer> { return deriveKey(await this.#needs.secret(), purpose) }

@@ -1,13 +1,13 @@
 /** The file systems that a container has mounted: its volumes, and the one that limits its own changes. */
 import { existsSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import { sizeOf } from '../../shared/volume.ts'
 import { bundleOf, diskOf } from '../drivers/container/paths.ts'
 import { DisksBusyError, type Guest, type GuestPlace, type VolumeFile } from '../drivers/driver.ts'
-import { exists } from '../own-paths.ts'
+import { exists, ownDirectory } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
 import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, unmountAt } from './file-system.ts'
 import { seedVolume } from './seed.ts'
@@ -21,8 +21,11 @@ export interface BindMount { readonly source: string, readonly path: string, rea
 const WAIT = { limitMs: 3_000, lookMs: 25 } as const
 const FULL_PERCENT = 98
 
+/** The file system with the changes of a container whose disk has a size. */
+export const ROOT_FILE = 'root.ext4'
+
 export const mountsOf = (place: Place): string => join(bundleOf(place), 'mounts')
-const rootOf = (place: Place): string => join(mountsOf(place), 'root')
+export const rootOf = (place: Place): string => join(mountsOf(place), 'root')
 
 /** @param files - of the container, from which empty volumes are filled. @returns outer paths before inner ones */
 export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
@@ -71,7 +74,8 @@ async function awaitVolume (guest: Guest, name: string): Promise<VolumeFile> {
  * which earlier changes are moved.
  */
 export async function mountChanges (guest: Guest): Promise<string> {
-  const [disk, file, point] = [diskOf(guest), join(guest.disks, 'root.ext4'), rootOf(guest)]
+  const [disk, file, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
+  ownDirectory(guest.disks, basename(disk))
   const sizeMiB = sizeOf(guest.vm)
   if (sizeMiB === 0 && !existsSync(file)) return disk
   const unlimited = readdirSync(disk, { withFileTypes: true })
@@ -84,7 +88,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
     })
   }
   for (const path of unlimited) await rm(path, { recursive: true })
-  const problem = await mountFileSystem(file, point, sizeMiB)
+  const problem = await inTurn(file, async () => await mountFileSystem(file, point, sizeMiB))
   if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
   return point
 }

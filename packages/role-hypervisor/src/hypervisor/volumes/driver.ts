@@ -12,8 +12,9 @@ import { thawLeftOver } from './freeze.ts'
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 const FULL_PERCENT = 95
 const MEASURE_MS = 15_000
+const FILE = 'volume.ext4'
 
-export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, 'volume.ext4')
+export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, FILE)
 /** What containers see. It is below the root, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
 const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
@@ -41,6 +42,7 @@ interface Measured {
 
 class VolumeDriver implements Driver {
   readonly device = 'veth'
+  readonly fileSystem = { name: FILE, pointOf }
   /** By file. */
   readonly #measured = new Map<string, Measured>()
 

@@ -11,6 +11,7 @@ import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
 import { SIZE_MIN_MIB } from '../../shared/volume.ts'
+import { exists } from '../own-paths.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 
 const MIB = 1_048_576
@@ -98,7 +99,8 @@ export async function reserve (file: string, bytes: number): Promise<void> {
  * @returns why it does not have that size; empty if it has. Its data must be reachable anyway
  */
 export async function mountFileSystem (file: string, point: string, sizeMiB: number): Promise<string> {
-  await reserve(file, (await stat(file)).size).catch(() => {}) // A move leaves holes.
+  if (!exists('file', file)) throw new Error(`${file} is missing`)
+  await reserve(file, (await stat(file)).size).catch(() => {}) // A move from release 0.1.2 leaves holes.
   const problem = canGrowMounted() ? '' : await growFileSystem(file, sizeMiB)
   if (!isMounted(point)) await mountAt(file, point)
   return canGrowMounted() ? await growFileSystem(file, sizeMiB) : problem
@@ -107,6 +109,29 @@ export async function mountFileSystem (file: string, point: string, sizeMiB: num
 export async function mountAt (file: string, point: string): Promise<void> {
   mkdirSync(point, { recursive: true, mode: 0o700 })
   await run('mount', ['-t', 'ext4', '-o', MOUNT, file, point])
+}
+
+/**
+ * The beginning of a command line whose program has a file mounted at `point`. Nobody else sees that mount, and it ends
+ * with the program, also if this process has crashed. Use it `inTurn`.
+ */
+export const withOwnMount = (file: string, point: string): readonly string[] => [
+  'unshare',
+  '--mount',
+  'sh',
+  '-c',
+  `mount -t ext4 -o ${MOUNT},noatime "$1" "$2" && shift 2 && exec "$@"`,
+  'sh',
+  file,
+  point
+]
+
+/** Nobody may have mounted it. @throws when it is damaged so that a person must decide */
+export async function repairFileSystem (file: string, signal?: AbortSignal): Promise<void> {
+  // 1: it has corrected something, such as replaying the journal.
+  await run('e2fsck', ['-f', '-p', file], { signal }).catch((error: ProgramError) => {
+    if (error.exitCode !== 1) throw error
+  })
 }
 
 /** That is safer, because of the journal. It needs CAP_SYS_RESOURCE, which root lacks in some sandboxes. */
@@ -126,8 +151,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
       await run('losetup', ['--set-capacity', device])
     } else {
       if (device !== null) return 'on this node it only grows while no container uses it'
-      // 1: it has corrected something, such as replaying the journal.
-      await run('e2fsck', ['-f', '-p', file]).catch((error: ProgramError) => { if (error.exitCode !== 1) throw error })
+      await repairFileSystem(file)
     }
     await run('resize2fs', [device ?? file])
     return ''
@@ -168,6 +192,13 @@ export function mountPointOf (file: string): string | undefined {
 function isMounted (point: string): boolean {
   const real = existsSync(point) ? realpathSync(point) : null
   return mounts().some(one => one.point === real)
+}
+
+/** 0 while nothing is mounted there. */
+export function freeBytesAt (point: string): number {
+  if (!isMounted(point)) return 0
+  const { bfree, bsize } = statfsSync(point)
+  return bfree * bsize
 }
 
 /** How full the file system at a path is, from 0 to 100. */

@@ -8,7 +8,8 @@ import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { endPause } from '../../archives/pause.ts'
 import { unlessFull } from '../../full-disk.ts'
-import { fullDisk } from '../../volumes/container-mounts.ts'
+import { exists, ownEntries } from '../../own-paths.ts'
+import { fullDisk, ROOT_FILE, rootOf } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
 import { cgroupOf, readSupervision, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
@@ -50,6 +51,8 @@ export const container: Driver = {
     for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
   },
   imageOf: place => originOf(diskOf(place)),
+  fileSystem: { name: ROOT_FILE, pointOf: rootOf },
+  checkDisks (place) { if (exists('directory', diskOf(place))) ownEntries(diskOf(place)) },
   async prepare (guest) { if (guest.image !== null) await lowerOf(guest, guest.image) },
   async define (guest) {
     await removeContainer(guest)

@@ -1,0 +1,78 @@
+/**
+ * Moves a file system in a file, such as a volume. Its files travel as a tar archive, into a file system that the next
+ * node makes: the kernel is not safe against a file system that a stranger has prepared.
+ */
+import { existsSync } from 'node:fs'
+import { rename, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { syncDirectory } from '@hivemind/system'
+import { MoveRefusedError } from '../drivers/driver.ts'
+import { ownEntries } from '../own-paths.ts'
+import { inTurn, makeFileSystem, mountAt, repairFileSystem, unmountAt, withOwnMount } from '../volumes/file-system.ts'
+import { fetchFile } from './fetch-file.ts'
+import type { FileClient } from './file-client.ts'
+import { packExactly, UnpackError, unpackExactly } from './tree.ts'
+
+const MIB = 1_048_576
+/** A file system that has grown has a smaller journal than a new one of its size, and so holds a little more. */
+const MORE_ROOM = 1.125
+const NO_ROOM = /No space left on device|Wrote only/
+
+/** Where a file system arrives. */
+export interface FileSystemTarget {
+  readonly path: string
+  /** Where it can be mounted meanwhile. */
+  readonly point: string
+  readonly signal: AbortSignal
+}
+
+export const sizeMiBOf = async (file: string): Promise<number> => Math.ceil((await stat(file)).size / MIB)
+
+/** No container mounts it until tar has ended. */
+export async function sendFileSystem (
+  file: string, signal: AbortSignal, send: (archive: AsyncIterable<Buffer>) => Promise<void>
+): Promise<void> {
+  await inTurn(file, async () => {
+    const archive = packExactly(dirname(file), withOwnMount(file, dirname(file)), signal)
+    try { await send(archive) } finally { await archive.return() }
+  })
+}
+
+/** The file appears when it is complete. An interrupted copy begins again. */
+export async function fetchFileSystem (
+  client: FileClient, source: string, sizeMiB: number, { path, point, signal }: FileSystemTarget
+): Promise<void> {
+  // Release 0.1.2 would take `PATH.part` for the beginning of the other node's file, and go on with it.
+  const made = `${path}.files`
+  const make = async (sizeMiB: number): Promise<void> => await client.retry(async () =>
+    await makeFileSystem(made, sizeMiB, point, async () => {
+      await unpackExactly(await client.stream(`${source}?tree`), point, signal)
+      ownEntries(point)
+    }))
+  await make(sizeMiB).catch(async (error: Error) => {
+    if (!(error instanceof UnpackError && NO_ROOM.test(error.message))) throw error
+    await make(Math.ceil(sizeMiB * MORE_ROOM))
+  })
+  await rename(made, path)
+  syncDirectory(dirname(path))
+}
+
+/** The name that a file system of release 0.1.2 has until it is checked. */
+export const uncheckedName = (name: string): string => `${name}.unchecked`
+
+/** Release 0.1.2 sends the file as it is. The kernel sees it only after e2fsck has. */
+export async function fetchWholeFileSystem (
+  client: FileClient, source: string, { path, point, signal }: FileSystemTarget
+): Promise<void> {
+  const unchecked = uncheckedName(path)
+  await unmountAt(point)
+  if (!existsSync(unchecked)) await fetchFile(client, source, { path: unchecked })
+  await repairFileSystem(unchecked, signal).catch((error: Error) => {
+    signal.throwIfAborted()
+    throw new MoveRefusedError(`its file system is damaged: ${error.message}`)
+  })
+  await mountAt(unchecked, point)
+  try { ownEntries(point) } finally { await unmountAt(point) }
+  await rename(unchecked, path)
+  syncDirectory(dirname(path))
+}
