@@ -165,6 +165,7 @@ t.test('a task gives its order once', async t => {
 })
 
 t.test('a guest without a resource gets it again', async t => {
+  await cluster.role.ask('network-add', { name: 'lan', subnet: '10.0.0.0/24' })
   const networks = [{ network: 'lan', address: '10.0.0.9', mac: '02:00:00:00:00:09' }]
   const definition = { memoryMiB: 128, networks, moveTo: 'b', hint: 'b' }
   const unknown = { id: 'R77', name: 'db', adopt: true, definition }

@@ -1,10 +1,7 @@
 /** Where replicas of applications go, and what users and nodes cannot do with them. */
 import { APPLICATION_TAG, REPLICAS_FEATURE, replicaStatus, startedReplica, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { adoptions } from '../src/placement/adoption.ts'
 import { applicationProblem } from '../src/placement/checks/applications.ts'
-import type { PlacementView } from '../src/placement/view.ts'
-import { factName, guestFact } from '../src/shared/facts.ts'
 import { savedFacts } from '../src/shared/kept.ts'
 import { RUN_OPTIONS } from '../src/shared/run-options.ts'
 import { Cluster } from './placement-cluster.ts'
@@ -127,11 +124,37 @@ t.test('what a node says about its guests brings it no replica, and so no secret
   await cluster.add('lost', { ...WEB, placed: 1 })
   t.equal(cluster.status('lost').phase, 'lost', 'not one whose node has left')
   await t.rejects(cluster.run('adopt', { names: ['x'] }), { message: /cannot be adopted/ })
-  const fact = guestFact.parse({ state: 'running', unknown: { id: 'y', name: 'y', definition: WEB, adopt: true } })
-  const hosts = new Map([['c', { id: 'c', reachable: true, guests: new Map([[factName('y'), fact]]) }]])
-  const adopted = adoptions({ hosts, rows: new Map(), vms: new Map() } as unknown as PlacementView)
-  t.equal(adopted.length, 1)
-  t.notMatch(JSON.stringify(adopted), /secret|replica/)
+  cluster.more['c'] = { y: { state: 'running', unknown: { id: 'y', name: 'y', definition: WEB, adopt: true } } }
+  await cluster.settle()
+  t.notMatch(JSON.stringify(cluster.vm('y')), /secret|replica/)
+})
+
+t.test('no node gets a guest by its own word, or with volumes of other nodes or parts of an application', async t => {
+  const cluster = new Replicas({ adopts: true })
+  for (const [at, name] of ['shop', 'lan'].entries())
+    await cluster.role.ask('network-add', { name, subnet: `10.2${at}.0.0/24` })
+  const placed = { ...volumeDefinition(16), installed: true, install: 1, placed: 1 }
+  for (const [name, node] of [
+    ['data', 'c'],
+    ['own', 'c'],
+    ['far', 'a']
+  ])
+    await cluster.add(`volume.${name}`, placed, node)
+  await cluster.add('db', replicaOf(STATEFUL, { networks: ['shop'] }), 'c')
+  const isAdopted = async (id: string, more: object): Promise<boolean> => {
+    const unknown = { id, name: id, definition: { driver: 'container', ...more }, adopt: true }
+    cluster.more['c'] = { [id]: { state: 'running', install: 1, unknown } }
+    await cluster.settle()
+    return cluster.rows.some(row => row.id === id)
+  }
+  const mounting = (name: string): object => ({ volumes: [{ name, path: '/in' }] })
+  t.ok(await isAdopted('honest', { ...mounting('own'), networks: [{ network: 'lan' }] }))
+  for (const name of ['data', 'far', 'later']) t.notOk(await isAdopted(name, mounting(name)), `the volume ${name}`)
+  for (const network of ['shop', 'later'])
+    t.notOk(await isAdopted(network, { networks: [{ network }] }), `the network ${network}`)
+  t.notOk(await isAdopted('volume.new', volumeDefinition(16)), 'a volume')
+  cluster.offers['a'] = { ...cluster.offers['a'], adopts: false }
+  t.notOk(await isAdopted('unwanted', {}), 'another node has another setting')
 })
 
 t.test('only an admin gives a guest the volume or the network of a replica', async t => {

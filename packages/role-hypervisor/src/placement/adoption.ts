@@ -1,13 +1,25 @@
-/** Guests that run, and that no resource describes: with the policy `adopt` they get their resource again. Pure. */
-import type { RoleFact } from '@hivemind/role'
-import { readVm, startDefinition, VM_KIND } from '../shared/vm.ts'
+/**
+ * Guests that run, and that no resource describes: with the policy `adopt` they get their resource again. All that is
+ * known of one is what its node says, and the guest may later move to others. Those that are left out here wait for an
+ * admin's `vm adopt`. Pure.
+ */
+import type { ResourceRow, RoleFact } from '@hivemind/role'
+import { readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
+import { isVolume } from '../shared/volume.ts'
+import { applicationProblem } from './checks/applications.ts'
+import { networkProblem } from './checks/networks.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
+import { resourceOf } from './volumes/checks.ts'
 
 interface Adoption { readonly name: string, readonly fact: RoleFact }
 
 /** The resources to create. One has the same id as before, because its node knows the guest by that. */
-export function adoptions ({ hosts, rows, vms }: PlacementView): readonly Adoption[] {
+export function adoptions (view: PlacementView): readonly Adoption[] {
+  const { hosts, rows, vms } = view
+  // The policy is a setting of the other role, and the same on all its nodes. So one of them cannot make it up.
+  if ([...hosts.values()].some(({ reachable, offer }) => reachable && (offer === null || offer.adopts === false)))
+    return []
   const names = new Set([...vms.values()].map(({ name }) => name))
   const found = new Map<string, Adoption>()
   for (const { id: parent, reachable, guests } of hosts.values()) {
@@ -26,9 +38,15 @@ export function adoptions ({ hosts, rows, vms }: PlacementView): readonly Adopti
       const fields = Object.keys(startDefinition(vm))
       const started = Object.fromEntries(Object.entries(unknown.definition).filter(([field]) => fields.includes(field)))
       const keys = vmKeys(body, started)
-      const fact: RoleFact = { type: 'resource-created', body: { ...body, keys, definition: { ...started, ...order } } }
-      found.set(unknown.id, { name, fact })
+      const created = { ...body, keys, definition: { ...started, ...order } }
+      if (takesNothing(vm, { ...created, version: 1 }, view))
+        found.set(unknown.id, { name, fact: { type: 'resource-created', body: created } })
     }
   }
   return [...found.values()]
 }
+
+/** Whether its node has its volumes already, and an operator could have given it these and its networks. */
+const takesNothing = (vm: Vm, row: ResourceRow, view: PlacementView): boolean =>
+  !isVolume(vm) && (vm.volumes ?? []).every(({ name }) => resourceOf(name, view)?.parent === vm.parent) &&
+  (networkProblem(row, view) ?? applicationProblem(row, view)) === null
