@@ -30,12 +30,17 @@ groups:
         labels: { severity: critical }
         annotations: { summary: A voter is down. }
       - alert: HivemindNodeDown
-        expr: max(hivemind_members{condition="unreachable"}) > 0
+        # An acknowledged problem has the severity info.
+        expr: >-
+          max(hivemind_members{condition="unreachable"})
+          > (count(max by (object) (hivemind_problem{role="", type="unreachable", severity="info"})) or vector(0))
         for: 10m
         labels: { severity: warning }
         annotations: { summary: '{{ $value }} nodes are unreachable.' }
       - alert: HivemindNotScraped
-        expr: up{job="hivemind"} == 0
+        expr: >-
+          up{job="hivemind"} == 0 unless on (instance)
+          label_replace(hivemind_problem{role="", type="unreachable", severity="info"}, "instance", "$1", "object", "node/(.*)")
         for: 5m
         labels: { severity: warning }
         annotations: { summary: 'The agent at {{ $labels.instance }} does not answer Prometheus.' }

@@ -86,7 +86,7 @@ t.test('Prometheus finds all nodes and services, and reads the metrics of a role
   t.match(await ran('status', 'd'), /HEALTHY/)
 })
 
-t.test('a problem of a role shows on every node, in every command and as an alert, until it is repaired', async t => {
+t.test('a problem of a role shows on every node, in every command and as an alert', async t => {
   await ran('resource create fault pump1')
   for (const node of ['a', 'b', 'd'])
     t.match(await problem('leak', node), {
@@ -112,7 +112,27 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   await fleet.kill('d')
   await fleet.start('d')
   t.equal((await problem('leak', 'd')).since, since, 'a restart of the agent does not end it')
+})
 
+t.test('only an admin acknowledges a problem, which then stays listed and disturbs nobody', async t => {
+  const acknowledge = ['problems', 'acknowledge', 'fault/pump1', '--reason', 'a new valve is ordered']
+  const env = { HIVEMIND_TOKEN: (await ran('access-token create otto --permission operator')).trim() }
+  t.match(await fleet.run('d', acknowledge, { env }), { stderr: /needs admin/ })
+  t.match(await fleet.run('d', acknowledge), { stderr: /HIVE_WRITE_DENIED/ })
+  t.match(await fleet.run('a', ['problems', 'acknowledge', 'fault/pump2']), { code: 5, stderr: /"fault\/pump1"\?/ })
+  expectOk(await fleet.run('b', acknowledge))
+  t.match(await ran('problems', 'b'), /^info +fault\/pump1 .*acknowledged as critical, until .*: a new valve/s)
+  t.match(await ran('status', 'b'), /HEALTHY.*\nproblems info +fault\/pump1: acknowledged: pump1 leaks/s)
+  t.match(await health('b'), { code: 0 })
+  t.match(await fleet.run('b', ['role', 'doctor', 'fault-finder']), { code: 0, stdout: /acknowledged: pump1/ })
+  await until('no alert', async () => (await prometheus.alerts()).length === 0)
+
+  await ran('problems unacknowledge fault/pump1', 'b')
+  t.match(await health('b'), { code: 1 })
+  expectOk(await fleet.run('b', acknowledge))
+})
+
+t.test('a problem ends when it is repaired, and its acknowledgement with it', async t => {
   await ran('resource remove fault/pump1 --yes')
   await ran('resource create fault throw')
   t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /the file is locked/, nodes: ['d'] })
@@ -122,6 +142,7 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   await none()
   await until('no alert', async () => (await prometheus.alerts()).length === 0)
   t.match(await health('b'), { code: 0 })
+  await until('the end of the acknowledgement', async () => !(await ran('resource list')).includes('acknowledgement'))
   await notice('ended leak')
   t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'ended leak'])
   t.match(await ran('notice test'), /webhook +sent/)

@@ -1,3 +1,4 @@
+export * from './acknowledgement.ts'
 export * from './backoff.ts'
 export * from './command-names.ts'
 export * from './error.ts'

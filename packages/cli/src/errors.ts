@@ -68,7 +68,7 @@ export const errors = defineErrors({
     exit: 10, status: 409, changed: 'unknown', retry: 'no'
   },
   HIVE_CLI_MIXED_RELEASES: {
-    about: 'An upgrade cannot be finished while nodes run different releases.',
+    about: 'The command cannot work while some nodes run an older release.',
     hint: 'Upgrade the named nodes, or remove those that are gone: hivemind upgrade status.',
     exit: 6, status: 409, changed: 'no', retry: 'no'
   },

@@ -17,6 +17,8 @@ import type { HttpsView } from '../http/https/port.ts'
 import type { LocalNode } from '../http/local-node.ts'
 import type { Logger } from '../logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
+import { draftOf, WRITE_MS } from '../secrets/writes.ts'
+import { acknowledgementsIn, endedAcknowledgements, withAcknowledgements } from './acknowledgements.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
@@ -29,7 +31,7 @@ import { loadProblems, saveProblems } from './saved-problems.ts'
 export interface MonitorNeeds {
   readonly kernel: Kernel
   readonly wal: Wal
-  readonly runtime: Pick<Runtime, 'feed' | 'wallClock'>
+  readonly runtime: Pick<Runtime, 'feed' | 'wallClock' | 'request'>
   readonly calls: Pick<PeerCalls, 'handle' | 'call'>
   readonly log: Pick<Logger, 'warn'>
   /** Null while this node has no roles. */
@@ -65,6 +67,8 @@ export class Monitor {
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
+  /** Checks in a row at which this node has stored the facts of all nodes. */
+  #informedChecks = 0
   #timer: NodeJS.Timeout | null = null
 
   constructor (needs: MonitorNeeds) {
@@ -103,7 +107,9 @@ export class Monitor {
   /** The problems of the cluster. Never rejects. */
   async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
     const told = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
-    return { problems: told ?? await this.knownProblems(), complete: this.knowsAll || told !== null }
+    // A voter of an earlier release applies no acknowledgements.
+    const problems = told === null ? await this.knownProblems() : this.#acknowledged(told)
+    return { problems, complete: this.knowsAll || told !== null }
   }
 
   /** All problems on a voter; on another node its own. */
@@ -117,7 +123,7 @@ export class Monitor {
       const problems = fact === undefined ? [] : (await import('./problem-fact.ts')).decodeProblems(fact)
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
-    return mergeProblems(reports)
+    return this.#acknowledged(mergeProblems(reports))
   }
 
   /** The metrics of the roles that this node holds. */
@@ -145,6 +151,31 @@ export class Monitor {
   factVersions (): ReadonlyMap<string, string> {
     const { feed, topics } = this.#needs.kernel
     return new Map([['hosts', feed] as const, ...topics].map(([name, { sums }]) => [name, sums.join()]))
+  }
+
+  #acknowledged (problems: readonly ClusterProblem[]): readonly ClusterProblem[] {
+    const { kernel, runtime } = this.#needs
+    if (problems.length === 0) return problems
+    return withAcknowledgements(
+      problems,
+      acknowledgementsIn(kernel.control.resources.values()),
+      runtime.wallClock.now()
+    )
+  }
+
+  /** The leader removes them, so that they cover no later problem. One that is refused is tried at the next check. */
+  async #removeEndedAcknowledgements (): Promise<void> {
+    const { kernel, runtime } = this.#needs
+    this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
+    if (this.#informedChecks * CHECK_MS < RESTORED_MS || clusterStatus(kernel).leader?.id !== kernel.self) return
+    const stored = acknowledgementsIn(kernel.control.resources.values())
+    if (stored.length === 0) return
+    const down = [...kernel.control.members.values()].filter(({ id }) => isUnreachable(kernel.control, id))
+      .map(({ name }) => name)
+    const drafts = endedAcknowledgements(stored, await this.knownProblems(), down, runtime.wallClock.now())
+      .slice(0, CHUNK.problems).map(({ resource: { id, version }, reason }) =>
+        draftOf('resource-removed', { id, from: version }, { actor: 'leader', reason }))
+    if (drafts.length > 0) await runtime.request({ type: 'propose', drafts }, WRITE_MS)
   }
 
   #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#needs.notices()] }
@@ -176,6 +207,7 @@ export class Monitor {
       ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       await this.#publish()
+      await this.#removeEndedAcknowledgements()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }
 

@@ -15,7 +15,9 @@ export const clusterProblem = z
     nodes: z
       .array(z.string())
       .meta({ description: 'Nodes that report it, at most 16; none if it follows from the log.' }),
-    nodeCount: count
+    nodeCount: count,
+    acknowledged: z.object({ severity: z.enum(['critical', 'warning']), until: time, reason: z.string() }).optional()
+      .meta({ description: 'While an admin has acknowledged it, its severity is info, and this has the real one.' })
   })
   .meta({ id: 'ClusterProblem' })
 export type ClusterProblem = z.output<typeof clusterProblem>
@@ -26,7 +28,9 @@ export const problemList = list('ProblemList', clusterProblem).extend({ complete
 
 export const problemSummary = z.object({
   critical: count, warning: count, info: count, complete,
-  worst: z.array(clusterProblem).meta({ description: 'The worst five.' })
+  worst: z.array(clusterProblem).meta({ description: 'The worst five.' }),
+  acknowledged: z.array(z.object({ role: z.string(), type: z.string(), object: z.string() })).optional()
+    .meta({ description: 'Those that an admin has acknowledged, if there are any. They are counted as info.' })
 }).meta({ id: 'ProblemSummary' })
 export type ProblemSummary = z.output<typeof problemSummary>
 

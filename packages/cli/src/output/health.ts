@@ -25,6 +25,10 @@ const IN_STATUS: ReadonlySet<string> = new Set(['no-quorum', 'unreachable', 'cap
 /** Whether only the list of problems tells about it. */
 export const isOnlyListed = ({ role, type }: ClusterProblem): boolean => role !== '' || !IN_STATUS.has(type)
 
+/** The objects whose problem of a type that agents find an admin has acknowledged. */
+const acknowledgedAs = ({ problems }: Status, wanted: string): readonly string[] =>
+  (problems?.acknowledged ?? []).filter(({ role, type }) => role === '' && type === wanted).map(({ object }) => object)
+
 /** How many problems need attention, and the worst one. */
 function problemWarnings ({ problems, phase }: Status): readonly string[] {
   if (problems === undefined) return []
@@ -41,6 +45,7 @@ function problemWarnings ({ problems, phase }: Status): readonly string[] {
 export function healthOf (status: Status, meta: Meta): Health {
   const { phase, joining, quorum, members, unmet } = status
   const lacksQuorum = hasNoQuorum(status)
+  const knownToLack = acknowledgedAs(status, 'capability-missing')
   return {
     critical: [
       ...phase === 'fenced' ? ['this agent is fenced'] : [],
@@ -51,8 +56,11 @@ export function healthOf (status: Status, meta: Meta): Health {
       ...phase === 'joining' && joining?.step !== 'refused' ? ['this agent is still joining'] : [],
       ...status.repair === null ? [] : ['this agent is repairing its log'],
       ...status.agent.diskNotes,
-      ...unmet.map(({ role, capability }) => `role ${role} lacks ${capability}`),
-      ...members.unreachable > 0 ? [`${members.unreachable} unreachable: ${members.names.join(', ')}`] : [],
+      ...unmet.filter(({ role }) => !knownToLack.includes(`role/${role}`))
+        .map(({ role, capability }) => `role ${role} lacks ${capability}`),
+      ...members.unreachable > acknowledgedAs(status, 'unreachable').length
+        ? [`${members.unreachable} unreachable: ${members.names.join(', ')}`]
+        : [],
       ...!lacksQuorum && quorum.voters > 1 && (quorum.tolerates === 0 || quorum.reachable < quorum.voters)
         ? [`${quorum.reachable} of ${quorum.voters} voters, tolerates ${quorum.tolerates}`]
         : [],

@@ -12,22 +12,30 @@ export function placeText ({ nodes, nodeCount }: ClusterProblem): string {
   return nodeCount === 0 ? '' : `on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
 }
 
+/** The cause, with a mark if an admin has acknowledged it. */
+export const causeText = ({ cause, acknowledged }: ClusterProblem): string =>
+  acknowledged === undefined ? cause : `acknowledged: ${cause}`
+
 /** The object and the cause, with the nodes that report it. */
 export const problemLine = (problem: ClusterProblem): string =>
-  `${problem.object}: ${problem.cause}${problem.nodeCount === 0 ? '' : ` (${placeText(problem)})`}`
+  `${problem.object}: ${causeText(problem)}${problem.nodeCount === 0 ? '' : ` (${placeText(problem)})`}`
 
 export const severityText = ({ severity }: ClusterProblem, style: Style): string =>
   paint(style, PAINTS[severity], severity.padEnd(8))
 
-/** Three lines for each: what and where, why, and what to do. */
+/** Three lines for each: what and where, why, and what to do. A fourth tells of an acknowledgement. */
 export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => problems.map(problem => {
-  const { role, type, object, cause, remedy, since } = problem
+  const { role, type, object, cause, remedy, since, acknowledged } = problem
   const facts = [role === '' ? type : `${type} of role ${role}`, placeText(problem), `since ${ageText(style, since)}`]
   const indent = ' '.repeat(10)
   return [
     `${severityText(problem, style)}  ${paint(style, 'bold', printable(object))}  ` +
       paint(style, 'dim', printable(facts.filter(fact => fact !== '').join(', '))),
     `${indent}${printable(cause)}`,
-    `${indent}${sign(style, 'arrow')} ${printable(remedy)}`
+    `${indent}${sign(style, 'arrow')} ${printable(remedy)}`,
+    ...acknowledged === undefined ? [] : [
+      `${indent}acknowledged as ${acknowledged.severity}, until ${acknowledged.until}` +
+        (acknowledged.reason === '' ? '' : `: ${printable(acknowledged.reason)}`)
+    ]
   ].join('\n')
 }).join('\n')

@@ -4,7 +4,7 @@
  *
  * Pure.
  */
-import { canonical } from '@hivemind/base'
+import { ACKNOWLEDGEMENT_KIND, canonical } from '@hivemind/base'
 import type { Draft, EntryBodies, ResourceSpec, RoleSpec } from '../entries/envelope.ts'
 import { SHIPPED_PROTECTIONS } from '../generated/shipped-protections.ts'
 import { isRotationKey } from '../secrets/secrets.ts'
@@ -16,8 +16,9 @@ type Roles = Pick<Control, 'roles'>
 type Registry = Pick<Control, 'roles' | 'resources'>
 type Entry = Pick<Draft, 'type' | 'body'>
 
-/** People and their tokens; and the records by which `apply --prune` removes cron jobs. */
-const CORE: Protections = { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND] }
+/** People, their tokens and acknowledgements; and the records by which `apply --prune` removes cron jobs. */
+const CORE: Protections =
+  { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, ACKNOWLEDGEMENT_KIND] }
 
 /** During an update, those of both versions hold. */
 export function declared ({ roles }: Roles, level: keyof Protections): readonly string[] {

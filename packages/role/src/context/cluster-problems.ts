@@ -8,6 +8,8 @@ export interface ClusterProblem extends Problem {
   /** Names of the nodes that report it, at most 16; none for a problem that follows from the log. */
   readonly nodes: readonly string[]
   readonly nodeCount: number
+  /** While an admin has acknowledged it, its severity is `info`, and this has the real one. `until` is in RFC 3339. */
+  readonly acknowledged?: { readonly severity: 'critical' | 'warning', readonly until: string, readonly reason: string }
 }
 
 export interface ClusterProblems {

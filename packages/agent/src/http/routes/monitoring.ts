@@ -24,9 +24,11 @@ export const listProblems: Handler<'problem-list'> = async call => {
 export async function problemSummary ({ node, deadlineMs }: Call<'status'>): Promise<ProblemSummary> {
   const { problems, complete } = await node.monitor.problems(deadlineMs)
   const count = (wanted: string): number => problems.filter(({ severity }) => severity === wanted).length
+  const acknowledged = problems.filter(one => one.acknowledged !== undefined)
+    .map(({ role, type, object }) => ({ role, type, object }))
   return {
     critical: count('critical'), warning: count('warning'), info: count('info'), complete,
-    worst: problems.slice(0, WORST_MAX).map(shown)
+    worst: problems.slice(0, WORST_MAX).map(shown), ...acknowledged.length > 0 && { acknowledged }
   }
 }
 

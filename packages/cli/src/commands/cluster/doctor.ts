@@ -6,7 +6,7 @@ import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { checksText } from '../../output/checks-text.ts'
 import { hasNoQuorum, INCOMPLETE, isOnlyListed } from '../../output/health.ts'
-import { placeText } from '../../output/problems-text.ts'
+import { causeText, placeText } from '../../output/problems-text.ts'
 import { type Check, check, clusterChecks, localChecks, type Row } from './checks.ts'
 import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
@@ -47,8 +47,8 @@ async function problemRows (client: Client, { problems, phase }: Status): Promis
   if (problems === undefined || phase !== 'member') return []
   const { items, complete } = await client.call('problem-list')
   const rows = items.filter(isOnlyListed).map((problem): Row => {
-    const { object, severity, cause, remedy, nodeCount } = problem
-    const found = `${severity === 'critical' ? 'critical: ' : ''}${cause}`
+    const { object, severity, remedy, nodeCount } = problem
+    const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}`
     return [
       object,
       severity === 'info' ? 'ok' : 'warning',

@@ -1,6 +1,7 @@
 /** Health checks of a role for `hivemind role doctor`. */
 import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, type HivemindError } from '@hivemind/base'
+import { causeText } from '../../output/problems-text.ts'
 import { formatDuration } from '../../output/units.ts'
 import { type Check, check, type Row } from '../cluster/checks.ts'
 
@@ -21,8 +22,8 @@ export const roleChecks = (role: Role, examined: Examined, status: Status, holde
 
 const VERDICTS = { critical: 'failing', warning: 'warning', info: 'ok' } as const
 
-export const problemCheck = ({ object, severity, cause, remedy }: ClusterProblem): Check =>
-  check('cluster', [object, VERDICTS[severity], cause, remedy])
+export const problemCheck = (problem: ClusterProblem): Check =>
+  check('cluster', [problem.object, VERDICTS[problem.severity], causeText(problem), problem.remedy])
 
 /** Whether the schemas of its resource kinds match its code; an aborted update may leave others. */
 const kindChecks = ({ kinds }: Role): Row[] => kinds.length === 0 ? [] : [[
