@@ -25,6 +25,7 @@ import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
 import { cutOffFindings, nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
+import { RecoveryKeyCheck } from './recovery-key-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
 
@@ -64,6 +65,7 @@ export class Monitor {
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
   readonly #dropped: DroppedEntries
+  readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
@@ -186,11 +188,23 @@ export class Monitor {
 
   #checkCluster (): readonly NodeProblem[] {
     const { kernel, runtime } = this.#needs
-    const noQuorum: readonly Finding[] = !isDegraded(kernel) ? [] : [{
-      role: '', type: 'no-quorum', object: 'cluster', severity: 'critical', cause: degradedReason(kernel),
-      remedy: 'Start the voters that are down: hivemind cp peers. If they are lost for good: hivemind recover plan'
-    }]
-    const findings = [...noQuorum, ...oldLogFindings(kernel), ...this.knowsAll ? clusterFindings(kernel.control) : []]
+    const noQuorum: readonly Finding[] = !isDegraded(kernel)
+      ? []
+      : [
+          {
+            role: '',
+            type: 'no-quorum',
+            object: 'cluster',
+            severity: 'critical',
+            cause: degradedReason(kernel),
+            remedy:
+              'Start the voters that are down: hivemind cp peers. If they are lost for good: hivemind recover plan'
+          }
+        ]
+    const ofLog = this.knowsAll
+      ? [...clusterFindings(kernel.control), ...this.#recoveryKey.findings(kernel.control)]
+      : []
+    const findings = [...noQuorum, ...oldLogFindings(kernel), ...ofLog]
     return this.#ofCluster.update(findings, performance.now(), runtime.wallClock.now())
   }
 
@@ -207,6 +221,7 @@ export class Monitor {
       ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       await this.#publish()
+      if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, node())
       await this.#removeEndedAcknowledgements()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }

@@ -3,9 +3,13 @@
  *
  * A voter without a key asks the others. A node that does not vote any more gives its keys to the voters, and deletes
  * them as soon as a majority has them.
+ *
+ * The state names no key before the first secret, since that entry would keep nodes of 0.1.0 out. Until then, each
+ * voter offers the key of `init` to every other one, or asks them for it. One side is enough, so it also reaches and
+ * leaves voters of 0.1.1 and 0.1.2.
  */
-import { HivemindError, type NodeId } from '@hivemind/base'
-import { type Control, presentSecretKey } from '@hivemind/control'
+import { HivemindError, isOlder, type NodeId } from '@hivemind/base'
+import { type Control, isUnreachable, presentSecretKey } from '@hivemind/control'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import { errorOf } from '../errors.ts'
 import type { Logger } from '../logging.ts'
@@ -32,6 +36,8 @@ const isTrusted = ({ voters, outgoing, members }: Control, id: NodeId): boolean 
 
 export class KeyExchange {
   readonly #needs: KeyExchangeNeeds
+  /** Voters that this one has given the first key, or that had none to give. */
+  readonly #compared = new Set<NodeId>()
   #syncing = false
   #timer: NodeJS.Timeout | null = null
   #stopped = false
@@ -46,6 +52,9 @@ export class KeyExchange {
 
   /** Compare the keys with the state, after each change of it. */
   reconcile (): void {
+    const state = this.#needs.control()
+    for (const id of this.#compared) // A node deletes its keys when it stops voting.
+      if (!isTrusted(state, id) || !isTrusted(state, this.#needs.self)) this.#compared.delete(id)
     if (this.#stopped || this.#syncing || this.#timer !== null || this.#isSettled()) return
     this.#syncing = true
     void this.#sync().catch((error: unknown) => {
@@ -73,13 +82,43 @@ export class KeyExchange {
     if (!state.members.has(self)) return true // It joins now, or was removed.
     if (!isTrusted(state, self)) return keyring.newest === ''
     keyring.dropUnused(state.secretKeys, presentSecretKey(state))
-    return this.#missing().length === 0
+    return this.#missing().length === 0 && this.#uncompared().length === 0
+  }
+
+  /** Before the first secret: the voters, also future ones, with which the first key is still to be exchanged. */
+  #uncompared (): readonly NodeId[] {
+    const { control, self, keyring } = this.#needs
+    const state = control()
+    const hasKey = keyring.oldest !== ''
+    if (state.secretKeys.size > 0 || (hasKey && !state.voters.includes(self))) return [] // Only a voter is believed.
+    const future = hasKey ? state.learners : []
+    return [...state.voters, ...future].filter(id => id !== self && !this.#compared.has(id) && isTrusted(state, id) &&
+      !isUnreachable(state, id) && !isOlder(state.members.get(id)?.version ?? '0.1.0', '0.1.1'))
+  }
+
+  /** @returns whether all have answered */
+  async #exchangeFirstKey (): Promise<boolean> {
+    const { keyring } = this.#needs
+    const own = keyring.get(keyring.oldest)
+    const answers = await Promise.allSettled(this.#uncompared().map(async id => {
+      if (own === undefined) {
+        const keys = keysFrom(listIn(await this.#ask(id, 'secret-keys', { ids: [] }), 'keys')) ?? []
+        if (keys.length > 0 && keyring.oldest === '') {
+          keyring.add(keys.slice(0, 1))
+          this.#compared.clear() // Those that had none get it now.
+          return
+        }
+      } else await this.#ask(id, 'secret-keys-take', { keys: [own.toString('base64')] })
+      if (own !== undefined || keyring.oldest === '') this.#compared.add(id)
+    }))
+    return answers.every(({ status }) => status === 'fulfilled')
   }
 
   /** @returns when to look again, in milliseconds */
   async #sync (): Promise<number> {
     const { control, self } = this.#needs
     if (!isTrusted(control(), self)) return await this.handOver() ? 0 : RETRY_MS
+    if (control().secretKeys.size === 0) return await this.#exchangeFirstKey() ? 0 : RETRY_MS
     return (await this.fetch(this.#missing())).length === 0 ? LOCKED_MS : RETRY_MS
   }
 
@@ -147,7 +186,7 @@ export class KeyExchange {
     if (!isTrusted(control(), from))
       throw new HivemindError(errorOf('HIVE_SECRET_DENIED', `${from} is no voter, and gets no key`))
     const ids = listIn(input, 'ids')
-    const wanted = ids.length === 0 ? [keyring.newest] : ids
+    const wanted = ids.length === 0 ? [keyring.oldest] : ids
     return { keys: wanted.flatMap(id => keyring.get(String(id))?.toString('base64') ?? []) }
   }
 

@@ -25,6 +25,7 @@ export class Keyring {
   }
 
   get ids (): readonly string[] { return [...this.#keys.keys()] }
+  get oldest (): string { return this.ids[0] ?? '' }
   get newest (): string { return this.ids.at(-1) ?? '' }
   get (id: string): Buffer | undefined { return this.#keys.get(id) }
 

@@ -6,7 +6,7 @@
  * releases understand one. Finishing any other would leave no secret that a known recovery key opens.
  */
 import type { NodeId } from '@hivemind/base'
-import { type Control, type Draft, presentSecretKey, rotationClaim } from '@hivemind/control'
+import { type Control, type Draft, presentSecretKey, rotationClaim, unseenKeyClaim } from '@hivemind/control'
 import { seal, unseal } from './cipher.ts'
 import type { KeyExchangeNeeds } from './key-exchange.ts'
 import type { ChangeNote } from './voter-requests.ts'
@@ -57,7 +57,10 @@ export class Rotation {
   /** Encrypt with a key, as far as the old ones are here and the leader accepts it. */
   async finish (keyId: string, note: ChangeNote): Promise<void> {
     const { control } = this.#needs
-    const claims = [...control().secretKeys.keys()].map(rotationClaim)
+    const unseen = [...control().keys.keys()].flatMap(key => /^unseen-([0-9a-f]{32})$/.exec(key)?.[1] ?? [])
+    const claims = [
+      ...[...control().secretKeys.keys()].map(rotationClaim), ...unseen.filter(id => id !== keyId).map(unseenKeyClaim)
+    ]
     for (const batch of this.#batches(keyId, note)) {
       const results = await writeAll(this.#needs, batch)
       if (results.some(result => result.type === 'refused' && result.error.code !== 'HIVE_SECRET_CHANGED')) return

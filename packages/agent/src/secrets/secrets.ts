@@ -6,13 +6,13 @@
 import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import {
-  errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, placingFields, precheck,
-  presentSecretKey, readableBy, rotationClaim, type Secret
+  type Control, errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, placingFields, precheck,
+  presentSecretKey, readableBy, rotationClaim, type Secret, unseenKeyClaim
 } from '@hivemind/control'
 import type { ProposeResult, } from '@hivemind/kernel'
 import { errorOf } from '../errors.ts'
 import { actorFor } from '../roles/authors.ts'
-import { keyId, seal, unseal } from './cipher.ts'
+import { createKey, keyId, seal, unseal } from './cipher.ts'
 import { KeyExchange, type KeyExchangeNeeds } from './key-exchange.ts'
 import { decodeRecoveryKey } from './recovery-key.ts'
 import { Rotation, type RotationNeeds } from './rotation.ts'
@@ -37,6 +37,9 @@ const TRIES_MAX = 5
 type ShownKey = Pick<SecretWritten, 'recoveryKey' | 'isNewKey'>
 const NO_KEY: ShownKey = { recoveryKey: null }
 
+/** Only an admin is shown a new recovery key. */
+type Writer = 'admin' | 'role'
+
 interface PresentKey { readonly key: Buffer, readonly shown: ShownKey }
 
 export class Secrets implements VoterRequests {
@@ -51,10 +54,12 @@ export class Secrets implements VoterRequests {
   }
 
   /** Set a value, who may read it, or both. */
-  async set (request: SecretSetRequest): Promise<SecretWritten> { return await this.#set(request, () => {}) }
+  async set (request: SecretSetRequest): Promise<SecretWritten> { return await this.#set(request, 'admin', () => {}) }
 
   /** @param check - throws when the present state does not permit it */
-  async #set ({ name, value, roles, ...note }: SecretSetRequest, check: () => void): Promise<SecretWritten> {
+  async #set (
+    { name, value, roles, ...note }: SecretSetRequest, writer: Writer, check: () => void
+  ): Promise<SecretWritten> {
     let shown: ShownKey = NO_KEY
     for (let tries = 1; ; tries++) {
       await this.#catchUp()
@@ -63,7 +68,7 @@ export class Secrets implements VoterRequests {
       if (before === undefined && value === null) throw unknown(name)
       const from = before?.version ?? 0
       const bytes = value === null ? await this.#open(before as Secret) : Buffer.from(value, 'base64')
-      const present = await this.#settledKey(note) // Last: only a successful answer shows a new recovery key.
+      const present = await this.#settledKey(note, writer) // Last: only a successful answer shows a new recovery key.
       if (shown === NO_KEY) shown = present.shown
       const key = keyId(present.key)
       const sealed = seal(present.key, bytes, { name, version: from + 1 })
@@ -164,7 +169,7 @@ export class Secrets implements VoterRequests {
     const actor = actorFor(author, from === self ? writer : actorFor(writer, `voter@${nameOf(self)}`))
     const note = { actor, reason: reason || `role ${role}` }
     if (value !== null) {
-      const { index, isNewKey } = await this.#set({ name, value, roles: readers, ...note }, check)
+      const { index, isNewKey } = await this.#set({ name, value, roles: readers, ...note }, 'role', check)
       if (isNewKey === true)
         this.#needs.log.warn({}, 'secrets have a key now: hivemind secret rotate shows one to keep')
       return { index }
@@ -186,37 +191,56 @@ export class Secrets implements VoterRequests {
   }
 
   /** Of several writes that find no key, one makes it, and the others use that. */
-  async #settledKey (note: ChangeNote): Promise<PresentKey> {
-    return await this.#presentKey(note).catch(async (error: unknown) => {
+  async #settledKey (note: ChangeNote, writer: Writer): Promise<PresentKey> {
+    return await this.#presentKey(note, writer).catch(async (error: unknown) => {
       if (!(error instanceof HivemindError) || error.code !== 'HIVE_SECRET_CHANGED') throw error
       await this.#catchUp()
-      return await this.#presentKey(note)
+      return await this.#presentKey(note, writer)
     })
   }
 
   /** The key for new values. The first one, or one that replaces a lost one, is made now. */
-  async #presentKey (note: ChangeNote): Promise<PresentKey> {
+  async #presentKey (note: ChangeNote, writer: Writer): Promise<PresentKey> {
     const { control, keyring } = this.#needs
     const id = presentSecretKey(control())
-    if (id !== '' || keyring.newest === '') {
-      const unreachable = keyring.get(id) === undefined ? await this.keys.fetch(id === '' ? [] : [id]) : []
-      if (unreachable.length > 0 && id !== '')
-        throw locked(`no voter that can be reached has the key; ${unreachable.join(', ')} may have it`)
-    }
+    const kept = (): Buffer | undefined => keyring.get(id === '' ? keyring.oldest : id)
+    const unreachable = kept() === undefined ? await this.keys.fetch(id === '' ? [] : [id]) : []
+    if (unreachable.length > 0 && id !== '')
+      throw locked(`no voter that can be reached has the key; ${unreachable.join(', ')} may have it`)
+    const isUnseen = writer === 'role' || (id === '' && !founderAnswers(control(), unreachable))
+    const unseen = kept() === undefined && isUnseen ? await this.#unseenKey(note) : undefined
     // Another write has brought a key meanwhile. Replacing that would void the recovery key that it has shown.
-    if (presentSecretKey(control()) !== id) return await this.#presentKey(note)
-    const known = keyring.get(id === '' ? keyring.newest : id)
+    if (presentSecretKey(control()) !== id) return await this.#presentKey(note, writer)
+    const known = kept()
     if (known !== undefined && id !== '') return { key: known, shown: NO_KEY }
-    const key = await this.#replaceKey({ ...note, reason: '' }, known)
+    if (known === undefined && unseen !== undefined) keyring.add([unseen])
+    const reason = known === undefined ? 'no voter has a key for secrets' : 'the first secret needs a key'
+    const key = await this.#replaceKey({ ...note, reason }, known ?? unseen)
     return { key, shown: { recoveryKey: encodeRecoveryKey(key), isNewKey: known === undefined } }
+  }
+
+  /** A new key that the admin may never keep. Its claim is written first, so that no voter has the key without it. */
+  async #unseenKey (note: ChangeNote): Promise<Buffer> {
+    const key = createKey()
+    this.#checkKeyChange(note)
+    const claimed = await this.#propose('key-claimed', unseenKeyClaim(keyId(key)), note)
+    if (claimed.type === 'refused') throw new HivemindError({ ...claimed.error, changed: 'no' })
+    return key
+  }
+
+  /** Before other voters are bothered, which may be too old. @throws {HivemindError} HIVE_UPGRADE_PENDING */
+  #checkKeyChange (note: ChangeNote): void {
+    const control = this.#needs.control()
+    const body = { key: '0'.repeat(32), from: presentSecretKey(control) }
+    const error = precheck(control, draftOf('secret-key-changed', body, note))
+    if (error !== null) throw new HivemindError(error)
   }
 
   /** Write to the log that another key is used from now on. @returns the key */
   async #replaceKey (note: ChangeNote, known?: Buffer): Promise<Buffer> {
     const { control } = this.#needs
     const from = presentSecretKey(control())
-    const check = precheck(control(), draftOf('secret-key-changed', { key: '0'.repeat(32), from }, note))
-    if (check !== null) throw new HivemindError(check) // Before other voters are bothered, which may be too old.
+    this.#checkKeyChange(note)
     const key = known ?? await this.keys.create()
     if (known !== undefined && !await this.keys.share([keyId(known)]))
       throw locked('the key did not reach a majority of the voters')
@@ -244,6 +268,10 @@ export class Secrets implements VoterRequests {
     return result
   }
 }
+
+/** Whether the node on which `init` ran still votes, and was asked. If it has no key, then `init` showed none. */
+const founderAnswers = ({ cluster, voters, members }: Control, unreachable: readonly NodeId[]): boolean =>
+  voters.some(id => members.get(id)?.joinedAt === cluster?.createdAt && !unreachable.includes(id))
 
 const locked = (message: string): HivemindError => new HivemindError(errorOf('HIVE_SECRET_LOCKED', message))
 const denied = (message: string): HivemindError => new HivemindError(errorOf('HIVE_SECRET_DENIED', message))

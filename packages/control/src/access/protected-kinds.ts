@@ -7,7 +7,7 @@
 import { ACKNOWLEDGEMENT_KIND, canonical } from '@hivemind/base'
 import type { Draft, EntryBodies, ResourceSpec, RoleSpec } from '../entries/envelope.ts'
 import { SHIPPED_PROTECTIONS } from '../generated/shipped-protections.ts'
-import { isRotationKey } from '../secrets/secrets.ts'
+import { isClaimAboutSecrets } from '../secrets/secrets.ts'
 import type { Control, Resource } from '../state.ts'
 import { OPTIONAL_LEVELS, type Protections } from './protections.ts'
 import { PERSON_KIND, TOKEN_KIND } from './tokens.ts'
@@ -78,7 +78,7 @@ export function touchesAdminKind (control: Registry, entry: Entry): boolean {
   if (kind === '' && entry.type !== 'key-claimed' && entry.type !== 'key-released') return false
   const kinds = declared(control, 'admin')
   const { key = '', keys = [key], parent = '' } = entry.body as Partial<ResourceSpec & EntryBodies['key-claimed']>
-  if (keys.some(isRotationKey)) return true
+  if (keys.some(isClaimAboutSecrets)) return true
   const named = keys.map(one => /^name-([^/]+)\//.exec(one)?.[1] ?? '')
   return [kind, control.resources.get(parent)?.kind ?? '', ...named].some(one => kinds.includes(one))
 }

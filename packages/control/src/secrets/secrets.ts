@@ -40,7 +40,11 @@ export const presentSecretKey = ({ secretKeys }: Pick<Control, 'secretKeys'>): s
 export const rotationClaim = (keyId: string): EntryBodies['key-claimed'] =>
   ({ key: `rotation-${keyId}`, holder: 'secrets' })
 
-export const isRotationKey = (key: string): boolean => /^rotation-[0-9a-f]{32}$/.test(key)
+/** The claim that says: the admin may not have this key. Only voters and admins write one. */
+export const unseenKeyClaim = (keyId: string): EntryBodies['key-claimed'] =>
+  ({ key: `unseen-${keyId}`, holder: 'secrets' })
+
+export const isClaimAboutSecrets = (key: string): boolean => /^(rotation|unseen)-[0-9a-f]{32}$/.test(key)
 
 const changed = (name: string, version: number, from: number): ErrorDetails =>
   errorOf('HIVE_SECRET_CHANGED', `secret ${name} is at version ${version}, and the command is based on ${from}`)

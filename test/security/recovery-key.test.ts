@@ -1,0 +1,69 @@
+/**
+ * Goal: the recovery key that `init` printed opens a backup, whatever happens to the first voter before the first
+ * secret; and where it cannot, a problem says so until a rotation.
+ * Method: one cluster loses its first voter and then the next ones, each in another way.
+ */
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
+
+const keyIn = ({ stdout }: CommandResult): string => /recovery key +(hmr_\S+)/.exec(stdout)?.[1] ?? 'no key'
+
+/** @returns the recovery key */
+async function found (fleet: Fleet): Promise<string> {
+  const { address } = await fleet.addAgent('a')
+  const key = keyIn(expectOk(await fleet.run('a', ['init', '--name', 'a', '--listen', address])))
+  fleet.started('a')
+  return key
+}
+
+/** The exit code of the test of a new backup with a key. */
+async function verify (fleet: Fleet, node: string, key: string): Promise<number | null> {
+  const [backup, keyFile] = [join(fleet.directory, 'x.hivebak'), join(fleet.directory, 'recovery.key')]
+  writeFileSync(keyFile, key)
+  expectOk(await fleet.run(node, ['backup', 'save', backup]))
+  return (await run(['backup', 'verify', backup, '--recovery-key-file', keyFile])).code
+}
+
+const isUnseen = async (fleet: Fleet, node: string): Promise<boolean> =>
+  (await fleet.agent(node).client.call('problem-list')).items.some(({ type }) => type === 'recovery-key-unseen')
+
+const setSecret = async (fleet: Fleet, node: string): Promise<CommandResult> =>
+  expectOk(await fleet.run(node, ['secret', 'set', 'token'], { input: 'x' }))
+
+t.test('the key outlives voters that are demoted, removed, stopped and lost', async t => {
+  const fleet = new Fleet()
+  t.teardown(async () => await fleet.stop())
+  const key = await found(fleet)
+  await fleet.join('b', 'a', ['--voter'])
+  expectOk(await fleet.run('b', ['cp', 'remove', 'a', '--yes']))
+  await until('the demotion', async () => (await fleet.agent('b').client.status()).quorum.voters === 1)
+  expectOk(await fleet.run('b', ['node', 'remove', 'a', '--yes']))
+  const token = expectOk(await fleet.run('b', ['join-token', 'create', '--voter', '--uses', '2'])).stdout.trim()
+  for (const name of ['c', 'd']) await fleet.join(name, 'b', ['--voter', '--token', token])
+  await fleet.kill('b') // The only voter that has had the key from the first one.
+  rmSync(fleet.agent('b').dataDir, { recursive: true })
+  await until('a new leader', async () => /^[cd]$/.test((await fleet.agent('c').client.status()).leader?.name ?? ''))
+  t.equal(keyIn(await setSecret(fleet, 'c')), key)
+  t.equal(await verify(fleet, 'c', key), 0)
+  t.notOk(await isUnseen(fleet, 'c'))
+})
+
+t.test('a key that replaces the one of init is a problem until a rotation', async t => {
+  const fleet = new Fleet()
+  t.teardown(async () => await fleet.stop())
+  const key = await found(fleet)
+  const backup = join(fleet.directory, 'early.hivebak')
+  expectOk(await fleet.run('a', ['backup', 'save', backup]))
+  await fleet.kill('a')
+  const { address } = await fleet.addAgent('new')
+  expectOk(await fleet.run('new', ['backup', 'restore', backup, '--name', 'new', '--listen', address]))
+  await fleet.start('new')
+  await fleet.leader()
+  t.not(keyIn(await setSecret(fleet, 'new')), key)
+  t.ok(await isUnseen(fleet, 'new'))
+  expectOk(await fleet.run('new', ['secret', 'rotate']))
+  t.notOk(await isUnseen(fleet, 'new'))
+  t.notMatch((await fleet.run('new', ['key', 'list'])).stdout, 'unseen')
+})
