@@ -137,6 +137,19 @@ t.test('role update changes one setting, and says which others a new --config re
   t.same(await settings(), { depth: 4, title: '', idleSeconds: 9 })
 })
 
+t.test('role update changes the nodes alone, and undoes a reset by role enable', async t => {
+  const shown = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item
+  t.match(await hivemind('role', 'update', 'pool', '--on', 'b,x'), { code: 5 })
+  t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--set', 'depth=1'), { code: 2 })
+  await out('role', 'update', 'pool', '--on', 'a,b')
+  t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
+  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'),
+    { code: 0, stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/ })
+  await out('role', 'update', 'pool', '--on', 'b', '--detach')
+  await out('role', 'update', 'pool', '--rollback')
+  t.match(await shown(), { members: ['b'], config: { depth: 4 } })
+})
+
 t.test('role enable says why a role is not ready, and which packages it lacks', async t => {
   const broken = write(
     'pump',

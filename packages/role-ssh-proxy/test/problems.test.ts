@@ -8,6 +8,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
   ['one whose port is in use', { failure: 'EADDRINUSE' }, /^users-not-applied node\/a: .*EADDRINUSE$/],
   ['one with a wrong host key', { hostKey: 'it has a passphrase' }, /^host-key-unusable node\/a: .*passphrase$/],
   ['one whose guard does not work', { guard: 'seccomp: busy' }, /^targets-unchecked node\/a: .*busy$/],
+  ['one with users and no targets', { lacksTargets: true }, /^no-targets role\/ssh-proxy/],
   ['proxies that are all full', { areAllFull: true }, /^no-room role\/ssh-proxy/]
 ]
 for (const [what, over, expected] of CASES) {
@@ -19,6 +20,7 @@ for (const [what, over, expected] of CASES) {
       hostKey: '',
       guard: '',
       areAllFull: false,
+      lacksTargets: false,
       ...over
     })
     t.match(found.map(({ type, object, cause }) => `${type} ${object}: ${cause}`).join('\n'), expected)

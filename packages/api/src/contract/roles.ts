@@ -21,7 +21,8 @@ export const roleContract = {
     errors: [...waits, ...found]
   },
   'role-update': {
-    about: 'Start a rolling update of a role, one holder at a time. It stops at the first failure.',
+    about: 'Start a rolling update of a role, one holder at a time. It stops at the first failure. Or ' +
+      'change its members.',
     response: one('RoleUpdating', roles.roleWritten),
     errors: [...waits, ...found]
   },

@@ -36,6 +36,9 @@ export const roleUpdateBody = z.strictObject({
     description: 'Location of the new version. The default is the current one.'
   }),
   config: settings.optional().meta({ description: 'New settings. The default is the current ones.' }),
+  nodes: roleBody.pick({ members: true, selector: true }).optional().meta({
+    description: 'Other members for the role as it is, at once. Not together with `source` or `config`.'
+  }),
   dryRun: dryRun.optional(),
   reason: reason.optional()
 })

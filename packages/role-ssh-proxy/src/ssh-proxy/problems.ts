@@ -14,6 +14,8 @@ export interface Situation {
   readonly guard: string
   /** Whether no proxy of the cluster has room for a new client. */
   readonly areAllFull: boolean
+  /** Whether there are users, and the settings have no target for anybody. */
+  readonly lacksTargets: boolean
 }
 
 export function proxyProblems ({
@@ -22,7 +24,8 @@ export function proxyProblems ({
   failure,
   hostKey,
   guard,
-  areAllFull
+  areAllFull,
+  lacksTargets
 }: Situation): readonly Problem[] {
   const problems: Problem[] = []
   if (isWaiting || failure !== '') {
@@ -44,6 +47,14 @@ export function proxyProblems ({
       type: 'targets-unchecked', object: `node/${node}`, severity: 'critical',
       cause: `the proxy on ${node} keeps targets closed that have * or a range as their host: ${guard}`,
       remedy: 'Name the hosts. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
+    })
+  }
+  if (lacksTargets) {
+    problems.push({
+      type: 'no-targets', object: 'role/ssh-proxy', severity: 'critical',
+      cause: 'the proxies have users and no targets, so nobody can connect to anything',
+      remedy: 'Name some: hivemind role update ssh-proxy --set targets=HOST:PORT. If role enable has reset them: ' +
+        'hivemind role update ssh-proxy --rollback'
     })
   }
   if (areAllFull) {

@@ -8,7 +8,7 @@ import { readIfAny, replaceFileSync } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
-import { addressOf, type Config, groupsWithTargets } from './config.ts'
+import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
@@ -135,7 +135,8 @@ export class SshProxy {
     const { load } = this.#statistics
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
-      ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0
+      ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0,
+      lacksTargets: view.users.length > 0 && allTargets(config).length === 0
     })
   }
 

@@ -1,4 +1,4 @@
-/** The nodes of a role: chosen by name and tags when it is enabled, and fewer when it is disabled on one. */
+/** The nodes of a role: chosen by name and tags, and fewer when it is disabled on one. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { type EntryBodies, everyoneRuns, type Placement, type Role, runsOn } from '@hivemind/control'
@@ -14,8 +14,9 @@ type AnyCall = Pick<
  * The members that a role is enabled on. It keeps a selector alone, so that it applies to later members and tags. With
  * names, or while a member of an earlier release would not understand it, it selects among the present members.
  */
-export async function choosePlacement (call: Call<'role-enable'>): Promise<Placement> {
-  const { members: names, selector: text } = call.body
+export async function choosePlacement (
+  call: AnyCall, { members: names, selector: text }: Pick<Call<'role-enable'>['body'], 'members' | 'selector'>
+): Promise<Placement> {
   const members: NodeId[] = []
   for (const name of names) members.push((await memberNamed(call, name)).id)
   const selector = parseSelector(text)
@@ -31,6 +32,15 @@ export async function choosePlacement (call: Call<'role-enable'>): Promise<Place
   }))
 }
 
+/** The entry that enables a role as it is, on other members. */
+export function withPlacement (role: Role, placement: Placement): EntryBodies['role-enabled'] {
+  const {
+    id, revision, selector: _selector, update: _update, previous: _previous, changedIndex: _index, changedAt: _at,
+    grantedIndex: _granted, ...rest
+  } = role
+  return { ...rest, role: id, from: revision, ...placement }
+}
+
 /** Disable a role on one member only. Its other present members are named from then on. */
 export async function withoutMember (
   call: AnyCall, role: Role, name: string
@@ -40,11 +50,8 @@ export async function withoutMember (
   const named = role.members.length > 0 && role.selector === undefined
   const all = named ? role.members : [...control.members.keys()].filter(one => runsOn(control, role, one))
   const members = all.filter(one => one !== id)
-  const {
-    id: called, revision, selector: _selector, update: _update, previous: _previous, changedIndex: _index,
-    changedAt: _at, grantedIndex: _granted, ...rest
-  } = role
-  if (members.length > 0 && members.length < all.length) return { ...rest, role: called, from: revision, members }
+  if (members.length > 0 && members.length < all.length) return withPlacement(role, { members })
+  const called = role.id
   throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', members.length === 0
     ? `${name} is the only node with role ${called}`
     : `role ${called} is not enabled on ${name}`, { hint: `Disable it everywhere: hivemind role disable ${called}.` }))

@@ -5,6 +5,7 @@ import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource,
   type EntryBodies,
+  errorFromCode,
   fenceOf,
   grantsOf,
   holdersOf,
@@ -23,7 +24,7 @@ import { adoptKinds, kindsToAdopt, withoutKinds } from './kind-adoption.ts'
 import { waitForApplied } from './resources.ts'
 import { requireCopies } from './role-code.ts'
 import { hereOf } from './role-nodes.ts'
-import { choosePlacement, withoutMember } from './role-placement.ts'
+import { choosePlacement, withoutMember, withPlacement } from './role-placement.ts'
 
 /** Of a role that every member holds, this many holders are listed. */
 const HOLDERS_SHOWN = 100
@@ -42,7 +43,7 @@ export const showRole: Handler<'role-show'> = async call => {
 
 export const enableRole: Handler<'role-enable'> = async call => {
   const { source } = call.body
-  const placement = await choosePlacement(call)
+  const placement = await choosePlacement(call, call.body)
   const companion = shippedRoleAt(source)?.companion
   const isMissing = companion !== undefined && !call.node.control().roles.has(companion)
   // Reading code takes most of the time, and happens before anything is written.
@@ -104,7 +105,8 @@ export const disableRole: Handler<'role-disable'> = async call => {
 }
 
 export const updateRole: Handler<'role-update'> = async call => {
-  const { source, config, reason, dryRun } = call.body
+  const { source, config, nodes, reason, dryRun } = call.body
+  if (nodes !== undefined) return await moveRole(call, await choosePlacement(call, nodes))
   await catchUp(call)
   const role = requireRole(call, call.params.name)
   const from = role.revision
@@ -124,6 +126,26 @@ export const updateRole: Handler<'role-update'> = async call => {
   await waitForApplied(call, written.index)
   const updated = { name, version: manifest.version, revision: from + 1, config: manifest.config as Settings }
   return one(call, 'RoleUpdating', { ...written, role: updated }, 'linearizable')
+}
+
+/** No code is read, so the version and the settings stay as they are. */
+async function moveRole (call: Call<'role-update'>, placement: Placement) {
+  const { source, config, reason, dryRun } = call.body
+  if (source !== undefined || config !== undefined)
+    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'nodes cannot be changed together with source or config'))
+  const role = requireRole(call, call.params.name)
+  const { id: name, version, revision, update } = role
+  if (update !== undefined)
+    // The entry would cancel it.
+    throw new HivemindError(
+      errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
+    )
+  const entry = draft(call, 'role-enabled', withPlacement(role, placement), { reason })
+  const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
+  await waitForApplied(call, written.index)
+  const { selector } = placement
+  const moved = { name, version, revision: revision + 1, ...selector !== undefined && { selector } }
+  return one(call, 'RoleUpdating', { ...written, role: moved }, 'linearizable')
 }
 
 export const decideUpdate: Handler<'role-update-decide'> = async call => {

@@ -17,7 +17,7 @@ export const roleEnable = defineCommand({
   about: 'Enable a role, or change its settings, nodes or version.',
   details: 'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
     'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
-    'single ones. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
+    'single ones, or only the nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
     'need it. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
     'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
     'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +

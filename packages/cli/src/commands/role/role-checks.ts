@@ -74,7 +74,7 @@ function holderChecks ({ name, holders, holdingCount, holding, requires, unmet, 
       'holders', holdingCount === 0 ? 'failing' : away.length > 0 || holdingCount < holders ? 'warning' : 'ok',
       `${holdingCount}${holders === 0 ? '' : ` of ${holders}`} reachable` +
         (away.length === 0 ? '' : `; unreachable: ${away.join(', ')}`),
-      'Start the unreachable nodes, or allow others to run it: hivemind role enable SOURCE --on NAMES.'
+      `Start the unreachable nodes, or allow others to run it: hivemind role update ${name} --on NAMES.`
     ]
   ]
   if (update === null) return rows

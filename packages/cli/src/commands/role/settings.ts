@@ -109,15 +109,23 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
       .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
   if (asks && tried !== null) await confirmReset(context, tried.item.role.name, lostBy(tried.item.role))
   const reply = dryRun && tried !== null ? tried : await write(false)
-  for (const [key, value] of lostBy(reply.item.role))
+  const lost = lostBy(reply.item.role)
+  for (const [key, value] of lost)
     context.progress.hint(`(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`)
+  if (lost.length > 0 && !dryRun) warnOfReset(context, reply.item.role.name, lost.map(([key]) => key))
   return reply
+}
+
+function warnOfReset ({ progress }: Context, role: string, keys: readonly string[]): void {
+  progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
+  progress.hint(`To undo it: hivemind role update ${role} --rollback. To keep settings, change single ones with ` +
+    'role update --set, and nodes with role update --on.')
 }
 
 async function confirmReset (context: Context, role: string, lost: ReadonlyArray<[string, unknown]>): Promise<void> {
   const names = lost.map(([key]) => key).join(', ')
   await confirm(context, lost.length === 0, role,
-    `reset these settings of ${role}, which role update and node add --role would keep: ${names}`)
+    `reset these settings of ${role}, which role update --set and --on would keep: ${names}`)
 }
 
 /** Agents of 0.1.1 name no settings in their reply. */

@@ -1,33 +1,40 @@
 /** `hivemind role update NAME [SOURCE]`. */
 import { existsSync } from 'node:fs'
 import type { Client, Role } from '@hivemind/api'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
+import { selectorOption, splitWords } from '../../framework/resource-options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { earlierSettings } from './earlier-settings.ts'
+import { awaitReady } from './readiness.ts'
 import {
   distributeSource, ignorePermissionsOption, inPlaceOption, type RoleSource, type SourceOptions
 } from './role-source.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
 import { codeNote, followUpdate } from './update-progress.ts'
 
+const READY_MS = 120_000
+
 export const roleUpdate = defineCommand({
   name: 'role update',
-  about: 'Update a role on one node at a time, or show the progress of its update.',
+  about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
   details: 'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
     'next one follows when the new process is ready. When a process does not start or exits three times, the update ' +
     'stops with exit code 10 and that node returns to the old version. Fix the problem and use --resume, or use ' +
     '--abort to return to the old version everywhere. Unreachable nodes update when they are back. Ctrl-C stops the ' +
     'display, not the update. Without SOURCE, the command shows the running update; if there is none, it rolls out ' +
     'the directory of the role again, after confirmation on a terminal. The cluster keeps the code of the version ' +
-    'before, for --abort and --rollback, unless the role is used in place.',
+    'before, for --abort and --rollback, unless the role is used in place. --on and -l change only the nodes, all at ' +
+    'once, and wait until the role is ready there.',
   examples: [
     'hivemind role update pages /opt/roles/pages-1.1',
     'hivemind role update pages',
     'hivemind role update dns --set listen=0.0.0.0:53',
+    'hivemind role update ssh-proxy --on a,c',
     'hivemind role update hivemind-role-pages --config \'{"directory":"/srv"}\' --detach',
     'hivemind role update pages --resume',
     'hivemind role update pages --abort',
@@ -41,12 +48,23 @@ export const roleUpdate = defineCommand({
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'All settings anew: a JSON object, or @FILE.' },
     set: { ...setOption, about: `${setOption.about} The others stay.` },
     unset: { kind: 'text', value: 'KEYS', repeats: ',', about: 'Reset settings to their defaults.' },
+    on: {
+      kind: 'text',
+      value: 'NAMES',
+      repeats: ',',
+      about: 'All nodes that may run it from now on, separated by commas.'
+    },
+    selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
     resume: { kind: 'flag', about: 'Continue at the node where the update stopped.' },
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
-    rollback: { kind: 'flag', about: 'After an update: roll out the version and settings from before it.' },
+    rollback: { kind: 'flag', about: 'Roll out the version and settings from before an update or a reset.' },
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
-    wait: { kind: 'duration', value: 'TIME', about: 'Maximum time to wait. The default is no limit.' },
+    wait: {
+      kind: 'duration',
+      value: 'TIME',
+      about: 'Maximum time to wait. The default is no limit; for new nodes, 2m.'
+    },
     detach: { kind: 'flag', about: 'Return without waiting.' },
     'dry-run': checkOption,
     reason: reasonOption,
@@ -60,6 +78,10 @@ export const roleUpdate = defineCommand({
     if ((resume || abort || rollback) && isNew)
       throw usageError('SOURCE and settings cannot be changed with --resume, --abort or --rollback')
     if ((resume || abort) && dryRun) throw usageError('--resume and --abort cannot be tried with --dry-run')
+    if (options.on !== undefined || options.selector !== undefined) {
+      if (!isNew && !resume && !abort && !rollback) return await changeNodes(context, name, options)
+      throw usageError('--on and -l change only the nodes', 'Change the code or the settings with a second command.')
+    }
     const client = await context.client()
     const { item: role } = await client.call('role-show', { params: { name } })
     const config = settingsOf(options, role.source, role.config)
@@ -68,7 +90,7 @@ export const roleUpdate = defineCommand({
       if (!isNew && !rollback && !dryRun) await confirmAgain(context, options.yes, role)
       const text = source ?? (config === undefined ? '' : null)
       const next = rollback
-        ? previousOf(role)
+        ? await previousOf(context, role)
         : { source: await nextSource(context, client, role, text, options), ...config !== undefined && { config } }
       if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
       const reply = await writeSettings(
@@ -119,9 +141,40 @@ async function nextSource (
   throw usageError(`the role was packed from ${packedFrom}, which is not on this node`, 'Name the directory as SOURCE.')
 }
 
-function previousOf ({ name, previous }: Role): { readonly source: RoleSource, readonly config: Role['config'] } {
+/** Earlier code comes before earlier settings, which a second rollback would only swap again; a reset comes first. */
+async function previousOf (
+  context: Context, role: Role
+): Promise<{ readonly source: RoleSource, readonly config: Role['config'] }> {
+  const { name, source, previous } = role
+  const earlier = await earlierSettings(await context.client(), role).catch((error: unknown) => {
+    if (error instanceof HivemindError && error.code === 'HIVE_API_NO_ROUTE') return null // An agent of 0.1.1.
+    throw error
+  })
+  if (earlier !== null && (earlier.wereReset || previous == null)) return { source, config: earlier.config }
   if (previous != null) return { source: previous.source, config: previous.config }
-  throw new HivemindError(errorOf('HIVE_CLI_USAGE', `no earlier version of ${name} is kept`, {
-    hint: `Name its directory: hivemind role update ${name} DIR.`
+  const problem = `no earlier version of ${name} is kept, and the log of this node has no earlier settings for this one`
+  throw new HivemindError(errorOf('HIVE_CLI_USAGE', problem, {
+    hint: `Name its directory: hivemind role update ${name} DIR. For settings, try a node that has been a member longer.`
   }))
+}
+
+interface NodeOptions {
+  readonly on: string | undefined
+  readonly selector: string | undefined
+  readonly wait: number | undefined
+  readonly detach: boolean
+  readonly 'dry-run': boolean
+  readonly reason: string | undefined
+}
+
+async function changeNodes (context: Context, name: string, options: NodeOptions): Promise<ExitCode> {
+  const { on, selector = '', wait = READY_MS, detach, reason, 'dry-run': dryRun } = options
+  const members = splitWords(on ?? '')
+  if (on !== undefined && members.length === 0) throw usageError('--on names no node', 'For all nodes, use -l "".')
+  const client = await context.client()
+  const body = { nodes: { members, selector }, ...dryRunOf(dryRun), ...reasonOf(reason) }
+  const reply = await client.call('role-update', { params: { name }, body })
+  const { role } = reply.item
+  showWritten(context, reply, `changed the nodes of ${name}, revision ${role.revision}`)
+  return detach || dryRun ? EXIT.ok : await awaitReady(context, role, wait)
 }
