@@ -26,6 +26,10 @@ export const joinRequest = z.object({
   claim: z.object({ id: nodeId, name: z.string(), addresses: z.array(z.string()), version: z.string() }),
   voter: z.boolean(),
   token: z.string().nullable().meta({ description: 'ID of the token that was used.' }),
+  replaces: z.object({
+    id: nodeId, name: z.string(),
+    data: z.array(z.string()).meta({ description: 'Guests and other data on its disks, as KIND/NAME; at most 100.' })
+  }).optional().meta({ description: 'While it waits: the member that an approval removes for good.' }),
   via: nodeId.meta({ description: 'Member that received the request.' }),
   status: z.enum(['waiting', 'approved', 'denied']),
   code: z.string(),

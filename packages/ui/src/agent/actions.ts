@@ -28,9 +28,17 @@ const order = (role: string, ask: string, inputFor: (reason: string) => Input): 
   run: reason => call('role-ask', { params: { name: role, ask }, body: { input: inputFor(reason), ...given(reason) } })
 })
 
-export const approve = ({ id, claim, voter }: JoinRequest): Action => ({
-  label: 'Approve', question: `Let ${claim.name} join${voter ? ' as a voter' : ''}?`,
-  consequence: `Anybody can claim a name. Check that the joining node prints the ID ${claim.id}.`,
+const replacementText = ({ name, data }: NonNullable<JoinRequest['replaces']>): string =>
+  `This removes the present ${name} for good, and gives its name and roles to the new node. ` +
+  (data.length === 0 ? '' : `The data of ${data.join(', ')} stays on the disks of the old one. `)
+
+export const approve = ({ id, claim, voter, replaces }: JoinRequest): Action => ({
+  label: 'Approve', isDisruptive: replaces !== undefined,
+  question: replaces === undefined
+    ? `Let ${claim.name} join${voter ? ' as a voter' : ''}?`
+    : `Replace ${claim.name} with a new ${voter ? 'voter' : 'node'}?`,
+  consequence: `${replaces === undefined ? '' : replacementText(replaces)}Anybody can claim a name. Check that the ` +
+    `joining node prints the ID ${claim.id}.`,
   command: ['join-request', 'approve', id], right: { route: 'join-request-approve' }, done: `${claim.name} may join.`,
   run: () => call('join-request-approve', { params: { id }, body: {} })
 })

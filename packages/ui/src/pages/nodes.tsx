@@ -66,7 +66,11 @@ const JoinRequests = ({ requests }: { readonly requests: readonly JoinRequest[] 
       {requests.map(request =>
         <li key={request.id} class='line'>
           <div>
-            <p><b>{request.claim.name}</b> {request.voter && <Tags tags={['wants to vote']} />}</p>
+            <p>
+              <b>{request.claim.name}</b> {request.voter && <Tags tags={['wants to vote']} />}
+              {' '}{request.replaces !== undefined &&
+                <State state={`replaces the present ${request.replaces.name}`} tone='bad' />}
+            </p>
             <p class='muted'>{request.claim.addresses.join(', ')} · asked <Age at={request.requestedAt} /></p>
             <code class='muted'>{request.claim.id}</code>
           </div>

@@ -1,10 +1,12 @@
 /** Routes for admitting nodes: join tokens, and join requests. */
 import { errorOf, type JoinRequest, type JoinToken } from '@hivemind/api'
 import { HivemindError, wallMs } from '@hivemind/base'
-import type { JoinRequest as StoredRequest, Token } from '@hivemind/control'
+import { dataOn, type JoinRequest as StoredRequest, type Token } from '@hivemind/control'
 import { newJoinToken } from '../../membership/new-join-token.ts'
 import { type Handler, list, one, type Service, timeText } from '../service.ts'
 import { draft, proposeOne, proposeRepeatable } from '../write-commands.ts'
+
+const DATA_MAX = 100
 
 export const listTokens: Handler<'join-token-list'> = call =>
   list(call, 'JoinTokenList', call.node.view().tokens.map(token => tokenOf(token, call.node.now())))
@@ -34,12 +36,12 @@ export const listRequests: Handler<'join-request-list'> = call => {
   const matching = call.node
     .view()
     .requests.filter(({ status }) => call.query.status === undefined || status === call.query.status)
-  return list(call, 'JoinRequestList', matching.map(requestOf))
+  return list(call, 'JoinRequestList', matching.map(request => requestOf(call, request)))
 }
 
 export const showRequest: Handler<'join-request-show'> = call => {
   const found = call.node.view().requests.find(({ id }) => id === call.params.id)
-  if (found !== undefined) return one(call, 'JoinRequest', requestOf(found))
+  if (found !== undefined) return one(call, 'JoinRequest', requestOf(call, found))
   throw new HivemindError(
     errorOf('HIVE_NOT_FOUND', `there is no join request "${call.params.id}"`, {
       hint: 'List them: hivemind join-request list.'
@@ -77,7 +79,17 @@ function tokenOf (token: Token, now: number): JoinToken {
   return { id, role, voter, uses, usesLeft, expiresAt: timeText(expiresAt), status, createdIndex }
 }
 
-function requestOf (stored: StoredRequest): JoinRequest {
+function replacedBy (
+  { node }: Pick<Service, 'node'>, { claim, replaces, status }: StoredRequest
+): Pick<JoinRequest, 'replaces'> {
+  if (replaces !== true || status !== 'waiting') return {}
+  const old = node.view().members.find(({ id, name }) => name === claim.name && id !== claim.id)
+  if (old === undefined) return {}
+  const kept = [...dataOn(node.control(), old.id)].slice(0, DATA_MAX).map(({ kind, name }) => `${kind}/${name}`)
+  return { replaces: { id: old.id, name: old.name, data: kept } }
+}
+
+function requestOf (call: Pick<Service, 'node'>, stored: StoredRequest): JoinRequest {
   const {
     id, claim, voter, token, via, status, code, message, requestedIndex, requestedAt, decidedIndex, decidedBy
   } = stored
@@ -85,6 +97,7 @@ function requestOf (stored: StoredRequest): JoinRequest {
     id, voter, via, status, code, message, requestedIndex, decidedIndex, decidedBy,
     claim: { id: claim.id, name: claim.name, addresses: [...claim.addresses], version: claim.version },
     token: token?.id ?? null,
+    ...replacedBy(call, stored),
     requestedAt: timeText(requestedAt)
   }
 }

@@ -1,19 +1,32 @@
 /** `hivemind join-request approve` and `deny`. */
-import { EXIT } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
+import { canAsk, confirmOnTerminal } from '../../framework/confirm.ts'
 import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { replacementText } from './replacement-text.ts'
 
 const requestOperand = { name: 'ID', about: 'ID of a request from hivemind join-request list.' } as const
 
 export const joinRequestApprove = defineCommand({
   name: 'join-request approve',
   about: 'Approve a join request.',
+  details: 'Approving a request of hivemind join --replace removes the old node of that name for good. On a ' +
+    'terminal, the command asks first.',
   examples: ['hivemind join-request approve J-5512'],
   operands: [requestOperand],
-  options: { reason: reasonOption },
+  options: { reason: reasonOption, yes: yesOption },
   async run ({ operands: [id = ''], options }, context) {
     const client = await context.client()
+    // This agent may not have applied the request yet. The leader decides whether it exists.
+    const old = await client.call('join-request-show', { params: { id } }).then(({ item }) => item.replaces, error => {
+      if (error instanceof HivemindError && error.code === 'HIVE_NOT_FOUND') return undefined
+      throw error
+    })
+    if (old !== undefined) {
+      if (options.yes || !canAsk(context)) context.progress.print(`warning: this will ${replacementText(old)}`)
+      await confirmOnTerminal(context, options.yes, old.name, replacementText(old))
+    }
     const reply = await client.call('join-request-approve', { params: { id }, body: reasonOf(options.reason) })
     showWritten(context, reply, `approved ${reply.item.request}`, `${reply.item.request} was approved before`)
     return EXIT.ok

@@ -42,7 +42,9 @@ export const joinRequestList = defineCommand({
                 text: request.status,
                 paint: request.status === 'waiting' ? 'yellow' : request.status === 'denied' ? 'red' : 'green'
               },
-              request.claim.name,
+              request.replaces === undefined
+                ? request.claim.name
+                : { text: `${request.claim.name} (replaces the present one)`, paint: 'red' },
               request.claim.addresses.join(','),
               request.voter ? 'yes' : 'no',
               ageText(style, request.requestedAt),

@@ -3,6 +3,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { ageText, fields, resultOf } from '../../output/reply.ts'
 import { printable } from '../../output/terminal.ts'
 import { showOrWatch } from '../../output/watch.ts'
+import { replacementText } from './replacement-text.ts'
 
 export const joinRequestShow = defineCommand({
   name: 'join-request show',
@@ -27,6 +28,9 @@ export const joinRequestShow = defineCommand({
           ['addresses', printable(request.claim.addresses.join(', '))],
           ['version', printable(request.claim.version)],
           ['voter', request.voter ? 'yes' : 'no'],
+          ...request.replaces === undefined
+            ? []
+            : [['replaces', `an approval will ${replacementText(request.replaces)}`] as const],
           ['token', request.token ?? 'none'],
           ['via', request.via],
           ['requested', `${ageText(style, request.requestedAt)}, index ${request.requestedIndex}`],
