@@ -76,7 +76,8 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   t.match(await fleet.run('a', ['vm', 'exec', 'web', 'true']), { stderr: /the driver qemu runs no programs/ })
 
   const archive = join(fleet.directory, 'web.tar.gz')
-  await cluster.hivemind('vm', 'export', 'web', archive)
+  const prefix = ['sh', '-c', `"$@" > ${archive}`, 'sh']
+  t.match(await fleet.run('a', ['vm', 'export', 'web', '-'], { prefix }), { code: 0, stderr: /exported web to stdout/ })
   await cluster.hivemind('vm', 'import', archive, 'twin')
   await cluster.hivemind('vm', 'start', 'twin')
   t.match(await cluster.answer('a', (await cluster.guest('twin')).address, /twin/), /"boots":3,"writes":1/, 'a clone')

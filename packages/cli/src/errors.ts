@@ -118,6 +118,11 @@ export const errors = defineErrors({
     hint: 'Set TMPDIR to a directory that you can write to.',
     exit: 1, status: 500, changed: 'no', retry: 'yes'
   },
+  HIVE_CLI_OUTPUT: {
+    about: 'The content of a file could not be written to stdout completely.',
+    hint: 'Discard what has arrived. Check the program that reads it, or the free space, and run the command again.',
+    exit: 1, status: 500, changed: 'no', retry: 'yes'
+  },
   HIVE_CLI_VERIFY: {
     about: 'The test cluster that was restored from the backup does not match the backup.',
     hint: 'Use another backup, and report this one.',

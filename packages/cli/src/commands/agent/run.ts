@@ -2,6 +2,7 @@
 import { assertNotRemoved, readSettings } from '../../agent/data-directory.ts'
 import { runAgent } from '../../agent/start.ts'
 import { defineCommand } from '../../framework/command.ts'
+import { usageError } from '../../framework/options.ts'
 
 export const agentRun = defineCommand({
   name: 'agent run',
@@ -25,6 +26,7 @@ export const agentRun = defineCommand({
     }
   },
   async run ({ options: { standby, trace } }, { location: { dataDir } }) {
+    if (trace === '-') throw usageError('a trace cannot go to stdout', 'Name a file: --trace FILE.')
     if (!standby) readSettings(dataDir)
     assertNotRemoved(dataDir)
     return runAgent(dataDir, { trace, standby })

@@ -1,24 +1,31 @@
 /** `hivemind backup save`. */
-import { existsSync, rmSync, statSync } from 'node:fs'
+import { createReadStream, existsSync, rmSync, statSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { EXIT, formatSize, HivemindError } from '@hivemind/base'
+import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import { runningPid } from '../../agent/data-directory.ts'
 import { runOffline } from '../../agent/offline.ts'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
+import { type Context, throwIfInterrupted } from '../../framework/context.ts'
+import { temporaryDirectory } from '../../framework/temporary-directory.ts'
+import { STDOUT, showFileResult, standardOutput } from '../../output/standard-output.ts'
 import { backupText, checkBackup } from './backup-text.ts'
 
 export const backupSave = defineCommand({
   name: 'backup save',
   about: 'Save the log and the state of an agent to a backup file.',
   details: 'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
-    'The file gets its name only after it was verified. Existing files are not overwritten.',
-  examples: ['hivemind backup save monday.hivebak', 'hivemind backup save /backup/a.hivebak --data-dir ./a'],
-  operands: [{ name: 'FILE', about: 'New backup file.' }],
+    'The file gets its name only after it was verified. Existing files are not overwritten. For stdout, it is ' +
+    'first saved and verified in a temporary directory.',
+  examples: [
+    'hivemind backup save monday.hivebak', 'hivemind backup save /backup/a.hivebak --data-dir ./a',
+    'hivemind backup save - | ssh vault \'cat > monday.hivebak\''
+  ],
+  operands: [{ name: 'FILE', about: 'New backup file, or - for stdout.' }],
   options: {},
   async run ({ operands: [given = ''] }, context) {
+    if (given === STDOUT) return await saveToStdout(context)
     const file = resolve(given)
     if (existsSync(file))
       throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `${file} exists`, { hint: 'Choose another file name.' }))
@@ -38,6 +45,26 @@ export const backupSave = defineCommand({
     return EXIT.ok
   }
 })
+
+/** The reader gets no byte of a backup that does not pass its check. */
+async function saveToStdout (context: Context): Promise<ExitCode> {
+  const write = standardOutput(context, 'binary')
+  const directory = temporaryDirectory('backup', process.cwd())
+  try {
+    const part = join(directory, 'backup')
+    await save(context, part)
+    const checked = await checkBackup(context, part)
+    for await (const piece of createReadStream(part)) {
+      throwIfInterrupted(context.io.stop, 'Discard what has arrived.')
+      await write(piece as Buffer)
+    }
+    const item = { file: STDOUT, ...checked }
+    showFileResult(context, STDOUT, { kind: 'BackupSaved', item, text: style => backupText(checked, style) })
+    return EXIT.ok
+  } finally {
+    rmSync(directory, { recursive: true, force: true })
+  }
+}
 
 async function save (context: Context, part: string): Promise<void> {
   const { dataDir, from } = context.location

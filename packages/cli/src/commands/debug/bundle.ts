@@ -9,6 +9,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { type Context, throwIfInterrupted } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
 import { splitWords } from '../../framework/resource-options.ts'
+import { STDOUT, showFileResult, standardOutput } from '../../output/standard-output.ts'
 import { printable } from '../../output/terminal.ts'
 import { writeArchive } from '../../packing/archive.ts'
 import { VERSION } from '../../version.ts'
@@ -28,7 +29,9 @@ export const debugBundle = defineCommand({
     'agent is down or hangs. It has names and addresses of nodes, and names of roles, processes and jobs. It never ' +
     `has: ${NEVER_INCLUDED}.`,
   examples: ['hivemind debug bundle', 'hivemind debug bundle bug.tar.gz --on a,px-09'],
-  operands: [{ name: 'FILE', optional: true, about: 'New file. The default is hivemind-debug-TIME.tar.gz.' }],
+  operands: [
+    { name: 'FILE', optional: true, about: 'New file, or - for stdout. The default is hivemind-debug-TIME.tar.gz.' }
+  ],
   options: {
     on: {
       kind: 'text', value: 'NODES', repeats: ',',
@@ -38,8 +41,8 @@ export const debugBundle = defineCommand({
   async run ({ operands: [given], options: { on = '' } }, context) {
     const createdAt = new Date().toISOString()
     const folder = `hivemind-debug-${createdAt.replace(/[-:]|\.\d+/g, '')}`
-    const file = resolve(given ?? `${folder}.tar.gz`)
-    const output = create(file)
+    const file = given === STDOUT ? given : resolve(given ?? `${folder}.tar.gz`)
+    const output = file === STDOUT ? standardOutput(context, 'binary') : create(file)
     try {
       const bundle = await collect(context, splitWords(on))
       const manifest = manifestOf(bundle, createdAt)
@@ -51,18 +54,19 @@ export const debugBundle = defineCommand({
         files.map(({ path, content }) => ({ path: `${folder}/${path}`, file: content, isProgram: false })),
         Infinity
       )) as Buffer
-      writeFileSync(output, archive)
+      if (typeof output === 'number') writeFileSync(output, archive)
+      else await output(archive)
       const { missing, complete } = manifest
       const summary = `${files.length} files, ${formatSize(archive.length)}`
-      context.output.show({
+      showFileResult(context, file, {
         kind: 'DebugBundle', item: { file, bytes: archive.length, ...manifest },
         text: () => [`${file}: ${summary}${complete ? '' : '; incomplete'}`, ...missing.map(missingLine)].join('\n')
       })
       return complete ? EXIT.ok : EXIT.partial
     } catch (error) {
-      rmSync(file, { force: true })
+      if (file !== STDOUT) rmSync(file, { force: true })
       throw error
-    } finally { closeSync(output) }
+    } finally { if (typeof output === 'number') closeSync(output) }
   }
 })
 

@@ -7,6 +7,7 @@ import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
 import { errorFromProblem } from '../../output/reply.ts'
+import { STDOUT, showFileResult, standardOutput, type WriteContent } from '../../output/standard-output.ts'
 
 const [ROLE, ASK] = ['nginx', 'route-record']
 const LONGEST_MS = 7 * 86_400_000
@@ -27,7 +28,7 @@ export const routeRecord = defineCommand({
   ],
   operands: [
     { name: 'ROUTE', about: 'Name of the route, or its host and path.' },
-    { name: 'FILE', about: 'File to write; it must not exist.' }
+    { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
   ],
   options: {
     for: { kind: 'duration', value: 'TIME', default: '10m', minimum: 1_000, about: 'Time after which it ends.' },
@@ -38,32 +39,40 @@ export const routeRecord = defineCommand({
   async run ({ operands: [route, path = ''], options: { for: forMs, requests, percent, credentials } }, context) {
     if (forMs > LONGEST_MS) throw usageError('--for must be at most 7d')
     if (percent > 100) throw usageError(`--percent must be at most 100; found ${percent}`)
-    const file = await open(path, 'ax', 0o600).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'EEXIST' ? usageError(`${path} exists already`, 'Remove it, or choose another name.')
-        : usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
-    })
+    const file = path === STDOUT ? null : await create(path)
+    const append: WriteContent =
+      file === null ? standardOutput(context, 'text') : async line => await file.appendFile(line)
     const outcome: Outcome = { requests: 0, lackingBodies: 0, dropped: 0, failed: [] }
     const order = { input: { route, percent, credentials }, forMs, requestsMax: requests ?? Number.POSITIVE_INFINITY }
     try {
-      await record(order, file, outcome, context)
+      await record(order, append, outcome, context)
     } catch (error) {
-      if (outcome.requests === 0) await rm(path, { force: true })
+      if (file !== null && outcome.requests === 0) await rm(path, { force: true })
       throw error
-    } finally { await file.close() }
+    } finally { await file?.close() }
     const { failed, ...counts } = outcome
     context.progress.clear()
-    context.output.show({ kind: 'Recording', item: { file: path, ...counts }, text: () => outcomeText(path, outcome) })
+    showFileResult(context, path, {
+      kind: 'Recording', item: { file: path, ...counts }, text: () => outcomeText(path, outcome)
+    })
     return failed.length === 0 ? EXIT.ok : EXIT.partial
   }
 })
 
+const create = async (path: string): Promise<FileHandle> =>
+  await open(path, 'ax', 0o600).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === 'EEXIST' ? usageError(`${path} exists already`, 'Remove it, or choose another name.')
+      : usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
+  })
+
 const outcomeText = (path: string, { requests, lackingBodies, dropped }: Outcome): string =>
-  `recorded ${requests} requests in ${path}${lackingBodies === 0 ? '' : `, ${lackingBodies} of them without their body`}${
-    dropped === 0 ? '' : `; ${dropped} more were dropped`}`
+  `recorded ${requests} requests${path === STDOUT ? '' : ` in ${path}`}` +
+  (lackingBodies === 0 ? '' : `, ${lackingBodies} of them without their body`) +
+  (dropped === 0 ? '' : `; ${dropped} more were dropped`)
 
 /** A balancer that fails does not end the recording of the others. @throws if none has begun */
 async function record (
-  { input, forMs, requestsMax }: Order, file: FileHandle, outcome: Outcome, context: Context
+  { input, forMs, requestsMax }: Order, append: WriteContent, outcome: Outcome, context: Context
 ): Promise<void> {
   const { progress, io, globals: { timeout: deadlineMs } } = context
   const ended = new AbortController()
@@ -78,7 +87,7 @@ async function record (
       if (value === undefined) continue
       if (!begun.has(node)) progress.hint(`(${node} is recording)`)
       begun.add(node)
-      await write(value as unknown as RecordingValue, file, outcome)
+      await write(value as unknown as RecordingValue, append, outcome)
       if (outcome.requests >= requestsMax) break
     }
   } finally {
@@ -88,10 +97,10 @@ async function record (
   if (begun.size === 0 && outcome.failed[0] !== undefined) throw outcome.failed[0]
 }
 
-async function write (value: RecordingValue, file: FileHandle, outcome: Outcome): Promise<void> {
+async function write (value: RecordingValue, append: WriteContent, outcome: Outcome): Promise<void> {
   if ('dropped' in value) outcome.dropped += value.dropped
   else {
-    await file.appendFile(`${JSON.stringify(value.request)}\n`)
+    await append(`${JSON.stringify(value.request)}\n`)
     outcome.requests++
     if (value.request.lacksBody === true) outcome.lackingBodies++
   }

@@ -1,7 +1,7 @@
 /** `hivemind vm export`: writes the archive that the node of a guest streams. */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
+import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { RoleReply } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
@@ -14,6 +14,7 @@ import { usageError } from '../../framework/options.ts'
 import { isRow } from '../../framework/roles/answer-text.ts'
 import { sendCommand } from '../../framework/roles/requests.ts'
 import { errorFromProblem } from '../../output/reply.ts'
+import { STDOUT, showFileResult, standardOutput, type WriteContent } from '../../output/standard-output.ts'
 
 const REQUEST = {
   name: 'vm export',
@@ -33,37 +34,45 @@ export const vmExport = defineCommand({
   examples: ['hivemind vm export db db.tar.gz'],
   operands: [
     { name: 'NAME', about: 'Name of the guest.' },
-    { name: 'FILE', about: 'File to write; it must not exist.' }
+    { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
   ],
   options: {},
   async run ({ operands: [name = '', path = ''] }, context) {
-    if (existsSync(path)) throw usageError(`${path} exists already`, 'Remove it, or choose another name.')
-    const begun = `${path}.part`
-    const file = await open(begun, 'w', 0o600).catch((error: Error) => {
-      throw usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
+    const exportTo = async (write: WriteContent): Promise<Received> => await receive(
+      await sendCommand(context, 'placement', REQUEST, { guest: name }, { on: undefined }), write, context)
+    const received = path === STDOUT ? await exportTo(standardOutput(context, 'binary')) : await toFile(path, exportTo)
+    showFileResult(context, path, {
+      kind: 'GuestExport',
+      item: { name, file: path, ...received },
+      text: () => `exported ${name} to ${path === STDOUT ? 'stdout' : path}, ${formatSize(received.bytes)}`
     })
-    try {
-      const reply = await sendCommand(context, 'placement', REQUEST, { guest: name }, { on: undefined })
-      const item = { name, file: path, ...await receive(reply, file, context) }
-      await rename(begun, path)
-      syncDirectory(dirname(path))
-      context.output.show({
-        kind: 'GuestExport',
-        item,
-        text: () => `exported ${name} to ${path}, ${formatSize(item.bytes)}`
-      })
-      return EXIT.ok
-    } finally {
-      await file.close()
-      await rm(begun, { force: true })
-    }
+    return EXIT.ok
   }
 })
 
+interface Received { readonly bytes: number, readonly sha256: string }
+
+/** The file gets its name only when it is complete. */
+async function toFile (path: string, exportTo: (write: WriteContent) => Promise<Received>): Promise<Received> {
+  if (existsSync(path)) throw usageError(`${path} exists already`, 'Remove it, or choose another name.')
+  const begun = `${path}.part`
+  const file = await open(begun, 'w', 0o600).catch((error: Error) => {
+    throw usageError(`cannot write ${path}: ${error.message}`, 'Choose another place.')
+  })
+  try {
+    const received = await exportTo(async chunk => await file.appendFile(chunk))
+    await file.sync()
+    await rename(begun, path)
+    syncDirectory(dirname(path))
+    return received
+  } finally {
+    await file.close()
+    await rm(begun, { force: true })
+  }
+}
+
 /** The last value has the hash of all before it. */
-async function receive (
-  reply: RoleReply, file: FileHandle, { progress, io }: Context
-): Promise<{ readonly bytes: number, readonly sha256: string }> {
+async function receive (reply: RoleReply, write: WriteContent, { progress, io }: Context): Promise<Received> {
   const hash = createHash('sha256')
   let bytes = 0
   let wanted: unknown
@@ -73,14 +82,13 @@ async function receive (
     if (!isRow(value)) continue
     const chunk = Buffer.from(String(value['data'] ?? ''), 'base64')
     hash.update(chunk)
-    await file.appendFile(chunk)
+    await write(chunk)
     bytes += chunk.length
     wanted = value['sha256']
   }
   progress.clear()
-  throwIfInterrupted(io.stop, 'No file was written.')
+  throwIfInterrupted(io.stop, 'The export is incomplete, and no file was kept.')
   const sha256 = hash.digest('hex')
   if (wanted !== sha256) throw new HivemindError(errorOf('HIVE_CLI_ROLE', 'the archive has not arrived completely'))
-  await file.sync()
   return { bytes, sha256 }
 }
