@@ -5,6 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { ran } from '../../packages/cli/test/running.ts'
 import { expectOk, Fleet, run, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
@@ -63,6 +64,23 @@ t.test('a machine that lost its disk joins again with the same token', async t =
   expectOk(await run([...command, '--replace', 'd']))
   fleet.started('d')
   t.match((await fleet.tryJoin('e', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+})
+
+t.test('the approver of a replacement is told that it ends the old node', async t => {
+  const { id: old } = await fleet.agent('d').client.status()
+  await fleet.kill('d')
+  rmSync(fleet.agent('d').dataDir, { recursive: true })
+  const { client, dataDir } = fleet.agent('a')
+  await until('its failure', async () => (await client.status()).members.names.includes('d'))
+  const joined = fleet.tryJoin('d', 'a', ['--replace', 'd'])
+  const { id } = await until('the request', async () =>
+    (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0])
+  const told = `remove the present d (${old}) for good`
+  t.match((await fleet.run('a', ['join-request', 'list'])).stdout, 'd (replaces the present one)')
+  t.match((await fleet.run('a', ['join-request', 'show', id])).stdout, told)
+  t.match(await ran(['join-request', 'approve', id, '--data-dir', dataDir], { typed: 'no\n' }), { exit: 6, err: told })
+  t.match(await fleet.run('a', ['join-request', 'approve', id]), { code: 0, stderr: told })
+  expectOk((await joined).result)
 })
 
 t.test('the next machine joins with the token when the failed one is removed', async t => {

@@ -5,8 +5,9 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import { Fleet, run } from '../support/fleet.ts'
+import { Fleet, run, startCommand } from '../support/fleet.ts'
 import { exportLog } from '../support/logs.ts'
 import { freePort } from '../support/ports.ts'
 import { appendNumbers, newLedger } from '../support/writers.ts'
@@ -141,4 +142,20 @@ t.test('an exported state becomes a cluster without history', async t => {
   t.equal(append.code, 0, append.stderr)
   const show = await run(['log', 'show', String(item.state.appliedIndex), '--data-dir', dataDir])
   t.equal(show.code, 5, 'the history begins after the imported state')
+})
+
+t.test('- is stdout, which gets the content and nothing else', async t => {
+  const { dataDir } = await fleet.init('piped')
+  const inShell = async (words: string, rest: string) => await fleet.run('piped', words.split(' '), {
+    prefix: ['bash', '-c', `cd ${fleet.directory}; set -o pipefail; "$@" ${rest}`, 'bash']
+  })
+  t.match(await inShell('backup save -', '| cat > piped.hivebak'), { code: 0, stderr: /^cluster +test/m })
+  t.match(await run(['backup', 'inspect', join(fleet.directory, 'piped.hivebak')]), { code: 0 })
+  t.match(await inShell('debug bundle - -o json', '> piped.tar.gz'), { stderr: /"kind": "DebugBundle"/ })
+  t.match(String(gunzipSync(readFileSync(join(fleet.directory, 'piped.tar.gz')))), 'manifest.json')
+  t.notOk(existsSync(join(fleet.directory, '-')))
+  t.match(await inShell('backup save -', '> /dev/full'), { code: 1, stderr: /HIVE_CLI_OUTPUT/ })
+  const typed = startCommand(['backup', 'save', '-', '--data-dir', dataDir], 'terminal')
+  await typed.ended
+  t.match(typed.written(), 'the content is binary, and stdout is a terminal')
 })

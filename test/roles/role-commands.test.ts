@@ -128,7 +128,7 @@ t.test('role update changes one setting, and says which others a new --config re
   })
   await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
   t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'),
-    { code: 0, stderr: /depth was 2, and would get its default.*it ran on b only; without --on/s })
+    { code: 0, stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s })
   const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', fleet.agent('a').dataDir]
   t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
   await out('role', 'update', 'pool', '--unset', 'title')
@@ -148,6 +148,21 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
   await out('role', 'update', 'pool', '--on', 'b', '--detach')
   await out('role', 'update', 'pool', '--rollback')
   t.match(await shown(), { members: ['b'], config: { depth: 4 } })
+})
+
+t.test('on a terminal, commands say what they lose before they do it', async t => {
+  const refused = async (...words: readonly string[]): Promise<unknown> =>
+    await ran([...words, '--data-dir', fleet.agent('a').dataDir], { typed: 'no\n' })
+  t.match(await refused('role', 'enable', join(directory, 'pool.ts'), '--set', 'depth=4'),
+    { exit: 6, err: /This will run pool on all nodes and not only on b/ })
+  t.match(await refused('role', 'disable', 'pool'), { exit: 6, err: /on all nodes, and forget its settings/ })
+  t.match(await refused('secret', 'remove', 'token'), { exit: 6, err: /no command can show or bring back/ })
+})
+
+t.test('a command that replaces a list says what has dropped out', async t => {
+  await out('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'admins=admin')
+  t.match(await hivemind('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'ops=operator'),
+    { code: 0, stderr: /cannot sign in any more: admins=admin/ })
 })
 
 t.test('role enable says why a role is not ready, and which packages it lacks', async t => {

@@ -63,6 +63,14 @@ t.test('commands for users', { skip }, async t => {
     t.match((await fleet.run('a', ['user', 'import', file])).stderr, /Split it/)
   })
 
+  await t.test('a reset that leaves users without targets is a problem, and can be undone', async t => {
+    const { port, address } = settings
+    await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b', '--config', JSON.stringify({ port, address }))
+    await until('the problem', async () => /critical +role\/ssh-proxy +no-targets/.test(await hivemind('problems')))
+    await hivemind('role', 'update', 'ssh-proxy', '--rollback')
+    t.match(await hivemind('role', 'show', 'ssh-proxy', '-o', 'json'), '"127.0.0.1:1"')
+  })
+
   await t.test('users are listed while no proxy answers', async t => {
     expectOk(await fleet.run('b', ['agent', 'stop', '--processes']))
     t.match(await users(), [{ name: 'bob', access: 'allowed', groups: ['dba', 'ops'] }])

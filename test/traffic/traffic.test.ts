@@ -218,6 +218,8 @@ t.test('web traffic', { skip }, async t => {
     t.match(expectOk(await recording).stdout, /^recorded 2 requests/)
     t.match(readFileSync(file, 'utf8'), /"path":"\/\?token="/)
     t.match(await hivemind('route', 'record', 'priced.test', `${file}.2`, '--for', '1s'), /^recorded 0 requests/)
+    t.match(await fleet.run('a', ['route', 'record', 'priced.test', '-', '--for', '1s']),
+      { code: 0, stdout: /^$/, stderr: /recorded 0 requests$/m })
     t.has(await rowsOf('route', 'replay', 'priced.test', file, '--speed', '1000'),
       { sent: 2, changed: 0, statuses: { 200: 2 } }, 'the recording can be replayed')
     t.equal(readFileSync(join(home(), 'nginx.conf'), 'utf8'), config)

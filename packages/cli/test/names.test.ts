@@ -5,6 +5,11 @@ import { withAgent } from './with-agent.ts'
 
 const row = { name: 'web.service.hive.test.', ttl: 5, type: 'A', value: '10.0.0.5' }
 const zone = { name: 'hive.test.', serial: 42, names: 9, records: 20, changesKept: 3 }
+const AT = '2026-01-02T00:00:00.000Z'
+const RECORD = {
+  id: 'R1', kind: 'dns-record', name: 'www', definition: { values: ['10.0.0.4', '10.0.0.5'] }, tags: {}, parent: '',
+  parentName: '', keys: [], version: 1, createdIndex: 1, createdAt: AT, changedIndex: 1, changedAt: AT, observed: []
+}
 const ANSWERS: Readonly<Record<string, unknown>> = {
   list: {
     services: [{
@@ -119,6 +124,7 @@ t.test('service and dns commands query their roles', async t => {
   }
   const answers = {
     'role-look': role, 'role-ask': role, 'resource-change': () => ({ item: written }),
+    'resource-show': () => ({ item: RECORD }),
     'resource-remove': () => ({ item: written })
   } as unknown as Answers
   for (const [words, expected, picture, code = 0] of EXPECTED) {
@@ -127,6 +133,7 @@ t.test('service and dns commands query their roles', async t => {
     t.match(asked.at(-1), expected, words.join(' '))
     t.match(out, picture)
   }
+  t.match((await withAgent(t, answers, ['dns', 'set', 'www.hive.test', 'A', '10.0.0.5'])).err, '(it replaced 10.0.0.4)')
 })
 
 const REFUSED: ReadonlyArray<readonly [words: readonly string[], why: RegExp]> = [

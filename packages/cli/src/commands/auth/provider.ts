@@ -10,7 +10,8 @@ export const authProvider = defineCommand({
   name: 'auth provider',
   about: 'Let people sign in with an OpenID provider, whose groups give them a permission here.',
   details: 'Register a public client with the device authorization grant at the provider. Its tokens must have a ' +
-    'claim with the groups of the person. People then sign in with "hivemind auth login --sso", for 12 hours.',
+    'claim with the groups of the person. People then sign in with "hivemind auth login --sso", for 12 hours. ' +
+    'Running it again replaces the provider with all its groups and options.',
   examples: [
     'hivemind auth provider https://id.example.org --client-id hivemind --groups admins=admin,ops=operator'
   ],
@@ -30,8 +31,12 @@ export const authProvider = defineCommand({
     const client = await context.client()
     const sentence = `people of ${issuer} can sign in with: hivemind auth login --sso`
     try {
+      const before = await client.call('resource-show', { params: { name: `access-token/${NAME}` } })
       const changed = { params: { name: `access-token/${NAME}` }, body: { definition, ...reasonOf(reason) } }
       showWritten(context, await client.call('resource-change', changed), sentence)
+      const lost = Object.entries(Object(before.item.definition['groups']) as Record<string, string>)
+        .filter(([group]) => !Object.hasOwn(definition.groups, group)).map(pair => pair.join('='))
+      if (lost.length > 0) context.progress.print(`warning: these groups cannot sign in any more: ${lost.join()}`)
     } catch (error) {
       if (!(error instanceof HivemindError) || error.code !== 'HIVE_NOT_FOUND') throw error
       const body = { kind: 'access-token', name: NAME, definition, tags: {}, parent: '', keys: [], ...reasonOf(reason) }

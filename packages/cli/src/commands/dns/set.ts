@@ -41,11 +41,15 @@ export const dnsSet = defineCommand({
     const definition = definitionOf(record, ttl === undefined ? null : Math.round(ttl / 1_000))
     const client = await context.client()
     try {
+      const params = { name: `${DNS_RECORD.name}/${name}` }
+      const { item: before } = await client.call('resource-show', { params })
       const reply = await client.call('resource-change', {
-        params: { name: `${DNS_RECORD.name}/${name}` },
+        params,
         body: { definition, ...dryRunOf(dryRun), ...reasonOf(reason) }
       })
       showWritten(context, reply, `updated ${record.name} ${record.type}`)
+      const lost = [before.definition['values'] ?? []].flat().map(String).filter(one => !record.values.includes(one))
+      if (lost.length > 0) context.progress.hint(`(${dryRun ? 'it would replace' : 'it replaced'} ${lost.join(', ')})`)
     } catch (error) {
       if (!(error instanceof HivemindError) || !['HIVE_NOT_FOUND', 'HIVE_RESOURCE_UNKNOWN'].includes(error.code))
         throw error

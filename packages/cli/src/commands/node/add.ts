@@ -7,12 +7,14 @@ import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
 import { dryRunOption, processPositionText, waitForProcesses, waitOptions } from '../process/process-options.ts'
 import { processTable } from '../process/process-text.ts'
+import { cancelledUpdate } from '../role/losses.ts'
 
 export const nodeAdd = defineCommand({
   name: 'node add',
   about: 'Add roles and their processes to a node, all or nothing.',
   details: 'This enables each role on the node and creates processes from its templates, in one log entry. If a port ' +
-    'or a name is taken, or a role cannot be enabled, nothing changes. The node must have joined the cluster.',
+    'or a name is taken, or a role cannot be enabled, nothing changes. The node must have joined the cluster. ' +
+    'Giving a role to a node cancels a running update of that role.',
   examples: [
     'hivemind node add px-09 --role pages,dns',
     'hivemind node add px-09 --role ./roles/pages --dry-run'
@@ -36,6 +38,7 @@ export const nodeAdd = defineCommand({
       return { role: text, source, bare: true }
     })
     const client = await context.client()
+    const { items: before } = await client.call('role-list', {})
     const reply = await client.call('process-add', {
       body: { node, roles, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
@@ -46,6 +49,8 @@ export const nodeAdd = defineCommand({
       ...processes.length === 0 ? [] : [processTable(processes, style)],
       processPositionText(style, position)
     ].join('\n')))
+    for (const loss of before.filter(({ name }) => enabled.includes(name)).flatMap(cancelledUpdate))
+      context.progress.print(`warning: this ${position === null ? 'would' : 'will'} ${loss}`)
     if (detach || position === null) return EXIT.ok
     return await waitForProcesses(context, processes.map(({ id }) => id), wait)
   }

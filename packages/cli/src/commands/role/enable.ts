@@ -5,6 +5,7 @@ import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand } from '../../framework/command.ts'
 import { selectorOption, splitWords } from '../../framework/resource-options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { lostByEnabling } from './losses.ts'
 import { awaitReady } from './readiness.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption } from './role-source.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
@@ -61,8 +62,10 @@ export const roleEnable = defineCommand({
     const { items: enabled } = await client.call('role-list', {})
     const before = (name: string): Role | undefined => enabled.find(role => role.name === name)
     const body = { source, members, selector, ...user !== undefined && { user }, ...config !== undefined && { config } }
+    const losses = (name: string): string[] =>
+      enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
     const reply = await writeSettings(context, options, name => before(name)?.config, async isTried =>
-      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }))
+      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } }), losses)
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     if (role.companion !== undefined)
@@ -70,7 +73,7 @@ export const roleEnable = defineCommand({
     for (const kind of role.adopts ?? [])
       context.progress.hint(`(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
         'its resources stay)')
-    for (const note of lostChoices(before(role.name), body)) context.progress.hint(note)
+    for (const loss of losses(role.name)) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${loss}`)
     if (dryRun) return EXIT.ok
     if (selector !== '' && members.length === 0 && role.selector === undefined)
       context.progress.hint('(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
@@ -81,16 +84,3 @@ export const roleEnable = defineCommand({
     return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
   }
 })
-
-/** What the role had, and loses because the command does not repeat it. */
-function lostChoices (before: Role | undefined, now: { members: string[], selector: string, user?: string }): string[] {
-  if (before === undefined) return []
-  const nodes = before.selector === null ? before.members.join(', ') : `nodes with ${before.selector}`
-  const isWidened = nodes !== '' && now.members.length === 0 && now.selector === ''
-  return [
-    ...(isWidened ? [`(it ran on ${nodes} only; without --on or -l it runs on all nodes)`] : []),
-    ...(before.user !== null && now.user === undefined
-      ? [`(it ran as ${before.user}; without --user it runs as the agent)`]
-      : [])
-  ]
-}

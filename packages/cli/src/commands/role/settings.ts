@@ -90,10 +90,12 @@ function jsonOf (text: string): unknown {
  * their value without being named; a command that has --yes first asks about that on a terminal.
  *
  * @param before - the present settings of the role that the reply names
+ * @param losses - what else that role loses, for the same question
  */
 export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }> (
   context: Context, options: SettingOptions & { readonly 'dry-run': boolean, readonly yes?: boolean },
-  before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>
+  before: (role: string) => Settings | undefined, write: (dryRun: boolean) => Promise<Reply>,
+  losses: (role: string) => readonly string[] = () => []
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
@@ -107,7 +109,10 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const lostBy = ({ name, config: after }: Written): Array<[string, unknown]> =>
     Object.entries(after === undefined ? {} : before(name) ?? {})
       .filter(([key, value]) => !named.has(key) && canonical(value) !== canonical(after?.[key] ?? null))
-  if (asks && tried !== null) await confirmReset(context, tried.item.role.name, lostBy(tried.item.role))
+  if (asks && tried !== null) {
+    const { role } = tried.item
+    await confirmLosses(context, role.name, lostBy(role).map(([key]) => key), losses(role.name))
+  }
   const reply = dryRun && tried !== null ? tried : await write(false)
   const lost = lostBy(reply.item.role)
   for (const [key, value] of lost)
@@ -122,10 +127,12 @@ function warnOfReset ({ progress }: Context, role: string, keys: readonly string
     'role update --set, and nodes with role update --on.')
 }
 
-async function confirmReset (context: Context, role: string, lost: ReadonlyArray<[string, unknown]>): Promise<void> {
-  const names = lost.map(([key]) => key).join(', ')
-  await confirm(context, lost.length === 0, role,
-    `reset these settings of ${role}, which role update --set and --on would keep: ${names}`)
+async function confirmLosses (
+  context: Context, role: string, keys: readonly string[], others: readonly string[]
+): Promise<void> {
+  const reset = `reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`
+  const losses = [...keys.length === 0 ? [] : [reset], ...others]
+  await confirm(context, losses.length === 0, role, losses.join('; and '))
 }
 
 /** Agents of 0.1.1 name no settings in their reply. */
