@@ -79,9 +79,16 @@ export class Network {
 
   /** Kill every process on the hosts but this one. Only what was started there is in their namespaces. */
   killProcesses (): void {
-    const pids = this.#hosts.flatMap(host => runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? [])
-    for (const pid of pids.map(Number).filter(pid => pid !== process.pid))
-      try { process.kill(pid, 'SIGKILL') } catch { /* It has ended. */ }
+    const done = new Set([process.pid])
+    // One may have started another since it was listed, as nginx does at a reload.
+    for (let count = 0; count < done.size;) {
+      count = done.size
+      const pids = this.#hosts.flatMap(host => runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? [])
+      for (const pid of pids.map(Number).filter(pid => !done.has(pid))) {
+        done.add(pid)
+        try { process.kill(pid, 'SIGKILL') } catch { /* It has ended. */ }
+      }
+    }
   }
 
   #space (host: string): string { return `${this.#prefix}-${host}` }

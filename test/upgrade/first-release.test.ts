@@ -117,7 +117,12 @@ async function fill (): Promise<void> {
 
 async function count (name: Name, from: number, to: number): Promise<void> {
   const lines = Array.from({ length: to - from + 1 }, (_, at) => JSON.stringify({ n: from + at }))
-  await on(name, ['log', 'append', '--type', 'counted', '-'], lines.join('\n'))
+  const words = ['log', 'append', '--type', 'counted', '-', '--data-dir', dataDir(name)]
+  // The node that was just stopped may have been the leader. A write that was repeated after all shows in the count.
+  expectOk(await until('a leader', async () => {
+    const result = await run(words, program.get(name), { input: lines.join('\n') })
+    return !/HIVE_DEGRADED.*nothing was changed/s.test(result.stderr) && result
+  }))
 }
 
 /** What people see of the state that was filled in; it must read the same in every release. */
@@ -181,6 +186,7 @@ t.test('a cluster of the first release is upgraded node by node', { skip }, asyn
   const ledger = newLedger()
   const clients = NODES.map(name => connect({ addr: `unix://${join(dataDir(name), 'agent.sock')}` }))
   const stopWriting = keepAppending(clients, ledger, 60_000)
+  t.teardown(stopWriting)
   const upgraded: Name[] = []
   let counted = 200
 

@@ -1,17 +1,18 @@
 /** Passes TCP connections on, and counts their bytes in both directions. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { pipeline } from 'node:stream'
 
 export class CountingProxy {
   #bytes = 0
   readonly #server
 
   constructor (target: () => number) {
-    this.#server = createServer(client => {
-      const server = connect(target(), '127.0.0.1')
+    // When one end closes, the other still gets all that is on its way.
+    this.#server = createServer({ allowHalfOpen: true }, client => {
+      const server = connect({ port: target(), host: '127.0.0.1', allowHalfOpen: true })
       for (const socket of [client, server]) socket.unref().on('data', chunk => { this.#bytes += chunk.length })
-      pipeline(client, server, client, () => {})
+      client.on('error', () => server.destroy()).pipe(server)
+      server.on('error', () => client.destroy()).pipe(client)
     }).unref()
   }
 
