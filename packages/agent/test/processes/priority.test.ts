@@ -10,7 +10,9 @@ t.test('roles run below the agent, and processes like any service', async t => {
   t.same(rows, [[-20, 0, 5], [-5, 0, 5], [0, 0, 5], [5, 5, 10], [19, 19, 19]])
 })
 
-t.test('a process does not inherit the high priority of its agent', { skip: process.getuid?.() !== 0 }, async t => {
+const skip = process.getuid?.() !== 0 && 'needs root'
+
+t.test('a process does not inherit the high priority of its agent', { skip }, async t => {
   const before = getPriority()
   setPriority(-5)
   t.teardown(() => setPriority(before))
