@@ -97,8 +97,15 @@ function chownDirectory ({ what, directory }: Places, { user, uid, gid }: Accoun
     const found = `${directory} belongs to uid ${owner}; move it away, or give it to "${user}"`
     throw accountError(`${what} cannot run as "${user}" here: ${found}`)
   }
-  for (const entry of readdirSync(directory, { recursive: true, withFileTypes: true }))
-    lchownSync(join(entry.parentPath, entry.name), uid, gid)
+  chownTree(directory, uid, gid)
+}
+
+/** Not with the option `recursive`, with which Node follows links to directories. */
+function chownTree (directory: string, uid: number, gid: number): void {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    if (entry.isDirectory()) chownTree(join(directory, entry.name), uid, gid)
+    else lchownSync(join(directory, entry.name), uid, gid)
+  }
   lchownSync(directory, uid, gid)
 }
 
