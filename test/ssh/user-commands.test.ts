@@ -59,6 +59,8 @@ t.test('commands for users', { skip }, async t => {
     writeFileSync(file, 'name,Contract ends\neve,2020-01-31\n')
     t.match((await fleet.run('a', ['user', 'import', file])).stderr, /"Contract ends" may be about access/)
     t.match(await hivemind('user', 'import', file, '--ignore', 'Contract ends', '--dry-run'), /ignores the column/)
+    writeFileSync(file, 'name,Paid through\neve,2020-01-31\n')
+    t.match((await fleet.run('a', ['user', 'import', file])).stderr, /"Paid through"/, 'any column with dates')
     writeFileSync(file, `name,key\n${`eve,ssh-rsa ${'A'.repeat(716)}\n`.repeat(6_000)}`)
     t.match((await fleet.run('a', ['user', 'import', file])).stderr, /Split it/)
   })
