@@ -14,11 +14,16 @@ export const ARCHIVE_FILES = {
 export const diskEntry = (disk: string): string => `disk-${disk}.qcow2`
 export const volumeEntry = (volume: string): string => `volume-${volume}.tar`
 
+/** By which cloud-init knows whether a machine boots for the first time. */
+const instanceId = z.string().regex(/^[\w-]{0,80}$/)
+
 export const archivedGuest = z.object({
   name: z.string().max(127),
   tags: z.record(z.string(), z.string()),
   definition: z.record(z.string(), z.unknown()),
-  volumes: z.array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB) })).max(16)
+  volumes: z.array(z.object({ name: volumeName, sizeMiB: z.int().min(SIZE_MIN_MIB) })).max(16),
+  /** Absent in archives of release 0.1.2. */
+  instance: instanceId.optional()
 })
 export type ArchivedGuest = z.output<typeof archivedGuest>
 
@@ -47,5 +52,7 @@ export const entriesOf = ({ disks, volumes, parameters, config }: Description): 
 export const importedFrom = z.object({
   id: z.uuid().describe('Of the unpacked archive on its node.'),
   volume: volumeName.optional().describe('For a volume: its name in the archive.'),
-  image: z.string().regex(/^[0-9a-f]{64}$/).optional().describe('For a container: SHA-256 of its files.')
+  image: z.string().regex(/^[0-9a-f]{64}$/).optional().describe('For a container: SHA-256 of its files.'),
+  instance: instanceId.optional()
+    .describe('For a machine that is no clone: its instance ID for cloud-init; empty if the archive does not say.')
 })

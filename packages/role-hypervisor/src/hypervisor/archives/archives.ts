@@ -8,6 +8,7 @@ import PQueue from 'p-queue'
 import { ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description } from '../../shared/archive.ts'
 import { definedFields, readVm, restoreVm, type Vm, withDefinition } from '../../shared/vm.ts'
 import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { NodeServices } from '../guests/services.ts'
 import { syncFile } from '../images/copy-file.ts'
@@ -102,7 +103,8 @@ export class Archives {
     }
     const now = this.#node.lookup.find(id)
     if (now?.install !== vm.install || !now.installed) throw new Error(`${vm.name} was wiped while it was copied`)
-    return { format: 1, createdAt, name: vm.name, tags: vm.tags, definition: definedFields(vm), volumes, ...content }
+    const about = { name: vm.name, tags: vm.tags, definition: definedFields(vm), volumes, instance: instanceOf(vm) }
+    return { format: 1, createdAt, ...about, ...content }
   }
 
   /** Without those that no container has used yet. */
@@ -134,11 +136,12 @@ export class Archives {
     const directory = this.#begin(id)
     try {
       const about = await unpackArchive(archive, directory, found => this.#check(found, name ?? found.name))
-      const { config, parameters, tags, volumes } = about
+      const { config, parameters, tags, volumes, instance } = about
       const vm = restoreVm('', about.name, about.definition)
       say('checking it')
       const disks = config === undefined ? await checkDisks(vm, about, directory, signal) : vm.disks
-      const guest = { name: about.name, tags, volumes, definition: definedFields({ ...vm, disks: [...disks] }) }
+      const definition = definedFields({ ...vm, disks: [...disks] })
+      const guest = { name: about.name, tags, volumes, instance, definition }
       if (config === undefined && parameters === undefined) return { id, guest }
       const [kernel, initrd] = [join(directory, ARCHIVE_FILES.kernel), join(directory, ARCHIVE_FILES.initrd)]
       const files = config === undefined

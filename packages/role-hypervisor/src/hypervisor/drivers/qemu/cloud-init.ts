@@ -1,19 +1,39 @@
 /** What cloud-init reads in a guest: the files of its data source NoCloud. Pure. */
+import type { Vm } from '../../../shared/vm.ts'
 import type { Guest, GuestLink } from '../driver.ts'
 
 /** The names of resources may contain more than those of hosts. */
 export const hostName = (name: string): string =>
   name.replaceAll(/[^A-Za-z0-9-]+/g, '-').replaceAll(/^-+|-+$/g, '').slice(0, 63) || 'guest'
 
+const ownInstance = ({ id, install }: Vm): string => `${id}-${install}`
+
+/**
+ * For a new instance, cloud-init does everything again: it writes files and makes host keys. An installation and a
+ * clone are new ones, and a machine that was imported under its name is not. @returns empty if it is unknown
+ */
+export const instanceOf = (vm: Vm): string => (vm.install === 1 ? vm.imported?.instance : undefined) ?? ownInstance(vm)
+
+/** Otherwise only the first boot configures the network, and a changed address would never arrive. */
+const NETWORK_AT_EACH_BOOT = {
+  type: 'text/cloud-config', content: JSON.stringify({ updates: { network: { when: ['boot-new-instance', 'boot'] } } })
+}
+/** For a machine whose instance is unknown: what was done for earlier ones counts as done. It runs before all that. */
+const NO_FIRST_BOOT = {
+  type: 'text/cloud-boothook',
+  content: '#!/bin/sh\ncp -n /var/lib/cloud/instances/*/sem/* /var/lib/cloud/instance/sem/ 2>/dev/null || true\n'
+}
+
 /** By name. JSON is valid YAML. */
 export function seedFiles ({ vm, links }: Pick<Guest, 'vm' | 'links'>): Readonly<Record<string, string>> {
   // Other gateways would compete with it.
   const router = links.find(({ gateway }) => gateway !== '')
+  const instance = instanceOf(vm)
+  const vendorParts = [NETWORK_AT_EACH_BOOT, ...instance === '' ? [NO_FIRST_BOOT] : []]
   return {
-    // A new installation is a new instance, for which cloud-init does everything again.
-    'meta-data': JSON.stringify({
-      'instance-id': `${vm.id}-${vm.install}`, 'local-hostname': hostName(vm.name)
-    }),
+    'meta-data': JSON.stringify({ 'instance-id': instance || ownInstance(vm), 'local-hostname': hostName(vm.name) }),
+    // User data takes precedence over it.
+    'vendor-data': `#cloud-config-archive\n${JSON.stringify(vendorParts)}\n`,
     'user-data': vm.userData === '' ? '#cloud-config\n{}\n' : vm.userData,
     'network-config': JSON.stringify({
       version: 2,

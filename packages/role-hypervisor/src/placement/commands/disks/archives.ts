@@ -73,12 +73,10 @@ function rowsOf (vm: Vm, { node, id, guest, image }: Input): readonly ResourceRo
         volume: name
       })
     ),
-    row(
-      vm.name,
-      { ...definedFields(vm), networks },
-      { id, image: image?.format === 'rootfs' ? image.sha256 : undefined },
-      vm.tags
-    )
+    row(vm.name, { ...definedFields(vm), networks }, {
+      id, image: image?.format === 'rootfs' ? image.sha256 : undefined,
+      instance: vm.driver === 'qemu' && vm.name === guest.name ? guest.instance ?? '' : undefined
+    }, vm.tags)
   ]
 }
 
