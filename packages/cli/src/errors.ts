@@ -37,6 +37,12 @@ export const errors = defineErrors({
     hint: 'Correct what the message names; hivemind plan checks it again.',
     exit: 6, status: 409, changed: 'no', retry: 'no'
   },
+  HIVE_CLI_IMAGE_DISPUTED: {
+    about: 'Two hypervisors that do not vote have made different images of one pull or upload.',
+    hint: 'Try again: a tag may just have moved. If it stays so, they have different processors, or one is damaged or ' +
+      'was broken into. A hypervisor on a voter needs no second opinion.',
+    exit: 6, status: 409, changed: 'no', retry: 'no'
+  },
   HIVE_CLI_OPEN_CODE: {
     about: 'Other accounts of this machine can change the code of a role, which would run on your nodes.',
     hint: 'Run the commands that the message names, or accept it with --ignore-permissions.',

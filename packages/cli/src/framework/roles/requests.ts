@@ -5,6 +5,7 @@ import { errorOf } from '../../errors.ts'
 import { errorFromProblem } from '../../output/reply.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 import { usageError } from '../options.ts'
+import { receiveImage } from './image-witnesses.ts'
 import type { OfferedFiles } from './uploads.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
@@ -15,6 +16,7 @@ const FILE_MS = 60_000
 /** Time for a role to start again on its node. */
 const START_MS = 8_000
 const RETRY_MS = 200
+const IMAGE_ASKS = ['image-pull', 'image-upload']
 const AGAIN = 'Run the same command again to finish it.'
 
 export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
@@ -38,12 +40,14 @@ export async function sendCommand (
   if (next !== undefined && on === 'all')
     throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
   const withMore = (given: unknown): unknown => more === undefined ? given : { ...given as object, ...more }
-  const asked = { role, ask, input: next === undefined ? withMore(input) : input, reads, on, ...options }
-  const first = files === undefined
-    ? await client.askRole(asked)
-    : await (await import('./uploads.ts')).askWithFiles(context, asked, files)
-  if (next === undefined) return first
-  const second = requestIn(await lastValue(first, role, context))
+  const asked = { role, ask, input: next === undefined ? withMore(input) : input, reads, ...options }
+  const send = async (on: string | undefined): Promise<RoleReply> => files === undefined
+    ? await client.askRole({ ...asked, on })
+    : await (await import('./uploads.ts')).askWithFiles(context, { ...asked, on }, files)
+  if (next === undefined) return await send(on)
+  const answerOf = async (on: string | undefined): Promise<unknown> => await lastValue(await send(on), role, context)
+  const bringsImage = role === 'hypervisor' && on === undefined && IMAGE_ASKS.includes(ask)
+  const second = requestIn(bringsImage ? await receiveImage(client, answerOf) : await answerOf(on))
   const request = { ...next, ...second, input: withMore(second.input), ...options }
   const endMs = performance.now() + START_MS
   for (;;) {

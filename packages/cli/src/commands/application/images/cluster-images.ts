@@ -1,6 +1,7 @@
 /** Brings images of an application into the cluster. Their names follow from their contents, so these never change. */
 import { imageNameOf } from '@hivemind/contracts'
 import type { Context } from '../../../framework/context.ts'
+import { receiveImage } from '../../../framework/roles/image-witnesses.ts'
 import { lastValue, sendCommand } from '../../../framework/roles/requests.ts'
 import type { OfferedFiles } from '../../../framework/roles/uploads.ts'
 import { NOT_ORDERED, withRetries } from '../retry.ts'
@@ -33,9 +34,11 @@ async function receive (
 ): Promise<NamedImage> {
   const request = (ask: string) => ({ name: ask, ask, reads: false, fields: [] })
   return await withRetries(context, NOT_ORDERED, async () => {
-    const how = { on: undefined, ...files !== undefined && { files } }
-    const reply = await sendCommand(context, 'hypervisor', request(ask), { ...input, name: 'new' }, how)
-    const received = await lastValue(reply, 'hypervisor', context) as Received
+    const received = await receiveImage(await context.client(), async on => {
+      const how = { on, ...files !== undefined && { files } }
+      const reply = await sendCommand(context, 'hypervisor', request(ask), { ...input, name: 'new' }, how)
+      return await lastValue(reply, 'hypervisor', context)
+    }) as Received
     const name = nameOf(received.sha256)
     await sendCommand(context, 'placement', request('image-add'), { ...received, name }, { on: undefined })
     return { name, sha256: received.sha256 }
