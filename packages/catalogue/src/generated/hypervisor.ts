@@ -13,6 +13,7 @@ export const hypervisor: ShippedRole = {
     {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},
     {"name":"storages","type":"object","about":"More places for disks, by name, for `vm define --storage`.","required":false,"default":"{}"},
     {"name":"drivers","type":"object","about":"Modules with drivers of your own, by name. Each node with such guests needs the file.","required":false,"default":"{}"},
+    {"name":"runc","type":"text","about":"The runc that runs containers, on each hypervisor; by default that of the system.","required":false},
     {"name":"unknownGuests","type":"\"adopt\", \"warn\", \"ignore\"","about":"What happens to a running guest whose resource was removed; `adopt` defines it again.","required":false,"default":"\"warn\""},
     {"name":"shutdownSeconds","type":"whole number, 1 to 3600","about":"Time for a guest that restarts or moves to shut down, before it is stopped.","required":false,"default":"60"},
     {"name":"registries","type":"object","about":"Registries without a public certificate, by `HOST` or `HOST:PORT`.","required":false},

@@ -28,6 +28,7 @@ export const placement: ShippedRole = {
     {"name":"vm-logs","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-exec","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-nodes","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"warnings","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-disks","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-adopt","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"vm-discard","reads":true,"permission":{"needs":"viewer"}},

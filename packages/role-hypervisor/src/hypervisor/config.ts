@@ -22,6 +22,7 @@ export const config = z.strictObject({
   storages: z.record(name, storage).default({}).describe('More places for disks, by name, for `vm define --storage`.'),
   drivers: z.record(name, path).default({})
     .describe('Modules with drivers of your own, by name. Each node with such guests needs the file.'),
+  runc: path.optional().describe('The runc that runs containers, on each hypervisor; by default that of the system.'),
   unknownGuests: z.enum(['adopt', 'warn', 'ignore']).default('warn')
     .describe('What happens to a running guest whose resource was removed; `adopt` defines it again.'),
   shutdownSeconds: z.int().min(1).max(3_600).default(60)

@@ -11,6 +11,7 @@ import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { Archives } from './archives/archives.ts'
 import type { Config } from './config.ts'
+import { RuncProgram } from './drivers/container/runc/program.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Directories } from './guests/directories.ts'
 import { Guests } from './guests/guests.ts'
@@ -43,6 +44,7 @@ const runsReplicas = ({ here }: View): boolean =>
 
 export class Hypervisor {
   readonly #drivers = new Drivers()
+  readonly #runc = new RuncProgram()
   readonly images = new ImageStore({
     self: () => this.#now.self.id,
     directory: () => join(this.#directory, 'images'),
@@ -117,6 +119,7 @@ export class Hypervisor {
     await this.#guests?.ended()
     this.#findDirectory(view, context)
     saveSettings(config)
+    await this.#runc.check(config.runc)
     await this.#drivers.load(config.drivers)
     this.images.clean()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
@@ -168,7 +171,7 @@ export class Hypervisor {
         ...this.#drivers.problems,
         ...Object.fromEntries([...failures].map(([name, why]) => [storageProblem(name), why]))
       },
-      ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt',
+      ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt', runc: this.#runc.fact,
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
       images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
     }
@@ -179,13 +182,17 @@ export class Hypervisor {
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
       ({ name, failure, shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
-    return [...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#networks.problems()]
+    return [
+      ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#networks.problems(),
+      ...this.#runc.problems(self.name)
+    ]
   }
 
   measure (): void { this.#guests?.measure() }
   metrics (): readonly Metric[] { return guestMetrics(this.#guests?.usage() ?? []) }
 
   async checkDrivers (context: HypervisorContext): Promise<void> {
+    await this.#runc.check(context.config.runc)
     await this.#drivers.check()
     this.publishOffer(context)
     this.#serveFiles(context)

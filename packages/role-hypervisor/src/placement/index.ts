@@ -19,6 +19,7 @@ import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'
 import { applicationProblem } from './checks/applications.ts'
 import { resourceProblem } from './checks/resources.ts'
+import { ACCESS_KINDS } from './checks/runc.ts'
 import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { archiveAsks } from './commands/disks/archives.ts'
@@ -51,7 +52,7 @@ export const role = defineRole({
   about: 'Decides which node runs which virtual machine or container.',
   holders: 'one',
   degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
-  watches: { members: true, resources: [...KINDS, MACHINE.name], feeds: [GUESTS, HYPERVISORS] },
+  watches: { members: true, resources: [...KINDS, MACHINE.name, ...ACCESS_KINDS], feeds: [GUESTS, HYPERVISORS] },
   proposes: { resources: KINDS },
   protects: {
     reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],

@@ -3,6 +3,7 @@ import type { Problem } from '@hivemind/role'
 import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
 import { clearNetworkProblems } from './checks/clear-networks.ts'
+import { runcProblems } from './checks/runc.ts'
 import { guestState } from './guest-state.ts'
 import { keptProblems } from './kept/kept-disks.ts'
 import { WAITS_TO_LEAVE } from './revise.ts'
@@ -16,6 +17,7 @@ export const placementProblems = (view: PlacementView, now: number): readonly Pr
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...clearNetworkProblems(view),
   ...keptProblems(view),
+  ...runcProblems(view, now),
   ...view.invalid.map(({ name, problem }): Problem => ({
     type: 'invalid-guest', object: `vm/${name}`, severity: 'warning', cause: `guest ${name} is left alone: ${problem}`,
     remedy: `Correct it: hivemind resource change vm/${name} -d JSON`

@@ -83,6 +83,8 @@ export const hypervisorFact = z.object({
   runsReplicas: z.boolean().optional(),
   /** Whether it has the setting `unknownGuests=adopt`. Absent up to release 0.1.2. */
   adopts: z.boolean().optional(),
+  /** What runs its containers, and the CVEs that are known for it. Absent before release 0.1.3. */
+  runc: z.object({ version: z.string().max(64), escapes: z.array(z.string().max(32)).max(16) }).optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
 })

@@ -4,6 +4,7 @@ import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
+import { hypervisorWarnings } from '../cluster/hypervisor-warnings.ts'
 import { findConfiguration, pruneOption } from '../configuration/detect.ts'
 import { composeOptions, readComposeProject } from './compose-options.ts'
 import { findImages, pullOption } from './images/project-images.ts'
@@ -49,7 +50,8 @@ async function askedPlan (
 ): Promise<Plan> {
   const images = await findImages(context, project, pull)
   const found = await tryOrder(context, { application: images.application, ...terms })
-  return { ...found, notes: [...images.notes, ...found.notes] }
+  const warnings = (await hypervisorWarnings(await context.client())).map(({ cause, remedy }) => `${cause}. ${remedy}`)
+  return { ...found, notes: [...images.notes, ...found.notes, ...warnings] }
 }
 
 /** On a cluster that has no applications yet. */

@@ -8,6 +8,7 @@ import { checksText } from '../../output/checks-text.ts'
 import { hasNoQuorum, INCOMPLETE, isOnlyListed } from '../../output/health.ts'
 import { causeText, placeText } from '../../output/problems-text.ts'
 import { type Check, check, clusterChecks, localChecks, type Row } from './checks.ts'
+import { hypervisorWarnings } from './hypervisor-warnings.ts'
 import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
 
@@ -65,9 +66,13 @@ async function checkCluster (context: Context): Promise<{ checks: Check[], degra
     const client = await context.client()
     const [reply, settings, roles] =
       await Promise.all([client.call('status'), client.call('config-list'), client.call('role-list')])
+    const problems = await problemRows(client, reply.item)
+    const warnings = roles.items.some(({ name }) => name === 'placement') ? await hypervisorWarnings(client) : []
+    const unlisted = warnings.filter(({ object }) => !problems.some(([name]) => name === object))
+      .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...nameServerRows(roles.items), ...await problemRows(client, reply.item)].map(row => check('cluster', row))
+      ...[...nameServerRows(roles.items), ...unlisted, ...problems].map(row => check('cluster', row))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }
   } catch (error) {

@@ -6,6 +6,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { restoreVm } from '../../shared/vm.ts'
+import { preferChosenRunc } from '../drivers/container/runc/program.ts'
 import type { Driver, GuestPlace } from '../drivers/driver.ts'
 import { Drivers } from '../drivers/drivers.ts'
 import { unlessFull } from '../full-disk.ts'
@@ -27,6 +28,7 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
   const guests = join(main, 'guests')
   const ids = existsSync(guests) ? readdirSync(guests) : []
   const settings = readSettings()
+  preferChosenRunc()
   const drivers = new Drivers()
   await drivers.import(settings.drivers)
   const outcomes = await Promise.all(ids.map(async id => {

@@ -1,7 +1,8 @@
-/** `hivemind vm nodes`: the nodes that run guests, and what they have left. */
+/** `hivemind vm nodes`: the nodes that run guests, and what they have left; and what `doctor` warns of. */
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { isVolume } from '../../shared/volume.ts'
+import { runcWarnings } from '../checks/runc.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import { sizeText } from '../scoring/scoring.ts'
 import type { Host } from '../view.ts'
@@ -23,7 +24,8 @@ export const hypervisorAsks: Asks = {
         memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
       }
     })
-  }, { reads: true })
+  }, { reads: true }),
+  warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 
 export const hypervisorCommands: Commands = {

@@ -3,7 +3,6 @@
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
-import { once } from '../once.ts'
 
 /** Debian packages by program. */
 const PACKAGES = {
@@ -41,7 +40,7 @@ function isWritable (path: string): boolean {
 }
 
 /** Whether runc can limit system calls. */
-export const hasSeccomp = once(async () => (await run('runc', ['--version'])).stdout.includes('libseccomp'))
+export const hasSeccomp = async (): Promise<boolean> => (await run('runc', ['--version'])).stdout.includes('libseccomp')
 
 /** How many open files this node allows a process. */
 export function openFilesMax (): number {

@@ -1,0 +1,78 @@
+/** Which runc this node uses, and what is known against it. Starts runc, and dpkg-query or rpm. */
+import { accessSync, constants, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { delimiter, join, resolve } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import type { Problem } from '@hivemind/role'
+import { findProgram, run } from '@hivemind/system'
+import type { HypervisorFact } from '../../../../shared/facts.ts'
+import { escapesOf } from './escapes.ts'
+
+type RuncFact = NonNullable<HypervisorFact['runc']>
+
+/** In the working directory of the role, and first in its PATH. It has the link `runc` if the setting names one. */
+const PROGRAMS = 'programs'
+
+/** From now on this process, and those that it starts, find the runc of the setting. */
+export function preferChosenRunc (): void {
+  const [directory, path = ''] = [resolve(PROGRAMS), process.env['PATH']]
+  if (!path.split(delimiter).includes(directory)) process.env['PATH'] = `${directory}${delimiter}${path}`
+}
+
+export class RuncProgram {
+  /** Undefined on a node without runc. */
+  fact: RuncFact | undefined
+  /** Why the runc of the setting is not used; empty if it is. */
+  #failure = ''
+  #checked = ''
+
+  /** A setting that names no runc leaves the node with that of its system, so that containers still start. */
+  async check (chosen: string | undefined): Promise<void> {
+    const files = JSON.stringify([chosen, findProgram('runc')].map(identityOf))
+    if (files === this.#checked) return
+    this.#failure = chosen === undefined ? '' : await versionOf(chosen).then(() => '', (error: Error) => error.message)
+    rmSync(PROGRAMS, { recursive: true, force: true })
+    if (chosen !== undefined && this.#failure === '') {
+      mkdirSync(PROGRAMS)
+      symlinkSync(chosen, join(PROGRAMS, 'runc'))
+    }
+    preferChosenRunc()
+    const program = findProgram('runc')
+    this.fact = program === undefined ? undefined : await examine(program).catch(() => undefined)
+    this.#checked = JSON.stringify([chosen, program].map(identityOf))
+  }
+
+  problems (node: string): readonly Problem[] {
+    return this.#failure === '' ? [] : [{
+      type: 'runc-unusable', object: `node/${node}`, severity: 'warning',
+      cause: `${node} uses the runc of its system, and not that of the setting "runc": ${this.#failure}`,
+      remedy: 'Put that program on the node, or correct the setting: hivemind role update hypervisor --set runc=PATH'
+    }]
+  }
+}
+
+/** Changes when the file is installed, replaced or made executable. */
+const identityOf = (path: string | undefined): string =>
+  path === undefined ? '' : `${path} ${statSync(path, { throwIfNoEntry: false })?.ctimeMs}`
+
+async function versionOf (program: string): Promise<string> {
+  try { accessSync(program, constants.X_OK) } catch { throw new Error(`${program} is missing, or not executable`) }
+  const [, version] = /^\S+ version (\d\S{0,63})/.exec((await run(program, ['--version'])).stdout) ?? []
+  if (version === undefined) throw new Error(`${program} is no runc`)
+  return version
+}
+
+async function examine (program: string): Promise<RuncFact> {
+  const version = await versionOf(program)
+  const isSuspect = escapesOf(version).length > 0
+  return { version, escapes: isSuspect ? escapesOf(version, await changelogOf(realpathSync(program))) : [] }
+}
+
+/** Of the package that has brought that file; empty if there is none, or the system keeps no changelogs. */
+async function changelogOf (path: string): Promise<string> {
+  try {
+    if (findProgram('dpkg-query') === undefined)
+      return (await run('rpm', ['--query', '--changelog', '--file', path])).stdout
+    const [name = ''] = (await run('dpkg-query', ['--search', path])).stdout.split(':')
+    return gunzipSync(readFileSync(join('/usr/share/doc', name, 'changelog.Debian.gz'))).toString()
+  } catch { return '' }
+}

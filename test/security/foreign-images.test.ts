@@ -1,0 +1,126 @@
+/**
+ * Goal: neither an operator nor a single hypervisor decides what runs as root on other nodes. Method: a voter, two
+ * hypervisors that do not vote, the laptops of an operator and an admin, and the runc of this machine.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { createHash } from 'node:crypto'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { findProgram } from '@hivemind/system'
+import t from 'tap'
+import { dockerArchive, type TarEntry, tarArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
+import { unavailable } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
+
+const skip = unavailable('runc', 'conmon', 'busybox')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const fleet = new Fleet()
+const path = (name: string): string => join(fleet.directory, name)
+t.teardown(async () => {
+  await fleet.run('a', ['vm', 'stop', '*'])
+  await fleet.stop()
+})
+
+const onVoter = async (...words: readonly string[]): Promise<string> =>
+  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const as = async (person: string, ...words: readonly string[]): Promise<CommandResult> =>
+  await run([...words, '--timeout', '60s'], undefined, { env: { HOME: path(person) } })
+const problemsOf = async (type: string): Promise<readonly object[]> =>
+  (await fleet.agent('a').client.call('problem-list')).items.filter(problem => problem.type === type)
+
+async function addPerson (permission: string): Promise<void> {
+  mkdirSync(path(permission))
+  const { item } = JSON.parse(await onVoter('person', 'add', permission, '--permission', permission, '-o', 'json'))
+  expectOk(await as(permission, 'context', 'add', 'prod', item.link))
+}
+
+const BASE = tarArchive([{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }])
+function archiveWith (name: string, ...entries: readonly TarEntry[]): string {
+  writeFileSync(path(`${name}.tar`), dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '600'] }, [BASE, entries]))
+  return path(`${name}.tar`)
+}
+
+/** The runc of this machine under another version. It leaves a trace when it makes a container. */
+function runcThatSays (version: string): string {
+  writeFileSync(path(`runc-${version}`), `#!/bin/sh
+    test "$1" = --version && exec echo 'runc version ${version}'
+    case " $* " in *' create '*) touch "${path(`used-${version}`)}" ;; esac
+    exec ${findProgram('runc')} "$@"\n`, { mode: 0o755 })
+  return path(`runc-${version}`)
+}
+
+t.test('a cluster with an admin', async () => {
+  await fleet.init('a')
+  for (const name of ['b', 'c']) await fleet.join(name, 'a')
+  await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`)
+  await onVoter('role', 'enable', 'hypervisor', '--on', 'b,c', '--config', '{"reservedMiB":0,"port":0}')
+  await onVoter('role', 'enable', 'hivemind-deployer')
+  await addPerson('admin')
+  await addPerson('operator')
+  await until('both hypervisors', async () => (await onVoter('vm', 'nodes')).match(/ready/g)?.length === 2)
+})
+
+t.test('an image whose /dev is a link changes no file of the node', async t => {
+  mkdirSync(path('of-the-node'))
+  writeFileSync(path('of-the-node/ptmx'), 'marker')
+  const archive = archiveWith('redis', { type: 'link', name: 'dev', text: path('of-the-node') })
+  expectOk(await as('operator', 'image', 'import', 'redis', archive))
+  expectOk(await as('operator', 'vm', 'define', 'box', '--driver', 'container', '--image', 'redis', '--memory', '32M'))
+  t.match(await as('operator', 'vm', 'start', 'box'), { code: 0 })
+  t.same(readdirSync(path('of-the-node')), ['ptmx'])
+  t.equal(readFileSync(path('of-the-node/ptmx'), 'utf8'), 'marker')
+  await onVoter('vm', 'stop', 'box')
+})
+
+t.test('the image of an operator does not run beside a service that has a path of the node', async t => {
+  for (const name of ['shop', 'data']) mkdirSync(path(name))
+  writeFileSync(path('data/password'), 'marker')
+  await onVoter('image', 'import', 'tools', archiveWith('tools', { type: 'file', name: 'tool', text: '' }))
+  const { sha256 } = JSON.parse(await onVoter('image', 'show', 'tools', '-o', 'json')).item
+  writeFileSync(path('shop/compose.yaml'), `services:
+  cache: { image: redis }
+  backup: { image: "tools@sha256:${sha256}", volumes: ["${path('data')}:/data"] }\n`)
+  t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml'), '--wait', '1s'),
+    { code: 6, stderr: /any operator may have imported the image redis/ })
+  t.notMatch(await onVoter('app', 'list'), /shop/)
+  t.equal(readFileSync(path('data/password'), 'utf8'), 'marker')
+})
+
+t.test('one hypervisor cannot decide what an uploaded image is', async t => {
+  // Both have this layer by now. Root on c changes it, and so the hash that c gives to every image with it.
+  appendFileSync(path(`c/roles/hypervisor/images/layers/${createHash('sha256').update(BASE).digest('hex')}`), 'more')
+  const archive = archiveWith('next', { type: 'file', name: 'next', text: '' })
+  t.match(await as('admin', 'image', 'import', 'next', archive), { code: 6, stderr: /do not agree/ })
+  t.notMatch(await onVoter('image', 'list'), /next/)
+})
+
+t.test('a runc with known escapes is a warning, and a problem while there is an operator', async t => {
+  await onVoter('role', 'update', 'hypervisor', '--set', `runc=${runcThatSays('1.2.7')}`)
+  const [problem] = await until('the problem', async () => {
+    const found = await problemsOf('runc-escapes')
+    return found.length === 1 && /1\.2\.7.*b, c/.test(JSON.stringify(found)) && found
+  })
+  t.match(problem, { object: 'runc/1.2.7', cause: /CVE-2025-31133/, remedy: /--set runc=/ })
+  await onVoter('person', 'remove', 'operator', '--yes')
+  await until('its end', async () => (await problemsOf('runc-escapes')).length === 0)
+  t.match(await onVoter('doctor'), /runc\/1\.2\.7.*known escapes/)
+  writeFileSync(path('shop/compose.yaml'), 'services: { web: { image: tools } }\n')
+  t.match(await onVoter('plan', '-f', path('shop/compose.yaml')), /runc 1\.2\.7 has known escapes/)
+})
+
+t.test('containers run with the runc of the setting, or with that of the system if it is missing', async t => {
+  await onVoter('role', 'update', 'hypervisor', '--set', `runc=${runcThatSays('1.2.8')}`)
+  await until('no warning', async () => !(await onVoter('doctor')).includes('known escapes'))
+  await onVoter('vm', 'start', 'box')
+  t.ok(existsSync(path('used-1.2.8')))
+  await onVoter('role', 'update', 'hypervisor', '--set', `runc=${path('misspelt')}`)
+  await until('the problem', async () => (await problemsOf('runc-unusable')).length === 2)
+  t.match(await fleet.run('a', ['vm', 'stop', 'box']), { code: 0 })
+  t.match(await fleet.run('a', ['vm', 'start', 'box']), { code: 0 })
+})
