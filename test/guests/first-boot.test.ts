@@ -54,14 +54,12 @@ class Site {
     await until('the end of the upgrade', async () => await this.hivemind('upgrade', 'finish'))
   }
 
-  async #show (name: string): Promise<{ readonly id: string, readonly address: string }> {
-    return JSON.parse(await this.hivemind('vm', 'list', '--name', name, '-o', 'json')).item[0]
-  }
-
   /** Start a guest, and read its instance from the disk for cloud-init. */
   async instanceOf (name: string): Promise<string | undefined> {
     await this.hivemind('vm', 'start', name)
-    const seed = readFileSync(this.path(`a/roles/hypervisor/guests/${(await this.#show(name)).id}/seed.iso`), 'latin1')
+    const { items } = await this.#cluster.fleet.agent('a').client.call('resource-list', { query: { kind: 'vm' } })
+    const id = items.find(row => row.name === name)?.id
+    const seed = readFileSync(this.path(`a/roles/hypervisor/guests/${id}/seed.iso`), 'latin1')
     await this.hivemind('vm', 'stop', name)
     return /"instance-id":"(.+?)"/.exec(seed)?.[1]
   }
@@ -69,9 +67,10 @@ class Site {
   /** Run a line in a guest at the address of its definition, when cloud-init is done. */
   async ssh (name: string, line: string): Promise<string> {
     const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'BatchMode=yes', 'ConnectTimeout=30']
+    const [{ address }] = JSON.parse(await this.hivemind('vm', 'list', '--name', name, '-o', 'json')).item
     const [command = '', ...words] = [
       ...this.#cluster.network.prefix('a'), 'ssh', '-i', this.path('key'), ...options.flatMap(one => ['-o', one]),
-      `root@${(await this.#show(name)).address}`, `test -e /run/cloud-init/result.json && ${line}`
+      `root@${address}`, `test -e /run/cloud-init/result.json && ${line}`
     ]
     return await until(`${name} to boot`, async () => (await runProgram(command, words)).stdout, BOOT_MS)
   }
@@ -96,7 +95,7 @@ t.test('a restored machine is the same instance, and a clone or a new installati
   t.equal(await site.instanceOf('db'), first, 'also after two restores')
   await site.hivemind('vm', 'import', site.path('2.tar.gz'), 'twin')
   t.not(await site.instanceOf('twin'), first)
-  await site.hivemind('vm', 'provision', 'db')
+  await site.hivemind('vm', 'provision', 'db', '--name', 'db')
   t.not(await site.instanceOf('db'), first)
 })
 

@@ -40,9 +40,12 @@ async function addPerson (permission: string): Promise<void> {
   expectOk(await as(permission, 'context', 'add', 'prod', item.link))
 }
 
+const hashOf = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex')
 const BASE = tarArchive([{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }])
 function archiveWith (name: string, ...entries: readonly TarEntry[]): string {
-  writeFileSync(path(`${name}.tar`), dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '600'] }, [BASE, entries]))
+  const layers = [BASE, tarArchive(entries)]
+  const rootfs = { diff_ids: layers.map(layer => `sha256:${hashOf(layer)}`) }
+  writeFileSync(path(`${name}.tar`), dockerArchive({ Cmd: ['/bin/busybox', 'sleep', '600'] }, layers, { rootfs }))
   return path(`${name}.tar`)
 }
 
@@ -94,7 +97,7 @@ t.test('the image of an operator does not run beside a service that has a path o
 
 t.test('one hypervisor cannot decide what an uploaded image is', async t => {
   // Both have this layer by now. Root on c changes it, and so the hash that c gives to every image with it.
-  appendFileSync(path(`c/roles/hypervisor/images/layers/${createHash('sha256').update(BASE).digest('hex')}`), 'more')
+  appendFileSync(path(`c/roles/hypervisor/images/layers/${hashOf(BASE)}`), 'more')
   const archive = archiveWith('next', { type: 'file', name: 'next', text: '' })
   t.match(await as('admin', 'image', 'import', 'next', archive), { code: 6, stderr: /do not agree/ })
   t.notMatch(await onVoter('image', 'list'), /next/)
@@ -107,7 +110,7 @@ t.test('a runc with known escapes is a warning, and a problem while there is an 
     return found.length === 1 && /1\.2\.7.*b, c/.test(JSON.stringify(found)) && found
   })
   t.match(problem, { object: 'runc/1.2.7', cause: /CVE-2025-31133/, remedy: /--set runc=/ })
-  await onVoter('person', 'remove', 'operator', '--yes')
+  await onVoter('person', 'remove', 'operator')
   await until('its end', async () => (await problemsOf('runc-escapes')).length === 0)
   t.match(await onVoter('doctor'), /runc\/1\.2\.7.*known escapes/)
   writeFileSync(path('shop/compose.yaml'), 'services: { web: { image: tools } }\n')
