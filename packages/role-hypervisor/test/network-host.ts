@@ -56,6 +56,7 @@ const calls = {
   },
   publicKey: async () => (await networks()).publicKey,
   failures: async () => Object.fromEntries((await networks()).failures),
+  isUnfiltered: async () => (await networks()).forwarding.isUnfiltered,
   setPath: async (path: string) => { process.env['PATH'] = path },
   /** @returns what a command prints, also if it fails */
   shell: async (line: string) => spawnSync('sh', ['-c', line], { encoding: 'utf8' }).stdout,

@@ -81,6 +81,14 @@ export function readNetwork ({
   return { ...data, id, name, range: [range[0], range[1]] }
 }
 
+/** A device that a hypervisor makes for a network, of whichever cluster. */
+export const isNetworkDevice = (name: string): boolean => /^hn[0-9a-z]{4}[bxgp][0-9a-z]{7}$/.test(name)
+
+/** Its guests would be in the network of that bridge, which may be isolated. @returns null for any other bridge */
+export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | null => isNetworkDevice(bridge)
+  ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
+  : null
+
 export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
 
 export function contains ({ subnet: { first, last } }: Pick<Network, 'subnet'>, address: string): boolean {

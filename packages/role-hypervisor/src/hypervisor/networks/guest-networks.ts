@@ -115,7 +115,14 @@ export class GuestNetworks {
 
   problems (): readonly Problem[] {
     const { name: node } = this.#sources.context().self
+    const unfiltered: Problem = {
+      type: 'forwarding-unfiltered', object: `node/${node}`, severity: 'info',
+      cause: `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
+      remedy: 'This ends with its next reboot. If it is no router, run there: sysctl -w net.ipv4.ip_forward=0. Within ' +
+        '30 seconds it is turned on again, for guests only; until then they have no way out.'
+    }
     return [
+      ...this.node.forwarding.isUnfiltered ? [unfiltered] : [],
       ...[...this.node.failures].map(
         ([name, why]): Problem => ({
           type: 'network-fails',

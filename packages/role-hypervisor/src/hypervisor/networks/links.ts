@@ -1,6 +1,6 @@
 /** Reads and changes the network of this node with ip(8), bridge(8) and nft(8). */
 
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { type ProgramError, run as runProgram } from '@hivemind/system'
 import * as z from 'zod'
 
@@ -56,6 +56,16 @@ export async function changeFilter (script: readonly string[]): Promise<void> {
   await run('nft', ['-f', '-'], `${script.join('\n')}\n`)
 }
 
+const chainList = z.object({
+  nftables: z.array(z.object({ chain: z.object({ table: z.string(), name: z.string() }).optional() }))
+})
+
+/** The names of the chains in a table of the family `ip`; none if there is no such table. */
+export async function listChains (table: string): Promise<readonly string[]> {
+  const { nftables } = chainList.parse(JSON.parse(await run('nft', ['--json', 'list', 'chains', 'ip'])))
+  return nftables.flatMap(({ chain }) => chain?.table === table ? [chain.name] : [])
+}
+
 const forwardingList = z.array(z.looseObject({ mac: z.string(), dst: z.string().optional() }))
 const ANY_MAC = '00:00:00:00:00:00'
 
@@ -82,6 +92,9 @@ export async function setFlooding (vxlan: string, hosts: ReadonlySet<string>, tu
 export async function setPortOf (mac: string, port: string, until: 'static' | 'dynamic'): Promise<void> {
   await run('bridge', ['fdb', 'replace', mac, 'dev', port, 'master', until])
 }
+
+export const getIpv4 = async (name: string): Promise<number> =>
+  Number(await readFile(`/proc/sys/net/ipv4/${name}`, 'utf8'))
 
 /** Change a setting of the kernel, such as `conf/eth0/arp_ignore`. */
 export const setIpv4 = async (name: string, value: number): Promise<void> =>

@@ -4,7 +4,7 @@
  */
 
 import { getServers } from 'node:dns'
-import { type Network, resolverAddress } from '../../shared/network.ts'
+import { type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../drivers/driver.ts'
 import type { Networks } from '../guests/services.ts'
@@ -14,6 +14,7 @@ import { ATTEMPTS_MAX, changeDevices, configure, planCard } from './devices.ts'
 import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
 } from './filter.ts'
+import { Forwarding } from './forwarding.ts'
 import { changeFilter, changeLinks, type Links, listLinks, setPortOf } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
 import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
@@ -46,6 +47,7 @@ export class NodeNetworks implements Networks {
   #applied = ''
   #appliedRules = ''
   readonly #resolvers = new Resolvers()
+  readonly forwarding = new Forwarding()
   #tunnel: ConnectedTunnel | null = null
   /** Why there is none although a network needs it. */
   #tunnelFailure: string | null = null
@@ -188,6 +190,7 @@ export class NodeNetworks implements Networks {
       const removal = planRemoval(cluster, local, links, needsTunnel)
       const commands = [...removal, ...local.flatMap(network => planNetwork(network, links))]
       if (commands.length === 0 && text === this.#applied) return { links, local }
+      if (local.length > 0) await this.forwarding.prepare(links, local.some(({ network }) => network.gateway !== ''))
       try {
         await changeLinks(commands)
       } catch (error) {
@@ -195,8 +198,10 @@ export class NodeNetworks implements Networks {
         continue
       }
       if (local.length > 0) await changeFilter(networkRules(cluster, local))
-      else if (removal.length > 0 && ![...links.keys()].some(isGuestPort))
+      else if (removal.length > 0 && ![...links.keys()].some(isGuestPort)) {
         await changeFilter([...withoutRules(cluster), ...withoutNodeRules(ownerName(cluster, self))])
+        await this.forwarding.release(await listLinks())
+      }
       for (const network of local) await configure(network)
       this.#applied = text
       if (commands.length === 0) return { links, local }
@@ -260,6 +265,8 @@ export class NodeNetworks implements Networks {
     if (address === '' || mac === '')
       throw new Error(`it has no address in the network ${name} yet; to see whether one is free: hivemind network show ${name}`)
     if (network.bridge !== '') {
+      const problem = ownBridgeProblem(network)
+      if (problem !== null) throw new Error(`network ${name}: ${problem}`)
       const bridge = links.get(network.bridge)
       if (bridge?.linkinfo?.info_kind === 'bridge') return { network, bridge: network.bridge, mtu: bridge.mtu }
       throw new Error(`network ${name}: this node has no bridge "${network.bridge}"; make it, as on the other nodes`)

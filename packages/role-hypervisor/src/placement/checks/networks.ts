@@ -1,7 +1,7 @@
 /** Why a network, or a guest's card in one, cannot be as a user wants it. Pure. */
 import { addressesOf, type ResourceRow } from '@hivemind/role'
 import {
-  addressProblem, LINK_LOCAL, NETWORK_KIND, type Network, readNetwork, subnetText
+  addressProblem, LINK_LOCAL, NETWORK_KIND, type Network, ownBridgeProblem, readNetwork, subnetText
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
 import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
@@ -24,6 +24,8 @@ export function networkProblem (row: ResourceRow, view: NetworkView): string | n
 export function checkNetwork (row: Omit<Checked, 'kind'>, view: NetworkView): string | null {
   const network = readNetwork(row)
   if (typeof network === 'string') return network
+  const own = ownBridgeProblem(network)
+  if (own !== null) return own
   const others = view.networks.filter(({ id }) => id !== network.id)
   const near = others.find(({ subnet }) => overlaps(subnet, network.subnet))
   if (near !== undefined) return `subnet: ${subnetText(network)} overlaps with network ${near.name}, ${subnetText(near)}`

@@ -1,0 +1,81 @@
+/**
+ * Guests need IP forwarding, which the kernel then does for every host. If we have turned it on, a filter drops what
+ * would not have been forwarded without us. Forwarding of IPv6 is never turned on.
+ *
+ * Who has turned it on is noted as a chain of nftables. Like the setting, that belongs to the network namespace,
+ * outlives the role, and ends with a reboot.
+ */
+import { isNetworkDevice } from '../../shared/network.ts'
+import { changeFilter, getIpv4, type Links, listChains, setIpv4 } from './links.ts'
+
+const TABLE = 'hivemind-forwarding'
+/** The first is the filter, and the second is empty. */
+const CHAINS = { us: 'strangers', others: 'forwarded-before' } as const
+
+/** `unknown` after an earlier release, which noted nothing. Such a node may be a router, so it is left alone. */
+type Owner = keyof typeof CHAINS | 'unknown'
+
+/** Bridges with a port that leads out of this machine. The others have the guests of Docker, libvirt and the like. */
+const outerBridges = (links: Links): ReadonlySet<string> => new Set([...links.values()]
+  .filter(({ linkinfo }) => linkinfo?.info_kind !== 'veth' && linkinfo?.info_kind !== 'tun')
+  .flatMap(({ master = '' }) => links.get(master)?.linkinfo?.info_kind === 'bridge' ? [master] : [])
+  .filter(bridge => !isNetworkDevice(bridge)))
+
+/** Such a program finds forwarding on if it starts after us, and must work as if it had been first. Pure. */
+const strangerRules = (links: Links): readonly string[] => [
+  `add chain ip ${TABLE} ${CHAINS.us} { type filter hook forward priority filter; policy drop; }`,
+  `flush chain ip ${TABLE} ${CHAINS.us}`,
+  ...[
+    'iifname "hn*" accept', 'oifname "hn*" accept', // The table of their cluster decides.
+    'ct state established,related accept', 'ct status dnat accept',
+    // With br_netfilter, frames that only cross a bridge pass this hook too.
+    ...[...outerBridges(links)].flatMap(name => [
+      `iifname "${name}" oifname "${name}" accept`,
+      `iifname "${name}" drop`
+    ]),
+    'meta iifkind "bridge" accept'
+  ].map(rule => `add rule ip ${TABLE} ${CHAINS.us} ${rule}`)
+]
+
+export class Forwarding {
+  /** For when a firewall has removed the note. */
+  #owner: Owner | null = null
+  #isNeeded = false
+
+  /** Whether we may have turned it on, and do not filter. */
+  get isUnfiltered (): boolean { return this.#isNeeded && this.#owner === 'unknown' }
+
+  /**
+   * Call it before the devices of a network are made, and before forwarding is turned on.
+   *
+   * @param isNeeded - whether a network has a gateway
+   */
+  async prepare (links: Links, isNeeded: boolean): Promise<void> {
+    this.#isNeeded = isNeeded
+    // In this order: another node in the same namespace notes its name before it turns forwarding on.
+    const isOn = await getIpv4('ip_forward') !== 0
+    const noted = await notedOwner()
+    const found = [...links.keys()].some(isNetworkDevice) ? 'unknown' : 'others'
+    const owner = !isOn && isNeeded ? 'us' : noted ?? this.#owner ?? (isOn ? found : 'others')
+    this.#owner = owner
+    if (owner === 'unknown') return
+    const rules = owner === 'us' ? strangerRules(links) : [`add chain ip ${TABLE} ${CHAINS.others}`]
+    await changeFilter([`add table ip ${TABLE}`, ...rules])
+  }
+
+  /** After the last network. Forwarding and its filter stay while the guests of any bridge may depend on them. */
+  async release (links: Links): Promise<void> {
+    this.#isNeeded = false
+    const isOurs = (await notedOwner() ?? this.#owner) === 'us'
+    const bridges = [...links.values()].filter(({ linkinfo }) => linkinfo?.info_kind === 'bridge')
+    if (bridges.some(({ ifname }) => isOurs || isNetworkDevice(ifname))) return
+    if (isOurs) await setIpv4('ip_forward', 0)
+    await changeFilter([`add table ip ${TABLE}`, `delete table ip ${TABLE}`])
+    this.#owner = null
+  }
+}
+
+async function notedOwner (): Promise<Owner | undefined> {
+  const chains = await listChains(TABLE)
+  return (['us', 'others'] as const).find(owner => chains.includes(CHAINS[owner]))
+}
