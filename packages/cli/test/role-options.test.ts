@@ -16,9 +16,10 @@ const FIELDS = [
   field('ports', 'json', { numbers: true })
 ]
 const named = nameOptions(FIELDS)
+const warnings: string[] = []
 function read (...words: readonly string[]): unknown {
   const { options, operands } = readOptions(listedOptions(named), words, unlistedOptions(named))
-  return inputOf([field('key', 'text')], named, options, operands)
+  return inputOf([field('key', 'text')], named, options, operands, { write: text => warnings.push(text) > 0 })
 }
 
 t.test('the help lists options in kebab-case and without their unit, unless that name is taken', async t => {
@@ -105,8 +106,10 @@ t.test('a removal asks on a terminal only', async t => {
   t.notOk(asked.some(({ route }) => route === 'role-ask'))
 })
 
-t.test('a size is rounded up to the unit of its field', async t => {
+t.test('a size is rounded up to the unit of its field with a warning, and refused below one unit', async t => {
   t.strictSame(read('--body', '512MB'), { bodyMiB: 489 })
+  t.same(warnings, ['warning: --body counts whole MiB, so 512MB is rounded up to 489MiB\n'])
+  t.throws(() => read('--body', '100KiB'), { message: /at least 1MiB/ })
 })
 
 t.test('a flag that is on by default can be turned off, and numbers make lists and keep their digits', async t => {

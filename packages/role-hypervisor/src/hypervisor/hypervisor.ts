@@ -23,7 +23,7 @@ import { guestMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
 import { saveSettings } from './power/settings.ts'
 import { StartPace } from './power/start-pace.ts'
-import { hypervisorProblems } from './problems.ts'
+import { fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { StorageWatch } from './storage-watch.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
@@ -182,9 +182,10 @@ export class Hypervisor {
   problems ({ self }: HypervisorContext): readonly Problem[] {
     const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
       ({ name, failure, shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
+    const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     return [
-      ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#networks.problems(),
-      ...this.#runc.problems(self.name)
+      ...hypervisorProblems(guests, this.#storageProblems, self.name),
+      ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
     ]
   }
 

@@ -1,5 +1,6 @@
-/** Guests that fail on this node, and storages that it cannot use. Pure. */
+/** Guests that fail on this node, and storages that it cannot use or that are nearly full. Pure. */
 import type { Problem } from '@hivemind/role'
+import { NEARLY_FULL_PERCENT } from './storages.ts'
 
 export interface GuestSituation {
   readonly name: string
@@ -7,6 +8,12 @@ export interface GuestSituation {
   /** Why it is not as it was ordered; empty if it is, or if it only takes time. */
   readonly failure: string
 }
+
+export const fullStorageProblems = (names: readonly string[], node: string): readonly Problem[] => names.map(name => ({
+  type: 'storage-full', object: `storage/${name}`, severity: 'warning',
+  cause: `storage ${name} on ${node} is at least ${NEARLY_FULL_PERCENT} % full; when it is full, its guests cannot write`,
+  remedy: 'Remove snapshots, images or kept disks that you do not need, move a guest away, or make the storage larger.'
+}))
 
 /** @param storages - why each one that cannot be used cannot, by name */
 export const hypervisorProblems = (

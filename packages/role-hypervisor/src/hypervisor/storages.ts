@@ -1,23 +1,41 @@
 /** The free space of the storages of this node. */
 import { statfsSync } from 'node:fs'
+import { formatSize } from '@hivemind/system'
 import type { HypervisorFact } from '../shared/facts.ts'
 import type { Storage } from './guests/services.ts'
 
 export const MIB = 1_048_576
 
-/** @returns those that can be used, and why the others cannot */
+/** The disks of guests grow as they write, so a full storage stops all of them. */
+export const NEARLY_FULL_PERCENT = 95
+/** What a copy of disks leaves for that. */
+const SPARE_BYTES = 512 * MIB
+
+/** @throws when a copy does not fit into the storage with a directory */
+export function checkRoomForCopy (directory: string, storage: string, bytes: number, isKept: boolean): void {
+  const { bavail, bsize } = statfsSync(directory)
+  const [free, spare] = [bavail * bsize, isKept ? SPARE_BYTES : 0]
+  if (bytes + spare <= free) return
+  throw new Error(`the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +
+    `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or make space`)
+}
+
+/** @returns those that can be used, why the others cannot, and which are nearly full */
 export function measureStorages (
   names: readonly string[], open: (name: string) => Storage
-): Pick<HypervisorFact, 'storages'> & { readonly failures: ReadonlyMap<string, string> } {
+): Pick<HypervisorFact, 'storages'> & { readonly failures: ReadonlyMap<string, string>, readonly full: string[] } {
   const storages: HypervisorFact['storages'] = {}
   const failures = new Map<string, string>()
+  const full: string[] = []
   for (const name of names) {
     try {
       const { path, isShared } = open(name)
-      const { bavail, bsize } = statfsSync(path)
+      const { bavail, bfree, blocks, bsize } = statfsSync(path)
+      // As df(1) counts it.
+      if (100 * (blocks - bfree) / (blocks - bfree + bavail) >= NEARLY_FULL_PERCENT) full.push(name)
       // Rounded, so that not every written block is news.
       storages[name] = { freeMiB: Math.floor((bavail * bsize) / MIB / 256) * 256, shared: isShared }
     } catch (error) { failures.set(name, (error as Error).message) }
   }
-  return { storages, failures }
+  return { storages, failures, full }
 }

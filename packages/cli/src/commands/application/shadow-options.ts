@@ -43,7 +43,7 @@ const OPTION_OF_FIELD: Readonly<Record<string, keyof typeof shadowOptions>> = {
   answers: 'answers', percent: 'percent'
 }
 
-const secondsOf = (ms: number | undefined): number | undefined => ms === undefined ? ms : Math.round(ms / 1_000)
+const secondsOf = (ms: number | undefined): number | undefined => ms === undefined ? ms : ms / 1_000
 
 /** @returns undefined without --shadow @throws {HivemindError} HIVE_CLI_USAGE */
 export function shadowOf (

@@ -3,7 +3,7 @@
 import { EXIT, HivemindError } from '@hivemind/base'
 import { DNS_RECORD } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
-import { alternatives } from '../../framework/options.ts'
+import { alternatives, usageError } from '../../framework/options.ts'
 import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
 import { definitionOf, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
 
@@ -38,7 +38,8 @@ export const dnsSet = defineCommand({
     const { ttl, reason, 'dry-run': dryRun } = options
     const record = recordFrom(nameText, typeText, given)
     const name = resourceName(record)
-    const definition = definitionOf(record, ttl === undefined ? null : Math.round(ttl / 1_000))
+    if (ttl !== undefined && ttl % 1_000 !== 0) throw usageError(`--ttl must be whole seconds; found ${ttl}ms`)
+    const definition = definitionOf(record, ttl === undefined ? null : ttl / 1_000)
     const client = await context.client()
     try {
       const params = { name: `${DNS_RECORD.name}/${name}` }

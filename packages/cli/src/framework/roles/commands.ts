@@ -39,7 +39,7 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
     unlisted: { ...unlisted, ...isFree('dry-run') && { 'dry-run': checkOption } },
     ...!writes(command) && !isSession(command) && command.format !== 'lines' && { watches: true },
     async run ({ options: given, operands }, context) {
-      const input = inputOf(positional, named, given, operands)
+      const input = inputOf(positional, named, given, operands, context.io.stderr)
       const dryRun = isFree('dry-run') && given['dry-run'] === true
       if (dryRun && command.dryRun !== true)
         throw usageError(`"${name}" cannot be tried with --dry-run`, 'Remove --dry-run to run it.')

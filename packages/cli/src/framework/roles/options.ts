@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { RoleCommands } from '@hivemind/api'
 import { HivemindError, parseDuration, parseSize } from '@hivemind/base'
+import type { Sink } from '../../output/terminal.ts'
 import type { OptionRow, OptionTable } from '../command.ts'
 import { jsonArgument, readText } from '../input.ts'
 import { globalOptions, parsedBy, usageError } from '../options.ts'
@@ -13,6 +14,8 @@ import { parsePairs, splitWords } from '../resource-options.ts'
 
 export type Field = RoleCommands['commands'][number]['fields'][number]
 type Given = Readonly<Record<string, unknown>>
+/** Where warnings go. */
+type Warnings = Pick<Sink, 'write'>
 
 /** The last word of a field's name, what it measures, and how much one of it is. */
 interface Unit { readonly word: string, readonly sign: string, readonly value: 'TIME' | 'SIZE', readonly one: number }
@@ -87,7 +90,8 @@ export const unlistedOptions = (options: readonly FieldOption[]): OptionTable =>
 
 /** The input of the ask. Defaults are left to the role, which may be of another release. */
 export function inputOf (
-  positional: readonly Field[], options: readonly FieldOption[], given: Given, operands: readonly string[]
+  positional: readonly Field[], options: readonly FieldOption[], given: Given, operands: readonly string[],
+  warnings: Warnings
 ): Given {
   const values = [
     ...positional.map((field, at) => {
@@ -95,14 +99,15 @@ export function inputOf (
       const words = operands.slice(at, field.kind === 'list' && at === positional.length - 1 ? undefined : at + 1)
       if (words.length === 0) return [field.name, undefined] as const
       // The words of a program may be empty, or look like JSON.
-      return [field.name, field.split === false ? words : readValue(field, field.name.toUpperCase(), words)] as const
+      const value = field.split === false ? words : readValue(field, field.name.toUpperCase(), words, warnings)
+      return [field.name, value] as const
     }),
-    ...options.map(option => [option.field.name, readOption(option, given)] as const)
+    ...options.map(option => [option.field.name, readOption(option, given, warnings)] as const)
   ]
   return Object.fromEntries(values.filter(([, value]) => value !== undefined))
 }
 
-function readOption (option: FieldOption, given: Given): unknown {
+function readOption (option: FieldOption, given: Given, warnings: Warnings): unknown {
   const { field, names } = option
   if (given[negationOf(option) ?? ''] === true) return false
   // A flag that is not given is false, and the role may have another default.
@@ -113,21 +118,16 @@ function readOption (option: FieldOption, given: Given): unknown {
     throw usageError(`--${names[0]} is missing: ${field.about || 'the role needs it'}`)
   if (other !== undefined && !repeats(field))
     throw usageError(`--${name} and --${other} are one option; give one of them`)
-  return name === undefined
-    ? undefined
-    : readValue(
-        field,
-        `--${name}`,
-        used.flatMap(one => given[one] as string)
-      )
+  const words = used.flatMap(one => given[one] as string)
+  return name === undefined ? undefined : readValue(field, `--${name}`, words, warnings)
 }
 
 /** @param words - one, or several for a field that repeats */
-function readValue (field: Field, what: string, words: readonly string[]): unknown {
+function readValue (field: Field, what: string, words: readonly string[], warnings: Warnings): unknown {
   const { kind, split, pairs, join } = field
   const [word = ''] = words
   if (field.numbers === true && !words.some(one => /^\s*[[@]/.test(one)))
-    return words.flatMap(splitWords).map(one => parsedBy(what, () => numberOf(one, undefined, what)))
+    return words.flatMap(splitWords).map(one => parsedBy(what, () => numberOf(one, undefined, what, warnings)))
   if (field.numbers === true) return words.flatMap(one => jsonArgument(one, what, '[1]'))
   switch (kind) {
     // As curl has it: --user-data @file. A name can begin with @, too.
@@ -139,7 +139,7 @@ function readValue (field: Field, what: string, words: readonly string[]): unkno
     case 'json': return pairs !== true || (words.length === 1 && isJson(word))
       ? jsonArgument(word, what, '{"a":1}')
       : parsePairs(what, words.flatMap(one => isJson(one) ? pairsIn(one, what) : [one]))
-    case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what))
+    case 'number': return parsedBy(what, () => numberOf(word, unitOf(field), what, warnings))
     default: return words.join(join)
   }
 }
@@ -160,10 +160,11 @@ const pairsIn = (json: string, what: string): string[] =>
   Object.entries(jsonArgument(json, what, '{"a":"b"}') as object).map(pair => pair.join('='))
 
 /** The value of a setting: a number, or a duration or size if its name ends with a unit. */
-export const amountOf = (name: string, text: string): number => numberOf(text, unitOf({ name, kind: 'number' }), name)
+export const amountOf = (name: string, text: string): number =>
+  numberOf(text, unitOf({ name, kind: 'number' }), name, process.stderr)
 
-/** A plain number needs a name that tells its unit. Sizes are rounded up, since 10MB is no whole number of MiB. */
-function numberOf (text: string, unit: Unit | undefined, name: string): number {
+/** A plain number needs a name that tells its unit. */
+function numberOf (text: string, unit: Unit | undefined, name: string, warnings: Warnings): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
   if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
     throw new SyntaxError(`a smaller number: ${text} would lose its last digits`)
@@ -171,7 +172,15 @@ function numberOf (text: string, unit: Unit | undefined, name: string): number {
   if (unit === undefined || (isPlain && (Number(text) === 0 || name.toLowerCase().endsWith(unit.word))))
     return Number(text)
   if (isPlain) throw new SyntaxError(`a number with a unit, such as ${text}${unit.sign}`)
-  return unit.value === 'TIME' ? parseDuration(text) / unit.one : Math.ceil(parseSize(text) / unit.one)
+  if (unit.value === 'TIME') return parseDuration(text) / unit.one
+  // 10MB is no whole number of MiB, and means about the same as the next one. 100KiB does not.
+  const exact = parseSize(text) / unit.one
+  const whole = Math.ceil(exact)
+  if (exact > 0 && exact < 1)
+    throw new SyntaxError(`at least 1${unit.sign}, since it counts whole ${unit.sign}; found "${text}"`)
+  if (whole !== exact)
+    warnings.write(`warning: ${name} counts whole ${unit.sign}, so ${text} is rounded up to ${whole}${unit.sign}\n`)
+  return whole
 }
 
 /**

@@ -1,8 +1,11 @@
 /** The snapshots of the guests on this node, for `hivemind vm snapshot`. */
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Ask, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { withDefinition } from '../../shared/vm.ts'
 import type { GuestPlace, Snapshot, Snapshots } from '../drivers/driver.ts'
+import { checkRoomForCopy, MIB } from '../storages.ts'
 
 /** A guest that is on this node. */
 export interface SnapshotGuest {
@@ -15,8 +18,6 @@ export interface SnapshotGuest {
   readonly wake: () => void
 }
 
-const MIB = 1_048_576
-
 const snapshot = z.string().min(1).max(63)
 
 interface Change {
@@ -26,19 +27,28 @@ interface Change {
   readonly done: string
 }
 
+/** What the disks of a guest take, without its snapshots, which are in a directory. */
+const bytesOfDisks = ({ disks }: GuestPlace): number => readdirSync(disks, { withFileTypes: true })
+  .filter(entry => entry.isFile())
+  .reduce((sum, { name }) => sum + (statSync(join(disks, name), { throwIfNoEntry: false })?.blocks ?? 0) * 512, 0)
+
 /** A copy of large disks takes minutes, and a stream may be silent for so long. */
 async function * change (
   find: () => SnapshotGuest, snapshot: string, { method, begun, done }: Change, dryRun: boolean
 ): AsyncGenerator<{ readonly message: string }, void, void> {
   const guest = find()
-  const { id, name } = guest.place.vm
-  const exists = (await guest.snapshots.list(guest.place)).some(one => one.name === snapshot)
+  const { id, name, storage } = guest.place.vm
+  const found = (await guest.snapshots.list(guest.place)).find(one => one.name === snapshot)
+  const exists = found !== undefined
   if (method === 'create' && exists)
     throw new Error(`there is a snapshot "${snapshot}" already; remove it first, or use another name`)
   if (method !== 'create' && !exists)
     throw notFound(`there is no snapshot "${snapshot}"; hivemind vm snapshots ${name} shows all`)
   if (dryRun && method === 'restore' && guest.place.vm.wanted === 'running')
     throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
+  // A restore replaces the disks only when its copy is complete.
+  if (method !== 'remove')
+    checkRoomForCopy(guest.place.disks, storage, found?.bytes ?? bytesOfDisks(guest.place), method === 'create')
   yield { message: dryRun ? `${name}: would ${method} the snapshot ${snapshot}` : `${name}: ${begun}` }
   if (dryRun) return
   // Since the message was read, it may have begun to move.

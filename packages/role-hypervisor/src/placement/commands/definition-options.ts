@@ -8,12 +8,18 @@ import { dataDisks, machineOptions } from './options/machine-options.ts'
 
 const MIB = 1_048_576
 
-/** Parse `2G`, which means GiB for memory and disks, or any other size. @returns MiB */
-export function parseMiB (text: string): number {
+function exactMiB (text: string): number {
   try {
-    return Math.ceil(parseSize(text.trim().replace(/^([\d.]+\s*[kmgt])$/i, '$1iB')) / MIB)
+    return parseSize(text.trim().replace(/^([\d.]+\s*[kmgt])$/i, '$1iB')) / MIB
   } catch (error) { throw new Error(`expected ${(error as Error).message}`) }
 }
+
+/** Parse `2G`, which means GiB for memory and disks, or any other size. @returns whole MiB; see `roundingNotes` */
+export const parseMiB = (text: string): number => Math.ceil(exactMiB(text))
+
+/** What to tell the user about the sizes that `parseMiB` has rounded. */
+export const roundingNotes = (sizes: ReadonlyArray<string | undefined>): string[] => sizes.flatMap(text =>
+  text === undefined || Number.isInteger(exactMiB(text)) ? [] : [`${text} is rounded up to ${parseMiB(text)} MiB`])
 
 const size = (about: string) => z.string().max(32).optional().describe(about)
 const word = z.string().min(1).max(63)

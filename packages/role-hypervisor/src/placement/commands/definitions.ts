@@ -18,7 +18,7 @@ import {
   definitionOptionStyles,
   definitionOptions,
   describeRemoved,
-  readOptions,
+  readOptions, roundingNotes,
   tagsOf
 } from './definition-options.ts'
 import { createMissingVolumes } from './disks/volumes.ts'
@@ -44,6 +44,11 @@ const volumeNotes = async (
   ...(volume === undefined && image === undefined ? [] : unprotectedPaths(vm, context.view))
 ]
 
+function sizeNotes (options: DefinitionOptions & { readonly shmSize?: string | undefined }): string[] {
+  const dataSizes = (options['data-disk'] ?? []).map(text => text.split('=')[1]).filter(size => size !== 'none')
+  return roundingNotes([options.memory, options.disk, options.shmSize, ...dataSizes])
+}
+
 /** When a change takes effect. @param image - the new one, if it was given */
 function noteOf ({ name, definition }: ResourceRow, image: string | undefined, { images }: PlacementView): string {
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
@@ -61,7 +66,7 @@ export const definitionAsks: Asks = {
       const definition = withRunOptions(readOptions(options, null), options)
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
-      const notes = await volumeNotes(restoreVm('', name, definition), options, context)
+      const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
       await context.resources.create(VM_KIND, name, { definition, keys, tags: tagsOf(options) ?? {} })
       return { name, state: 'defined', note: notes.join('; '), removed: [] }
     }
@@ -75,7 +80,7 @@ export const definitionAsks: Asks = {
       checkUses({ ...now, definition, tags }, context)
       return { definition, keys: vmKeys(now, definition), tags }
     })
-    const notes = await volumeNotes(expectVm(row), options, context)
+    const notes = [...sizeNotes(options), ...await volumeNotes(expectVm(row), options, context)]
     if (row.version === before.version) return { name, state: 'unchanged', note: notes.join('; '), removed: [] }
     const removed = describeRemoved(expectVm(before), expectVm(row))
     const later = appliesAtOnce(options) ? '' : noteOf(before, options.image, context.view)

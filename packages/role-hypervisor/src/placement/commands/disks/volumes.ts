@@ -15,7 +15,7 @@ import { expectVm } from '../../lookup.ts'
 import type { PlacementView } from '../../view.ts'
 import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
-import { parseMiB } from '../definition-options.ts'
+import { parseMiB, roundingNotes } from '../definition-options.ts'
 
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
@@ -76,9 +76,10 @@ export const volumeAsks: Asks = {
     async ({ name, size, storage }, context) => {
       await context.refresh()
       const sizeMiB = size === undefined ? undefined : parseMiB(size)
+      const notes = roundingNotes([size])
       if (resourceOf(name, context.view) === undefined) {
         await create(name, sizeMiB ?? SIZE_DEFAULT_MIB, storage ?? newVm('').storage, context)
-        return { name, state: 'defined' }
+        return { name, state: 'defined', notes }
       }
       let before = 0
       const { version } = await context.resources.change({ id: find(name, context.view).id }, now => {
@@ -95,7 +96,7 @@ export const volumeAsks: Asks = {
         refuse(resourceProblem({ ...now, definition }, context.view))
         return { definition }
       })
-      return { name, state: version === before ? 'unchanged' : 'changed' }
+      return { name, state: version === before ? 'unchanged' : 'changed', notes }
     },
     WRITE_ONE
   ),
@@ -128,6 +129,7 @@ export const volumeAsks: Asks = {
 
 export const volumeCommands: Commands = {
   'volume define': {
+    notes: 'notes',
     about: 'Define a volume for containers, or let one grow.',
     details: 'It gets its node and its space when its first container starts. It grows while containers use it.',
     arguments: ['name'], columns: ['name', 'state'], examples: ['hivemind volume define pgdata --size 20G']

@@ -1,0 +1,53 @@
+/**
+ * Goal: no command fills a storage or changes a size unnoticed. Method: one real agent whose storage is a small tmpfs,
+ * and a virtual machine that never starts.
+ *
+ * Roles: hypervisor.
+ */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { lacksForGuests } from '../../packages/role-hypervisor/test/guest-image.ts'
+import { runSystem, unavailable } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
+
+const skip = unavailable('mount', 'fallocate') || lacksForGuests()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+
+const fleet = new Fleet()
+const storage = join(fleet.directory, 'small')
+mkdirSync(storage)
+runSystem('mount', '-t', 'tmpfs', '-o', 'size=1G', 'none', storage)
+t.teardown(async () => {
+  runSystem('umount', '--lazy', storage)
+  await fleet.stop()
+})
+
+const run = async (line: string): Promise<CommandResult> =>
+  await fleet.run('a', [...line.split(' '), '--timeout', '60s'])
+
+t.before(async () => {
+  await fleet.init('a')
+  const config = { reservedMiB: 0, storages: { small: { path: storage } } }
+  expectOk(await run(`role enable hypervisor --config ${JSON.stringify(config)}`))
+  await until('the image', async () => expectOk(await run('image import demo --demo')))
+})
+
+t.test('a size that is no whole number of its unit is refused, or rounded with a note', async t => {
+  t.match(await run('route add x.test --to service:x --max-body 100KiB'), { code: 2, stderr: /at least 1MiB/ })
+  t.match(await run('vm define web --image demo --memory 100MB --disk 64M --storage small'),
+    { code: 0, stdout: /100MB is rounded up to 96 MiB/ })
+})
+
+t.test('a nearly full storage takes no snapshot, and is a problem', async t => {
+  expectOk(await run('vm provision web'))
+  expectOk(await run('vm snapshot web one'))
+  runSystem('fallocate', '--length', '1000M', join(storage, 'filler'))
+  for (const line of ['vm snapshot web two --dry-run', 'vm snapshot web two'])
+    t.match(await run(line), { stderr: /the storage small has [\d.]+ MiB free/ })
+  t.notMatch((await run('vm snapshots web')).stdout, /two/)
+  await until('the problem', async () => /storage-full/.test((await run('problems')).stdout))
+})
