@@ -30,7 +30,8 @@ const RANKS = ['viewer', 'operator', 'admin', 'root']
 const STRICTER: Readonly<Record<string, readonly object[]>> = {
   'fleet pool-change': [{ image: 'own' }, { provider: 'local' }, { sshKeys: ['1'] }, { firewall: '' }, { network: '1' }]
     .map(change => ({ name: 'none', ...change })),
-  'host register': [{ name: 'x', port: 1, check: { type: 'script', argv: ['/bin/true'] } }],
+  'host register': [{ check: { type: 'script', argv: ['/bin/true'] } }, { address: '127.0.0.1' }]
+    .map(fields => ({ name: 'x', port: 1, ...fields })),
   'hypervisor image-import': [{ name: 'x', file: join(fleet.directory, 'none') }, { name: 'x', initrd: '/dev/null' }],
   'hypervisor image-upload': [{ name: 'x', content: 'any', tag: 'one' }],
   'nginx route-record': [{ route: 'none', credentials: true }],

@@ -186,6 +186,13 @@ await t.test('* stands for public addresses, and others are open only for those 
   for (const host of ['db.test', '127.0.0.2']) t.equal(await reaches('bob', host), 'in', host)
 })
 
+await t.test('a range of all addresses opens private ones, and not the loopback of the proxy', async t => {
+  await configure({ targets: ['0.0.0.0/0:*'] }, 'authorized_keys', /0\.0\.0\.0\/0/)
+  t.equal(await attempt('ada', [], `${PRIVATE}:${echo.port}`), 'in')
+  for (const host of ['127.0.0.1', '2130706433'])
+    t.match(await attempt('ada', [], `${host}:${echo.port}`), /connect failed/, host)
+})
+
 await t.test('a wider target ends no session, unless it closes an address', async t => {
   const targets = (www: string, db: string): object => ({ targets: [www], groups: { dba: [db] } })
   await configure(targets(`www.test:${echo.port}`, `db.test:${echo.port}`), 'authorized_keys', /www\.test:\d/)

@@ -3,9 +3,11 @@
  * the wire, so they keep their form. Pure.
  */
 export * from './address.ts'
+export * from './address-range.ts'
 export * from './application.ts'
 export * from './application-network.ts'
 export * from './certificate.ts'
+export * from './closed-addresses.ts'
 export * from './deployer.ts'
 export * from './dns-record.ts'
 export * from './fleet.ts'

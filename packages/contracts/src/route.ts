@@ -75,6 +75,10 @@ export const routeSettings = {
     .describe('Find slow paths, and keep them to some instances while they hold up others; by default apart.')
 }
 
+/** Only admins write such a field. It has the texts of targets, so it does not cover one that is put in their place. */
+export const targetList = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
+  z.array(line).max(72).optional().describe(about)
+
 export const ROUTE = defineKind('route', {
   host: z.string().min(1).max(253).describe('Host name of the requests.'),
   path: z.string().max(512).describe('Path of the requests, with all below it.').default('/'),
@@ -87,7 +91,9 @@ export const ROUTE = defineKind('route', {
     .describe('Requests a second that one instance carries without getting slow; a pool computes its size from it.'),
   purges: z.array(purge).max(PURGES_MAX).describe('What was purged from the cache.').default([]),
   groups: z.array(group).max(8).optional()
-    .describe('Only these instances of the service get requests, each group by its weight.')
+    .describe('Only these instances of the service get requests, each group by its weight.'),
+  adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
+  inheritedTargets: targetList('Entries that led to a closed address before release 0.1.3. They serve, and are reported.')
 })
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
 

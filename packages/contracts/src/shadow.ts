@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import { type DefinitionOf, defineKind, logSchemas } from './kind.ts'
+import { targetList } from './route.ts'
 
 /** Every copy has it, with the id of its shadow. */
 export const SHADOW_HEADER = 'x-hivemind-shadow'
@@ -124,6 +125,7 @@ export type ShadowDifference = ShadowReport['differences'][number]
 export const SHADOW = defineKind('hivemind-shadow', {
   route: z.string().min(1).max(253).describe('Name of the route.'),
   ...shadowSettings,
+  adminTargets: targetList('Entries of `to` that an admin has chosen, which may lead to any address.'),
   until: time.describe('When copying ends. The report stays until the shadow is removed.'),
   held: z.boolean().default(false)
     .describe('Send nothing yet, and keep the writes: the data of an isolated target is still to be copied.'),

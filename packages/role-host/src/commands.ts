@@ -1,4 +1,5 @@
 /** The asks behind `hivemind service`, whose commands run in the client. */
+import { closedRangeOf } from '@hivemind/contracts'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { listInput, selectServices, service } from './service.ts'
@@ -9,11 +10,11 @@ export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask>> =>
     service, async wanted => ({ service: wanted, replaced: await holder.registry.register(wanted) }),
     {
       local: true, needs: 'operator', ownNode: true,
-      // A script runs with the rights of the agent.
+      // A script runs with the rights of the agent, and a balancer would connect to the address as its own.
       stricter: {
         needs: 'admin',
-        about: 'with a check that runs a program',
-        when: one => one.check?.type === 'script'
+        about: 'with a check that runs a program, or a loopback or link-local address',
+        when: one => one.check?.type === 'script' || closedRangeOf(one.address ?? '') !== undefined
       },
       audit: ({ name, check }) => (check?.type === 'script' ? `${name}, checked by ${check.argv[0]}` : name)
     }

@@ -29,8 +29,8 @@ export const config = z.strictObject({
   sockets: z.array(directory).max(32).default([])
     .describe('Unix sockets, or directories of them, to which routes may send requests.'),
   tcpPermitted: z.array(permitted).max(256).default([])
-    .describe('Ports below 1024 (`tcp:25`, `udp:53`), and loopback or link-local targets ' +
-      '(`tcp://127.0.0.1:5432`), that TCP and UDP routes may use.'),
+    .describe('Ports below 1024 (`tcp:25`, `udp:53`) that TCP and UDP routes may use, and closed addresses ' +
+      '(`tcp://127.0.0.1:5432`) to which any route or shadow may lead.'),
   trustedProxies: z.array(network).max(256).default([])
     .describe('Addresses or networks of proxies in front, whose word on the client and on HTTPS counts.'),
   proxyProtocol: z.boolean().default(false)

@@ -8,6 +8,7 @@ import {
   ADDRESS,
   CERTIFICATE,
   CERTIFICATE_KEY_PREFIX,
+  GUEST_KINDS,
   logSchemas,
   MACHINE,
   POOL,
@@ -37,11 +38,12 @@ import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
 import { pathProblem } from './routes/local-paths.ts'
 import { readRoute } from './routes/route.ts'
-import { readShadow } from './shadow/selection.ts'
+import { readShadow, targetsOf } from './shadow/selection.ts'
 import { Shadows } from './shadow/shadows.ts'
 import { TapQueue } from './taps/tap-queue.ts'
+import { TARGETS_TOPIC, writeProblem } from './targets/rule.ts'
 import { permissionProblem } from './tcp/permission.ts'
-import { selectView } from './view.ts'
+import { selectView, type View } from './view.ts'
 
 /** It must keep its path: the agent restarts a program whose command has changed. */
 const LAUNCHER = fileURLToPath(
@@ -53,6 +55,9 @@ const taps = new TapQueue()
 const shadows = new Shadows(taps)
 const reservations = new Reservations(view => proxy.poolsOf(view))
 
+const followShadows = (view: View): void =>
+  shadows.follow(view, () => proxy.poolsOf(view), at => proxy.guard.refusal(at, view.targetRule))
+
 export const role = defineRole({
   name: 'nginx',
   version: '1.0.0',
@@ -62,16 +67,19 @@ export const role = defineRole({
   performs: [ADMISSION.capability],
   watches: {
     members: true,
-    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name],
-    feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name]
+    resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name, GUEST_KINDS.network],
+    feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name, TARGETS_TOPIC]
   },
   publishes: {
     [SERVICES]: {}, [ROUTES.name]: {}, [WAITS.name]: {}, [ROUTE_GROUPS.name]: { kiB: ROUTE_GROUPS.kiB },
-    [SHADOW_TALLIES.name]: { kiB: SHADOW_TALLIES.kiB }
+    [SHADOW_TALLIES.name]: { kiB: SHADOW_TALLIES.kiB }, [TARGETS_TOPIC]: {}
   },
   observes: [ROUTE.name],
   proposes: { resources: [ROUTE.name, SHADOW.name] },
-  protects: { reserved: ['route', SHADOW.name], admin: [`${SHADOW.name}.credentials`] },
+  protects: {
+    reserved: ['route', SHADOW.name],
+    admin: [`${SHADOW.name}.credentials`, `${SHADOW.name}.adminTargets`, 'route.adminTargets', 'route.inheritedTargets']
+  },
   secrets: [BUCKET_KEYS, `${CERTIFICATE_KEY_PREFIX}*`],
   kinds: { ...logSchemas(ROUTE), ...shadowSchemas() },
   config,
@@ -79,11 +87,17 @@ export const role = defineRole({
   systemPackages,
   ports: rolePorts,
   select: selectView,
-  checkResource (row, _view, config) {
-    const shadow = row.kind === SHADOW.name ? readShadow(row) : null
-    if (row.kind !== ROUTE.name) return typeof shadow === 'string' ? shadow : null
+  checkResource (row, { routes, shadows, targetRule }, config) {
+    if (row.kind === SHADOW.name) {
+      const [shadow, before] = [readShadow(row), shadows.find(({ id }) => id === row.id)]
+      return typeof shadow === 'string'
+        ? shadow
+        : writeProblem(targetsOf(shadow), before && targetsOf(before), targetRule)
+    }
+    if (row.kind !== ROUTE.name) return null
     const route = readRoute(row)
-    return typeof route === 'string' ? route : pathProblem(route, config) ?? permissionProblem(route, config)
+    return typeof route === 'string' ? route : pathProblem(route, config) ?? permissionProblem(route, config) ??
+      writeProblem(route, routes.find(({ id }) => id === row.id), targetRule)
   },
   processes: {
     [PROGRAM]: {
@@ -95,7 +109,7 @@ export const role = defineRole({
     }
   },
   async reconcile (view, context) {
-    shadows.follow(view, () => proxy.poolsOf(view))
+    followShadows(view)
     await proxy.reconcile(view, context)
   },
   release (reason) {
@@ -119,7 +133,7 @@ export const role = defineRole({
     groups: { ms: 500, run: async context => await proxy.reportGroups(context) },
     shadows: {
       ms: 2_000, run (context) {
-        shadows.follow(context.view, () => proxy.poolsOf(context.view))
+        followShadows(context.view)
         shadows.publish(context)
       }
     },

@@ -1,13 +1,15 @@
 /** What is wrong with routes, their instances, and HTTPS. Pure. */
 
-import { isStream, isUdp } from '@hivemind/contracts'
+import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/figures.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
 import { admitsByName } from './groups/membership.ts'
+import type { Offer } from './instances/offers.ts'
 import type { Errors } from './monitoring/error-window.ts'
 import type { Route } from './routes/route.ts'
 import { isProxied } from './routes/target.ts'
+import { permitFor } from './targets/rule.ts'
 import type { Instance, InvalidRoute } from './view.ts'
 
 /** A route that nginx serves. */
@@ -21,6 +23,8 @@ export interface RouteSituation {
   /** Those that have failed again after they were ejected, with the last status. */
   readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
   readonly exchange?: Exchange | undefined
+  /** That a target leads to a closed address. */
+  readonly closed?: Omit<Problem, 'object'> | undefined
 }
 
 export interface Situation {
@@ -66,14 +70,20 @@ export const proxyProblems = (
   }))
 ]
 
+export const offerProblems = (refused: readonly Offer[]): readonly Problem[] => refused.map(offer => ({
+  type: 'target-refused', object: `service/${offer.service}`, severity: 'warning',
+  cause: `the instance on ${offer.node} gets no requests, since ${offer.refusal}`,
+  remedy: `Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(offer))}.`
+}))
+
 const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
 
 /** The one that explains the others; null if all is well. */
 export function routeProblem (situation: RouteSituation): Problem | null {
-  const { route } = situation
-  const found = route.maintenance !== '' ? null
-    : outage(situation) ?? serverErrors(situation) ?? ejections(situation) ?? failedTests(situation)
+  const { route, closed = null } = situation
+  const found = route.maintenance !== '' ? null : closed?.severity === 'critical' ? closed
+    : outage(situation) ?? serverErrors(situation) ?? ejections(situation) ?? failedTests(situation) ?? closed
   return found === null ? null : { ...found, object: `route/${route.name}` }
 }
 

@@ -32,13 +32,14 @@ import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
 import { FILES } from './nginx/files.ts'
 import { InstanceSender, keepUnknown, readSaved } from './nginx/instance-sender.ts'
 import { ServerAddresses } from './nginx/server-addresses.ts'
-import { proxyProblems, type Situation } from './problems.ts'
+import { offerProblems, proxyProblems, type Situation } from './problems.ts'
 import { ROUTE_FORMAT } from './routes/format.ts'
 import { readCounts, type TcpRoutes } from './routes/inspection.ts'
 import { keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { isProxied, poolOf } from './routes/target.ts'
 import { routesWithBodies } from './taps/config-lines.ts'
+import { TargetGuard } from './targets/guard.ts'
 import { portFacts } from './tcp/local-port.ts'
 import { Https } from './tls/https.ts'
 import { type Instance, type InvalidRoute, instancesOf, type Pools, type ProxyContext, type View } from './view.ts'
@@ -68,6 +69,8 @@ export class WebProxy {
   readonly purges = new CachePurge(async context => await this.send(context))
   readonly admitted = new AdmittedElsewhere()
   readonly clusters = new OtherClusters()
+  readonly guard =
+    new TargetGuard({ addressesOf: host => this.#servers.addressesOf(host), sent: () => this.#instances.sent })
   readonly history = new RouteHistory()
   readonly #monitor = new RouteMonitor()
   #bucketProblem = ''
@@ -109,6 +112,7 @@ export class WebProxy {
     await this.clusters.readSecret(view.routes, context)
     this.#report(context)
     await this.history.begin()
+    await this.guard.update(view, context)
     await claimKeys(context)
   }
 
@@ -168,7 +172,11 @@ export class WebProxy {
     return {
       routes: this.#servedRoutes(view)
         .map(route => this.#monitor.situationOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
-        .map(one => ({ ...one, exchange: this.clusters.exchangeOf(one.route) })),
+        .map(one => ({
+          ...one,
+          exchange: this.clusters.exchangeOf(one.route),
+          closed: this.guard.problemOf(one.route, view.targetRule)
+        })),
       invalid: this.invalidRoutes(view), https: this.#https.problem, buckets: this.#bucketProblem,
       auth: this.#authProblems, exaggerating: this.admitted.exaggerating, address: this.#listeners.problem
     }
@@ -177,7 +185,10 @@ export class WebProxy {
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const situation = this.situation(view)
-    return [...proxyProblems(situation), ...clusterProblems(situation.routes, this.clusters.problem)]
+    return [
+      ...proxyProblems(situation), ...offerProblems(view.refusedOffers),
+      ...clusterProblems(situation.routes, this.clusters.problem)
+    ]
   }
 
   async metrics ({ view }: ProxyContext): Promise<readonly Metric[]> {
@@ -213,7 +224,8 @@ export class WebProxy {
 
   /** All instances, also those that have not passed their tests. */
   candidatesOf (view: View): Pools {
-    return { ...this.#kept.pools(view, this.#instances.sent), ...this.#servers.pools(view) }
+    const servers = this.#servers.pools(view, at => this.guard.refusal(at, view.targetRule) === null)
+    return { ...this.#kept.pools(view, this.#instances.sent), ...servers }
   }
 
   /** The instances that get traffic. */

@@ -2,6 +2,7 @@
 
 import {
   ADDRESS,
+  adminNetworksIn,
   matchText,
   pickFields,
   publishersOf,
@@ -20,11 +21,13 @@ import { admitsByName, inheritGroups, membersOf, targetPool } from './groups/mem
 import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './instances/machines.ts'
 import { type Offer, type OwnOffer, selectOffers } from './instances/offers.ts'
 import { closedRoute } from './routes/closed-route.ts'
+import { ROUTE_FORMAT } from './routes/format.ts'
 import { type LocalPaths, pathProblem } from './routes/local-paths.ts'
 import { keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
 import { type SelectedShadow, selectShadows } from './shadow/selection.ts'
+import { TARGETS_TOPIC, type TargetRule } from './targets/rule.ts'
 import { type Certificates, selectCertificates } from './tls/certificates.ts'
 
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
@@ -48,7 +51,7 @@ export interface Instance {
 export type Pools = Readonly<Record<string, readonly Instance[]>>
 
 /** A server outside the cluster, whose address may have to be looked up. */
-export interface Server { readonly host: string, readonly port: number }
+export interface Server { readonly host: string, readonly port: number, readonly isExempt?: boolean }
 
 /** A route that cannot be used. */
 export interface InvalidRoute {
@@ -109,13 +112,23 @@ export interface View extends Certificates {
   readonly shadows: readonly SelectedShadow[]
   /** Whether the log has a manifest of the role that knows shadows. */
   readonly canShadow: boolean
+  readonly targetRule: TargetRule
+  /** Instances of the services of routes that are left out for their address. */
+  readonly refusedOffers: readonly Offer[]
 }
 
 export type ProxyContext = Context<Config, View>
 
-export function selectView (state: RoleState, config: LocalPaths & OwnOffer): View {
+export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pick<Config, 'tcpPermitted'>): View {
   const { routes, invalid, closed, unclaimed } = selectRoutes(state, config)
-  const offers = selectOffers(state, config)
+  const targetRule = {
+    permitted: config.tcpPermitted,
+    networks: adminNetworksIn(state.resources),
+    behind: behind(state)
+  }
+  const { offers = [], refused = [] } = Object.groupBy(selectOffers(state, config, targetRule), ({ refusal }) =>
+    refusal === null ? 'offers' : 'refused'
+  )
   const published = readFacts(ROUTES, state.feeds)
   const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
   const agents = selectAgents(state)
@@ -131,8 +144,20 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer): Vi
     balancers: balancersOf(state).map(({ id, name, reachable }) => ({ name, reachable, isOld: isOld(id) })),
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: publishersOf(SHADOW_TALLIES, state.members).length > 0,
-    unclaimed: isClaimant(state) ? unclaimed : []
+    unclaimed: isClaimant(state) ? unclaimed : [],
+    targetRule,
+    refusedOffers: refused.filter(({ service }) =>
+      routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service))
   }
+}
+
+function behind (state: RoleState): TargetRule['behind'] {
+  const [balancers, published] = [balancersOf(state), readFacts(ROUTES, state.feeds)]
+  if (balancers.length > 0 && publishersOf({ name: TARGETS_TOPIC }, balancers).length === 0) return 'manifest'
+  const isOld = (id: string): boolean =>
+    published.has(id) && (published.get(id)?.facts.routes?.format ?? 1) < ROUTE_FORMAT
+  // What this node has published may be from before its upgrade.
+  return balancers.some(({ id }) => id !== state.self.id && isOld(id)) ? 'balancers' : null
 }
 
 function selectPools (
@@ -198,7 +223,7 @@ export function instancesOf (route: Pick<Route, 'targets' | 'groups'>, pools: Po
 }
 
 const serverOf = (target: ProxiedTarget): readonly Server[] =>
-  'host' in target ? [{ host: target.host, port: target.port }] : []
+  'host' in target ? [{ host: target.host, port: target.port, ...target.isExempt && { isExempt: true } }] : []
 
 export function instanceAt (host: string, port: number, node: string): Instance {
   const address = hostText(host)

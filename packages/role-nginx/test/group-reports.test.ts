@@ -28,7 +28,7 @@ function viewOf (...resources: readonly ResourceRow[]): View {
     self: { id: 'a', name: 'a' }, members: [{ id: 'a', name: 'a', addresses: ['10.0.0.1:7946'], reachable: true }],
     resources, feeds: [{ topic: 'services', origin: 'a', boot: 1, seq: 1, at: 1, facts }], degraded: false
   }
-  return selectView(state, { directories: [], sockets: [], service: 'web' })
+  return selectView(state, { directories: [], sockets: [], tcpPermitted: [], service: 'web' })
 }
 const admitted = ({ routes, services }: View): readonly string[] =>
   routes.map(one => instancesOf(one, services).map(({ address }) => address.at(-1)).join(''))
@@ -63,7 +63,7 @@ t.test('an instance on a machine that leaves, or on a spare, serves until anothe
       members: nodes.map(id => ({ id, name: id, addresses: [`10.0.0.${id}:7946`], reachable: true })),
       feeds: nodes.map(origin =>
         ({ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts: { 'service/shop': facts } }))
-    }, { directories: [], sockets: [], service: 'web' })
+    }, { directories: [], sockets: [], tcpPermitted: [], service: 'web' })
     t.same([named('1'), named('1', '2'), {}].flatMap(one => admitted(viewWith(one))), ['1', '2', '2'], definition.state)
   }
 })

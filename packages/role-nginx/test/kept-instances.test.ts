@@ -36,7 +36,7 @@ function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = []): View {
       ]
     })
   }
-  return selectView(state, { directories: [], sockets: [], service: 'web', port: 80 })
+  return selectView(state, { directories: [], sockets: [], tcpPermitted: [], service: 'web', port: 80 })
 }
 
 const nodesIn = (pools: Pools): string => (pools['service:web'] ?? []).map(({ node }) => node).join()

@@ -7,6 +7,7 @@ import { config } from '../src/config.ts'
 import { Listeners } from '../src/listeners/listeners.ts'
 import { renderConfig } from '../src/nginx/config-text.ts'
 import { FILES } from '../src/nginx/files.ts'
+import { writeProblem } from '../src/targets/rule.ts'
 import { InstanceBackoff } from '../src/tcp/backoff.ts'
 import { STREAM_MODULE } from '../src/tcp/config-lines.ts'
 import { permissionProblem } from '../src/tcp/permission.ts'
@@ -42,6 +43,28 @@ t.test('low ports and local targets need the setting', async t => {
   t.equal(problem('tcp:1024', 'tcp://10.0.0.5:22'), null)
   t.equal(problem('tcp:25', 'tcp://[::1]:26', ['tcp:25', 'tcp://[::1]:26']), null)
   t.equal(problem('x.test', 'http://127.0.0.1:80'), null)
+})
+
+t.test('a resource has a closed address only with a permit, or by the choice of an admin', async t => {
+  const rule = {
+    permitted: ['tcp://127.0.0.1:81'],
+    networks: [{ subnet: '10.208.0.0/22', application: 'ci' }],
+    behind: null
+  }
+  const problem = (to: string, more = {}): string | null =>
+    writeProblem(route('x.test', '/', to, more), undefined, rule)
+  for (const host of [
+    '127.1', '0.0.0.0', '[::1]', '[::ffff:127.0.0.1]', '169.254.169.254', '[fe80::7]', '[64:ff9b::a9fe:a9fe]',
+    '100.100.100.200', '168.63.129.16', '[fd00:ec2::254]', '10.208.3.4'
+  ]) {
+    for (const to of [`http://${host}`, `bucket:http://${host}/x`]) {
+      t.match(problem(to), /"tcpPermitted"/, to)
+      t.equal(problem(to, { adminTargets: [to] }), null, to)
+    }
+  }
+  for (const to of ['http://127.0.0.1:81', 'http://10.208.4.1', 'http://db.test', 'service:db'])
+    t.equal(problem(to), null)
+  t.match(problem('http://127.0.0.1:82', { adminTargets: ['http://127.0.0.1:83'] }), /loopback/)
 })
 
 t.test('a route is left out when the name of its server leads to loopback', async t => {

@@ -68,6 +68,6 @@ export class ShadowRig {
   }
 
   #follow (): void {
-    this.shadows.follow({ routes: this.#routes, shadows: [...this.#selected.values()] }, () => this.#pools)
+    this.shadows.follow({ routes: this.#routes, shadows: [...this.#selected.values()] }, () => this.#pools, () => null)
   }
 }

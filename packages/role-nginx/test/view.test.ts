@@ -22,7 +22,7 @@ function stateWith (resources: readonly ResourceRow[], over: Partial<RoleState> 
   const feeds = ['a', 'b'].map(origin => ({ topic: 'services', origin, boot: 1, seq: 1, at: 1, facts }))
   return { self: { id: 'a', name: 'a' }, members, resources, feeds, degraded: false, ...over }
 }
-const settings = { directories: ['/srv'], sockets: ['/run/shop', '/run/api.sock'], service: 'web' }
+const settings = { directories: ['/srv'], sockets: ['/run/shop', '/run/api.sock'], tcpPermitted: [], service: 'web' }
 
 t.test('instances of all nodes are selected, and nodes that are still unknown are named', async t => {
   const rows = [route('r', { host: 'x.test', to: ['service:api'] })]
@@ -134,14 +134,14 @@ t.test('a server that cannot be found keeps its addresses, also those of an earl
   const saved = { 'servers:1': [instanceAt('::1', 80, 'x.test')], 'service:a': [instanceAt('10.0.0.9', 80, 'x.test')] }
   const servers = new ServerAddresses(saved, lookUp)
   await servers.refresh(view, false)
-  t.same(servers.pools(view), { 'servers:1': saved['servers:1'] })
+  t.same(servers.pools(view, () => true), { 'servers:1': saved['servers:1'] })
   found = ['::1', '10.0.0.2', '10.0.0.1']
   await servers.refresh(view, false)
   const used = { 'servers:1': ['10.0.0.1', '10.0.0.2'].map(address => instanceAt(address, 80, 'x.test')) }
-  t.same(servers.pools(view), used, 'IPv4 only')
+  t.same(servers.pools(view, () => true), used, 'IPv4 only')
   found = []
   await servers.refresh(view, true)
-  t.same(servers.pools(view), used)
+  t.same(servers.pools(view, () => true), used)
 })
 
 t.test('refused routes are found by halves', async t => {

@@ -1,8 +1,9 @@
 /** Which addresses targets and the option from= permit. These are decisions only: nothing connects anywhere. */
 import { BlockList } from 'node:net'
+import { containsRange, parseRange } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
-import { contains, invalidOrigin, isFrom, parseRange } from '../src/shared/address-ranges.ts'
+import { invalidOrigin, isFrom } from '../src/shared/address-ranges.ts'
 import { isTarget, lostTargets, parseTarget, permits } from '../src/ssh-proxy/gate/targets.ts'
 
 const OWN = ['198.51.100.1']
@@ -40,6 +41,20 @@ t.test('an address or a range opens what it names, on its port', t => {
   t.end()
 })
 
+t.test('a range opens a closed address only if it lies within the closed range', t => {
+  const networks = [{ subnet: '10.208.0.0/22', application: 'ci' }]
+  for (const [target, host, isPermitted] of [
+    ['0.0.0.0/0', '127.0.0.1', false], ['0.0.0.0/0', '0.0.0.0', false], ['0.0.0.0/0', '169.254.169.254', false],
+    ['0.0.0.0/0', '10.208.0.4', false], ['0.0.0.0/1', '::ffff:127.0.0.1', false], ['[::]/0', '::1', false],
+    ['[::]/0', '127.0.0.1', false], ['[::]/0', 'fe80::1%eth0', false], ['[fd00::]/8', 'fd00:ec2::254', false],
+    ['10.0.0.0/8', '10.208.3.254', false], ['100.64.0.0/10', '100.100.100.200', false],
+    ['0.0.0.0/0', '10.0.0.5', true], ['10.0.0.0/8', '10.208.4.1', true], ['10.208.0.0/22', '10.208.0.4', true],
+    ['127.0.0.0/8', '127.0.0.1', true], ['[::1]', '::1', true]
+  ] as const)
+    t.equal(permits(targetsOf(`${target}:*`), { host, port: '80' }, OWN, networks), isPermitted, `${target} ${host}`)
+  t.end()
+})
+
 t.test('a wider target loses nothing', t => {
   for (const [earlier, now, lost] of [
     ['git:80', 'git:*', 0],
@@ -48,6 +63,7 @@ t.test('a wider target loses nothing', t => {
     ['10.0.0.5:22', '10.0.0.0/8:22', 0],
     ['203.0.113.0/24:22', '*:22', 0],
     ['git:*', 'git:80', 1],
+    ['127.0.0.1:22', '0.0.0.0/0:22', 1],
     ['10.0.0.5:22', '*:*', 1],
     ['0.0.0.0/0:22', '*:*', 1],
     ['10.0.0.0/8:22', '10.0.0.0/9:22', 1],
@@ -80,8 +96,8 @@ t.test('ranges contain what those of Node contain, and any text can be read', t 
         .join('.')
       parseRange(text)
       return (
-        contains(parseRange(`${network}/${bits}`), parseRange(near)) === list.check(near) &&
-        contains(parseRange('::/0'), parseRange(v6))
+        containsRange(parseRange(`${network}/${bits}`), parseRange(near)) === list.check(near) &&
+        containsRange(parseRange('::/0'), parseRange(v6))
       )
     }),
     { seed: 48, numRuns: 500 }

@@ -13,7 +13,7 @@ export const host: ShippedRole = {
   kinds: [],
   protects: {"reserved":[],"privileged":[],"admin":[]},
   asks: [
-    {"name":"register","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a check that runs a program"}}},
+    {"name":"register","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a check that runs a program, or a loopback or link-local address"}}},
     {"name":"deregister","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"list","reads":true,"permission":{"needs":"viewer"}}
   ],

@@ -4,7 +4,7 @@ import { BlockList } from 'node:net'
 import { PRIVATE_NETWORKS } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'
 import type { Route } from '../routes/route.ts'
-import { parseTarget, type ServerTarget } from '../routes/target.ts'
+import { parseTargetOf, type ServerTarget } from '../routes/target.ts'
 
 /** In place of addresses: the route takes requests of other clusters, and sends none. */
 const RECEIVE_ONLY = 'receive-only'
@@ -28,9 +28,9 @@ export const isPrivate = (address: string): boolean => PRIVATE.check(address, ip
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
 
 /** @throws {SyntaxError} */
-function parseCluster (url: string): Cluster {
+function parseCluster (url: string, route: Clusters): Cluster {
   const fail = (expected: string): never => { throw new SyntaxError(`clusters "${url.slice(0, 80)}": ${expected}`) }
-  const target = /^https?:\/\/[^/?#@\\]+\/?$/.test(url) && URL.canParse(url) ? parseTarget(url) : null
+  const target = /^https?:\/\/[^/?#@\\]+\/?$/.test(url) && URL.canParse(url) ? parseTargetOf(url, route) : null
   if (target?.type !== 'server') return fail(`expected https://HOST, http://ADDRESS:PORT, or only ${RECEIVE_ONLY}`)
   const { secure, host, port } = target
   if (ipFamily(host) !== 0 && secure) fail('expected a name, for which the other cluster has a certificate')
@@ -38,12 +38,13 @@ function parseCluster (url: string): Cluster {
   return { ...target, base: null, url, id: shortHash(`${secure} ${host} ${port}`) }
 }
 
-type Clusters = Pick<Route, 'clusters'>
+type Clusters = Pick<Route, 'clusters' | 'adminTargets' | 'inheritedTargets'>
 
 /** Each once. @throws {SyntaxError} */
-export function clustersOf ({ clusters = [] }: Clusters): readonly Cluster[] {
+export function clustersOf (route: Clusters): readonly Cluster[] {
+  const { clusters = [] } = route
   if (clusters.length === 0 || clusters.join() === RECEIVE_ONLY) return []
-  return [...new Map(clusters.map(parseCluster).map(one => [one.id, one])).values()]
+  return [...new Map(clusters.map(url => parseCluster(url, route)).map(one => [one.id, one])).values()]
 }
 
 /** Whether the route takes requests of other clusters now. It sends some if it also has `clustersOf`. */

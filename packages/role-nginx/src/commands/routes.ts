@@ -16,9 +16,11 @@ import { explainConnection, explainRequest, readStatistics } from '../routes/ins
 import { pathProblem } from '../routes/local-paths.ts'
 import { keyOf, nameFor } from '../routes/match.ts'
 import { definitionText, readRoute, settings } from '../routes/route.ts'
+import { checkServers } from '../targets/lookup.ts'
+import { addedServers, withChosenTargets } from '../targets/rule.ts'
 import { ownPortProblem } from '../tcp/local-port.ts'
 import { permissionProblem } from '../tcp/permission.ts'
-import { instancesOf, type ProxyContext, type View } from '../view.ts'
+import { instancesOf, type View } from '../view.ts'
 import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
@@ -62,17 +64,28 @@ const TURNED_OFF: Definition = {
 const withoutTurnedOff = (definition: Definition): Definition =>
   Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
-/** @throws when no node could use the route, or nginx refuses it on this one */
+/** A definition after a command. It notes the targets that an admin has named. */
+function revised (before: Definition, fields: Definition, { caller, view }: RouteContext): Definition {
+  const definition = withoutTurnedOff({ ...before, ...fields })
+  const route = readRoute({ id: '', name: '', definition })
+  if (typeof route === 'string') throw new Error(route)
+  const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
+  return withChosenTargets(definition, route, caller.isAdmin && view.targetRule.behind === null ? named : [])
+}
+
+/** @throws when no node could use the route, the caller may not have its targets, or nginx refuses it on this node */
 async function checkRoute (
-  row: Pick<ResourceRow, 'id' | 'name' | 'definition'>, proxy: WebProxy, context: ProxyContext
+  row: Pick<ResourceRow, 'id' | 'name' | 'definition'>, proxy: WebProxy, context: RouteContext
 ): Promise<void> {
   const route = readRoute(row)
   if (typeof route === 'string') throw new Error(route)
-  const { config, view } = context
+  const { config, view, caller } = context
   // Whether its port is free differs between nodes.
   const problem = formatProblem(route, view) ?? pathProblem(route, config) ?? permissionProblem(route, config) ??
     (isStream(route) ? ownPortProblem(route, config) : await proxy.testRoute(route, context))
   if (problem !== null) throw new Error(problem)
+  if (!caller.isAdmin || isStream(route))
+    await checkServers(addedServers(route, view.routes.find(({ id }) => id === row.id)), view.targetRule)
   if (route.auth !== undefined) await readUsers(route.auth, context)
   if (route.clusters !== undefined) await readKeys(context)
 }
@@ -97,7 +110,8 @@ function describe (
   const route = readRoute({ id: '', name, definition })
   const problem = proxy.invalidRoutes(view).find(one => one.name === name)?.reason ?? ''
   const instances = !isHolder ? null : typeof route === 'string' ? [] : instancesOf(route, proxy.poolsOf(view))
-  return { name, ...definitionText(definition), problem, instances }
+  const { adminTargets } = definition
+  return { name, ...definitionText(definition), problem, instances, ...adminTargets !== undefined && { adminTargets } }
 }
 
 /** The baseline of a route in milliseconds, and the tests of its instances. */
@@ -137,7 +151,7 @@ function writes (proxy: WebProxy): RouteAsks {
       const match = readInput(() => parseMatch(text))
       const name = nameFor(match)
       const defaults = isStream(match) && !isUdp(match) ? { timeoutSeconds: TCP_IDLE_SECONDS } : {}
-      const definition = withoutTurnedOff({ ...match, to, ...defaults, ...fieldsFrom(rest) })
+      const definition = revised({}, { ...match, to, ...defaults, ...fieldsFrom(rest) }, context)
       await checkRoute({ id: '', name, definition }, proxy, context)
       const row = await context.resources.create(ROUTE.name, name, { definition, keys: [keyOf(match)] })
       return describe(row, proxy, context)
@@ -147,11 +161,11 @@ function writes (proxy: WebProxy): RouteAsks {
     }), async ({ route: text, to, ...rest }, context) => {
       const row = await findRow(text, context)
       const fields = { ...fieldsFrom(rest), ...to === undefined ? {} : { to } }
-      await checkRoute({ ...row, definition: withoutTurnedOff({ ...row.definition, ...fields }) }, proxy, context)
+      await checkRoute({ ...row, definition: revised(row.definition, fields, context) }, proxy, context)
       let removed: readonly string[] = []
       const changed = await context.resources.change({ id: row.id }, ({ definition }) => {
         removed = removedBy(fields, definition)
-        return { definition: withoutTurnedOff({ ...definition, ...fields }) }
+        return { definition: revised(definition, fields, context) }
       })
       return { ...describe(changed, proxy, context), removed }
     }, { needs: 'operator', dryRun: true, audit: ({ route }) => route }),

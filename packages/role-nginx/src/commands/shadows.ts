@@ -3,8 +3,10 @@ import { SHADOW, SHADOWS_MAX, type ShadowSummary, shadowSettings } from '@hivemi
 import { type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { targetPool } from '../groups/membership.ts'
-import { hasEnded, readShadow, routeProblem, type SelectedShadow, type Shadow } from '../shadow/selection.ts'
+import { hasEnded, readShadow, routeProblem, type SelectedShadow, type Shadow, targetsOf } from '../shadow/selection.ts'
 import type { Shadows } from '../shadow/shadows.ts'
+import { checkServers } from '../targets/lookup.ts'
+import { serversOf } from '../targets/rule.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 
@@ -33,6 +35,10 @@ async function findShadow (text: string, context: ProxyContext): Promise<Selecte
   return found
 }
 
+/** The same for the same servers, whoever has chosen them. */
+const placeOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
+  targetPool({ targets: targets.map(target => ({ ...target, isExempt: false })) })
+
 /** Why a new shadow would copy nothing; null when it would. */
 function startProblem ({ name, definition, targets }: Shadow, { routes, shadows, canShadow }: View): string | null {
   if (!canShadow) return 'shadows are new in this release; when every node is upgraded, run: hivemind upgrade finish'
@@ -43,7 +49,7 @@ function startProblem ({ name, definition, targets }: Shadow, { routes, shadows,
   if (shadows.filter(({ definition }) => definition.report === undefined).length >= SHADOWS_MAX)
     return `there are ${SHADOWS_MAX} shadows, the maximum; end one with: hivemind shadow stop NAME`
   const real = (definition.isolated ? routes : [route])
-    .find(one => one.groups === undefined && targetPool(one) === targetPool({ targets }))
+    .find(one => one.groups === undefined && placeOf(one) === placeOf({ targets }))
   return routeProblem(route) ??
     (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
 }
@@ -56,9 +62,16 @@ const writes: RouteAsks = {
       const until = new Date(Date.now() + forSeconds * 1_000).toISOString()
       const definition = { route: name, ...settings, ...(credentials === true && { credentials }), until }
       const shadow = readShadow({ id: '', name, version: 0, definition })
-      const problem = typeof shadow === 'string' ? shadow : startProblem(shadow, context.view)
+      if (typeof shadow === 'string') throw new Error(shadow)
+      const { caller: { isAdmin }, view } = context
+      const problem = startProblem(shadow, view)
       if (problem !== null) throw new Error(problem)
-      await context.resources.create(SHADOW.name, name, { definition })
+      const servers = serversOf(targetsOf(shadow))
+      if (!isAdmin) await checkServers(servers, view.targetRule)
+      const isChosen = isAdmin && servers.length > 0 && view.targetRule.behind === null
+      await context.resources.create(SHADOW.name, name, {
+        definition: { ...definition, ...isChosen && { adminTargets: settings.to } }
+      })
       const copies = settings.isolated ? 'all methods' : 'GET and HEAD'
       return {
         name,

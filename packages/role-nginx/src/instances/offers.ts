@@ -4,7 +4,7 @@
  * So a service may share its name with the balancers, and routes never lead to a balancer. DNS returns both; on a node
  * that has both, it returns the application.
  */
-import { publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
+import { closedRangeOf, publishersOf, ROUTES, readFacts } from '@hivemind/contracts'
 import {
   addressesOf,
   availabilityOf,
@@ -17,6 +17,7 @@ import {
   serviceAddresses
 } from '@hivemind/role'
 import { addressOf, type Config, portOf } from '../config.ts'
+import { closedProblem, type TargetRule } from '../targets/rule.ts'
 
 /** The tag of the instance as which the role offers itself. */
 export const BALANCER_TAG = 'hivemind-balancer'
@@ -35,10 +36,14 @@ export interface Offer {
   readonly udp: boolean
   /** `unconfirmed` while its agent is away, or has not checked it yet; null when it fails. */
   readonly state: 'active' | 'standby' | 'unconfirmed' | null
+  /** Why this balancer does not connect to its address; null if it does. */
+  readonly refusal: string | null
 }
 
 /** By the name of their node. */
-export function selectOffers ({ members, feeds, self }: RoleState, config: OwnOffer): readonly Offer[] {
+export function selectOffers (
+  { members, feeds, self }: RoleState, config: OwnOffer, rule: TargetRule
+): readonly Offer[] {
   const rows = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
   const formats = readFacts(ROUTES, feeds)
   const untagged = new Set(
@@ -57,9 +62,25 @@ export function selectOffers ({ members, feeds, self }: RoleState, config: OwnOf
         const state = availabilityOf(node, service) ?? (service.health === 'failing' ? null : 'unconfirmed')
         const { port, tags, instance: name = member.name } = service
         const offer = { service: service.name, node: member.name, udp: service.protocol === 'udp' }
-        return host === undefined ? [] : [{ ...offer, name, tags, host, port, state }]
+        if (host === undefined) return []
+        const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
+        const refusal = isOwn || rule.behind === 'manifest' ? null : closedProblem({ host, port }, rule)
+        return [{ ...offer, name, tags, host, port, state, refusal }]
       })
   })
+}
+
+/**
+ * Whether a node may offer a service at a closed address. Only a guest is in the network of an application. Any other
+ * such address means this machine or its link, so it counts from this node, where only an admin registers it, and from
+ * a node that has such an address itself, as in a lab.
+ */
+function ownsAddress (
+  { address, instance }: PublishedService, ofNode: readonly string[], isSelf: boolean, { networks }: TargetRule
+): boolean {
+  const closed = closedRangeOf(address ?? '', networks)
+  if (closed?.kind === 'application') return instance !== undefined
+  return isSelf || ofNode.some(one => closedRangeOf(one)?.what === closed?.what)
 }
 
 /** One of release 0.1.1 has no tag. */

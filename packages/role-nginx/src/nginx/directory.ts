@@ -72,7 +72,7 @@ export function cleanUp (): void {
   const { instances, baselines, certificates, defaultCertificate, defaultKey } = FILES
   const written = [
     dirname(FILES.control), FILES.users, instances, baselines, certificates, defaultCertificate, defaultKey,
-    FILES.shadows
+    FILES.shadows, FILES.targetRule
   ]
   for (const name of [...made, ...written])
     rmSync(name, { recursive: true, force: true })

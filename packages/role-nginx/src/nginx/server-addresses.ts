@@ -1,6 +1,7 @@
 /** Addresses of servers outside the cluster, which are looked up again and again. */
 import { lookup } from 'node:dns/promises'
 import { ipFamily } from '@hivemind/role'
+import type { Endpoint } from '@hivemind/system'
 import { SERVERS_PREFIX } from '../routes/target.ts'
 import { type Instance, instanceAt, type Pools, type Server, type View } from '../view.ts'
 
@@ -9,7 +10,7 @@ const ADDRESSES_MAX = 16
 
 /** @returns all addresses of a name */
 type Lookup = (name: string) => Promise<readonly string[]>
-const lookUp: Lookup = async name => (await lookup(name, { all: true })).map(({ address }) => address)
+export const lookUp: Lookup = async name => (await lookup(name, { all: true })).map(({ address }) => address)
 
 export class ServerAddresses {
   readonly #known: Map<string, readonly string[]>
@@ -38,10 +39,13 @@ export class ServerAddresses {
     }))
   }
 
-  pools ({ servers }: Pick<View, 'servers'>): Pools {
-    const addressesOf = (host: string): readonly string[] => ipFamily(host) === 0 ? this.#known.get(host) ?? [] : [host]
-    const instancesOf = ({ host, port }: Server): readonly Instance[] =>
-      addressesOf(host).map(address => instanceAt(address, port, host))
+  addressesOf (host: string): readonly string[] { return ipFamily(host) === 0 ? this.#known.get(host) ?? [] : [host] }
+
+  /** @param isOpen - whether a server that is not exempt may have an address */
+  pools ({ servers }: Pick<View, 'servers'>, isOpen: (at: Endpoint) => boolean): Pools {
+    const instancesOf = ({ host, port, isExempt }: Server): readonly Instance[] => this.addressesOf(host)
+      .filter(address => isExempt === true || isOpen({ host: address, port }))
+      .map(address => instanceAt(address, port, host))
     return Object.fromEntries(Object.entries(servers).map(([pool, found]) => [pool, found.flatMap(instancesOf)]))
   }
 }

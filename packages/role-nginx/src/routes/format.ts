@@ -3,8 +3,8 @@ import { isStream, isUdp } from '@hivemind/contracts'
 import type { View } from '../view.ts'
 import type { Route } from './route.ts'
 
-/** Each balancer publishes it; those of 0.1.1 publish none. */
-export const ROUTE_FORMAT = 2
+/** Each balancer publishes it; those of 0.1.1 publish none, and those of 0.1.2, without `adminTargets`, 2. */
+export const ROUTE_FORMAT = 3
 
 const NEW_OPTIONS = {
   protocol: 'protocol', allow: 'allow', auth: 'auth', hsts: 'hsts', requestHeaders: 'request-header',

@@ -22,7 +22,7 @@ import { tlsProblem } from '../tls/settings.ts'
 import { accessLines } from './access.ts'
 import { type Directive, parseDirective } from './directive.ts'
 import { headerLines, hstsLines } from './headers.ts'
-import { isProxied, parseTarget, type Target, targetsProblem } from './target.ts'
+import { isProxied, parseTargetOf, type Target, targetsProblem } from './target.ts'
 
 /** What a route may say besides its match, as options of commands. */
 export const settings = z.strictObject(withoutDefaults(routeSettings))
@@ -47,7 +47,7 @@ export function readRoute (
   const problem = matchProblem(rest)
   if (problem !== null) return problem
   try {
-    const targets = rest.to.map(parseTarget)
+    const targets = rest.to.map(text => parseTargetOf(text, rest))
       .map((target): Target => isUdp(rest) && target.type === 'service' ? { ...target, udp: true } : target)
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
     for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)

@@ -21,6 +21,8 @@ export interface ServerTarget extends Proxied {
   readonly port: number
   /** Whether it is for a TCP route. */
   readonly tcp?: true
+  /** Whether it may lead to a closed address. */
+  readonly isExempt?: boolean
 }
 /** Objects of an S3-compatible store, which everybody may read. */
 export interface BucketTarget extends Omit<ServerTarget, 'type' | 'base'> {
@@ -55,6 +57,18 @@ export function parseTarget (text: string): Target {
   const target = readTarget(text)
   if (target !== null) return target
   throw new SyntaxError(`"${text.slice(0, 80)}" is no target; expected ${TARGET_FORMS}`)
+}
+
+interface Exemptions {
+  readonly adminTargets?: readonly string[] | undefined
+  readonly inheritedTargets?: readonly string[] | undefined
+}
+
+/** A target of a route or shadow, which says whether it is exempt. @throws {SyntaxError} */
+export function parseTargetOf (text: string, { adminTargets = [], inheritedTargets = [] }: Exemptions): Target {
+  const target = parseTarget(text)
+  const isExempt = 'host' in target && [...adminTargets, ...inheritedTargets].includes(text)
+  return isExempt ? { ...target, isExempt } : target
 }
 
 function readTarget (text: string): Target | null {
@@ -119,7 +133,8 @@ export function poolOf (targets: readonly ProxiedTarget[]): string {
   const [first] = targets
   if (first?.type === 'service') return `service:${first.service}${first.udp ? '/udp' : ''}`
   if (first?.type === 'socket') return `unix:${first.path}`
-  const ids = targets.map(target => 'host' in target ? serverId(target) : '').sort()
+  // The route of an operator must not get the addresses that the same name has for an admin.
+  const ids = targets.map(target => 'host' in target ? `${serverId(target)}${target.isExempt ? '!' : ''}` : '').sort()
   return `${SERVERS_PREFIX}${createHash('sha256').update(ids.join()).digest('hex').slice(0, 16)}`
 }
 

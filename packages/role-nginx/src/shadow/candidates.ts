@@ -2,8 +2,10 @@
  * The instances of a shadow's target that get copies: those that have passed the route's test, and are no real ones.
  */
 import { lookup } from 'node:dns/promises'
+import type { Endpoint } from '@hivemind/system'
 import { measureInstance } from '../baselines/measurement.ts'
 import type { Route } from '../routes/route.ts'
+import { refusalText } from '../targets/rule.ts'
 import { endpointOf, type Instance, instanceAt } from '../view.ts'
 
 export class Candidates {
@@ -12,17 +14,31 @@ export class Candidates {
   readonly #testing = new Set<string>()
   #offered: readonly Instance[] = []
   #real: ReadonlySet<string> = new Set()
+  #refusalOf: (found: Instance) => string | null = () => null
 
   /**
    * Test those that have not passed yet. One that has stays, since its failures are what a shadow is to find.
    *
    * @param route - with the targets of the shadow
    * @param real - instances that must get no copies
+   * @param refusal - why a server that no admin has chosen must not have an address
    */
-  update (offered: readonly Instance[], route: Route, real: readonly Instance[]): void {
+  update (
+    offered: readonly Instance[], route: Route, real: readonly Instance[], refusal: (at: Endpoint) => string | null
+  ): void {
+    this.#refusalOf = found => {
+      const at = endpointOf(found)
+      const isChecked = route.targets.some(target =>
+        target.type === 'server' && target.isExempt !== true && target.host === found.node && target.port === at.port)
+      const problem = isChecked ? refusal(at) : null
+      return problem === null ? null : refusalText(problem, at)
+    }
     this.#offered = offered
     this.#real = new Set(real.map(({ id }) => id))
-    for (const id of this.#results.keys()) if (!offered.some(one => one.id === id)) this.#results.delete(id)
+    for (const [id, result] of this.#results) {
+      const isClosed = typeof result === 'object' && this.#refusalOf(result) !== null
+      if (isClosed || !offered.some(one => one.id === id)) this.#results.delete(id)
+    }
     for (const instance of offered) {
       const isKnown = typeof this.#results.get(instance.id) === 'object' || this.#testing.has(instance.id)
       if (!isKnown && !this.#real.has(instance.id)) void this.#test(instance, route)
@@ -51,8 +67,9 @@ export class Candidates {
       const addresses = await lookup(endpointOf(instance).host, { all: true, order: 'ipv4first' })
       const all = addresses.map(({ address }) => instanceAt(address, instance.port, instance.node))
       const found = all.find(({ id }) => this.#real.has(id)) ?? all[0] ?? instance
-      await measureInstance(found, route)
-      this.#results.set(instance.id, found)
+      const refusal = this.#refusalOf(found)
+      if (refusal === null) await measureInstance(found, route)
+      this.#results.set(instance.id, refusal ?? found)
     } catch (error) {
       this.#results.set(instance.id, (error as Error).message)
     } finally { this.#testing.delete(instance.id) }

@@ -1,6 +1,7 @@
 /** One shadow on one balancer: its tap, the two sides that get its copies, and its tally. */
 import { crc32 } from 'node:zlib'
 import type { ShadowExample, ShadowTally } from '@hivemind/contracts'
+import type { Endpoint } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
 import { withoutCredentials } from '../taps/credentials.ts'
 import type { Tap, TapBatch, TappedRequest, TapQueue } from '../taps/tap-queue.ts'
@@ -27,6 +28,8 @@ export interface ShadowPlan {
   readonly old: readonly Instance[]
   /** Those of all routes. */
   readonly serving: readonly Instance[]
+  /** Why a server that no admin has chosen must not have an address. */
+  readonly refusal: (at: Endpoint) => string | null
 }
 
 export class ShadowRun {
@@ -77,7 +80,7 @@ export class ShadowRun {
     }
     const { isolated, percent, perSecond } = definition
     // A write must not reach real data through the instance of another route either.
-    this.#candidates.update(offered, { ...route, targets }, isolated ? [...old, ...serving] : old)
+    this.#candidates.update(offered, { ...route, targets }, isolated ? [...old, ...serving] : old, plan.refusal)
     this.#queue.hasOtherWriters = hasOtherWriters
     this.#queue.keep(request => this.#isAfterCopy(request))
     const variables = variablesFor(route, comparedHeaders(definition))

@@ -6,7 +6,7 @@ import {
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import type { Offer } from '../instances/offers.ts'
 import type { Route } from '../routes/route.ts'
-import { parseTarget, type Target, targetsProblem } from '../routes/target.ts'
+import { parseTargetOf, type Target, targetsProblem } from '../routes/target.ts'
 import { canBeTapped } from '../taps/config-lines.ts'
 import type { Instance } from '../view.ts'
 
@@ -33,7 +33,7 @@ export function readShadow (row: Pick<ResourceRow, 'id' | 'name' | 'version' | '
   const definition = readDefinition(SHADOW, row.definition)
   if (typeof definition === 'string') return definition
   try {
-    const targets = definition.to.map(parseTarget)
+    const targets = definition.to.map(text => parseTargetOf(text, definition))
     const { id, name, version } = row
     return (
       targetsProblem(targets) ?? candidateProblem(definition, targets) ?? { id, name, version, definition, targets }
@@ -42,6 +42,8 @@ export function readShadow (row: Pick<ResourceRow, 'id' | 'name' | 'version' | '
     return (error as Error).message
   }
 }
+
+export const targetsOf = ({ definition: { to }, targets }: Shadow): Pick<Route, 'to' | 'targets'> => ({ to, targets })
 
 function candidateProblem (
   { isolated, credentials, instances }: ShadowDefinition, [target]: readonly Target[]

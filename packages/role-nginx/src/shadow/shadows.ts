@@ -4,7 +4,7 @@ import {
   SHADOW_TALLIES, SHADOWS_MAX, type ShadowExample, type ShadowTally, shadowFactName, shadowTally
 } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { replaceFileSync } from '@hivemind/system'
+import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../nginx/files.ts'
 import type { TapQueue } from '../taps/tap-queue.ts'
@@ -24,8 +24,15 @@ export class Shadows {
 
   constructor (taps: TapQueue) { this.#taps = taps }
 
-  /** @param poolsOf - the instances that get traffic */
-  follow ({ routes, shadows }: Pick<View, 'routes' | 'shadows'>, poolsOf: () => Pools): void {
+  /**
+   * @param poolsOf - the instances that get traffic
+   * @param refusal - why a server that no admin has chosen must not have an address
+   */
+  follow (
+    { routes, shadows }: Pick<View, 'routes' | 'shadows'>,
+    poolsOf: () => Pools,
+    refusal: (at: Endpoint) => string | null
+  ): void {
     const open = shadows.filter(({ definition }) => definition.report === undefined).slice(0, SHADOWS_MAX)
     for (const [id, run] of this.#runs) {
       if (open.some(shadow => shadow.id === id)) continue
@@ -40,7 +47,7 @@ export class Shadows {
     const serving = routes.flatMap(route => instancesOf(route, pools))
     for (const shadow of open) {
       const route = routes.find(({ name }) => name === shadow.definition.route)
-      const plan = { shadow, route, serving, old: route === undefined ? [] : instancesOf(route, pools) }
+      const plan = { shadow, route, serving, refusal, old: route === undefined ? [] : instancesOf(route, pools) }
       const run = this.#runs.get(shadow.id)
       if (run !== undefined) run.update(plan)
       else this.#runs.set(shadow.id, new ShadowRun(this.#taps, plan, this.#saved[shadowFactName(shadow.id)]))
@@ -61,7 +68,7 @@ export class Shadows {
 
   /** A later start goes on from the file. */
   stop (): void {
-    this.follow({ routes: [], shadows: [] }, () => ({}))
+    this.follow({ routes: [], shadows: [] }, () => ({}), () => null)
     this.#saved = null
   }
 

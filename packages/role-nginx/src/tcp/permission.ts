@@ -4,25 +4,14 @@
  * Balancers also skip an instance that another node has registered at a local address, unless that node advertises it
  * as its own. They skip those with an IPv6 zone too, and those that lead back to the balancer.
  */
-import { BlockList } from 'node:net'
-import { isStream, permissionAdvice, streamPortProblem } from '@hivemind/contracts'
-import { ipFamily } from '@hivemind/role'
+import { closedRangeOf, isStream, permissionAdvice, streamPortProblem } from '@hivemind/contracts'
 import type { Endpoint } from '@hivemind/system'
 import type { Config } from '../config.ts'
-import { canonicalAddress } from '../listeners/sockets.ts'
 import type { Route } from '../routes/route.ts'
-import { serverId } from '../routes/target.ts'
+import { permitFor } from '../targets/rule.ts'
 
-const LOCAL = new BlockList()
-LOCAL.addSubnet('0.0.0.0', 8)
-LOCAL.addSubnet('127.0.0.0', 8)
-LOCAL.addSubnet('169.254.0.0', 16)
-LOCAL.addSubnet('::', 127, 'ipv6')
-LOCAL.addSubnet('fe80::', 10, 'ipv6')
-
-/** Loopback, unspecified or link-local. What listens there often trusts everybody who reaches it. */
-export const isLocalAddress = (host: string): boolean =>
-  ipFamily(host) !== 0 && LOCAL.check(host, ipFamily(host) === 4 ? 'ipv4' : 'ipv6')
+/** No route of TCP has ever reached one without a permit, so none is exempt. */
+export const isLocalAddress = (host: string): boolean => closedRangeOf(host)?.kind === 'local'
 
 /**
  * Why a route must not use its port or its servers; null when it may.
@@ -37,7 +26,7 @@ export function permissionProblem (
   if (problem !== null) return problem
   const missing = route.targets.flatMap(target => target.type === 'server' ? [target, ...found] : [])
     .filter(({ host }) => isLocalAddress(host))
-    .map(({ host, port }) => `tcp://${serverId({ host: canonicalAddress(host), port })}`)
+    .map(permitFor)
     .find(entry => !tcpPermitted.includes(entry))
   return missing === undefined ? null : `the target is local to the balancer: ${permissionAdvice(missing)}`
 }

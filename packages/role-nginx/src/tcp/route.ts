@@ -6,7 +6,19 @@ import type { Target } from '../routes/target.ts'
 
 const DEFAULTS: Readonly<Record<string, unknown>> = ROUTE.schema.parse({ host: '*', to: [''] })
 /** The other fields are for HTTP, also those of later releases. */
-const FOR_TCP = ['id', 'name', 'host', 'to', 'targets', 'sticky', 'timeoutSeconds', 'allow', 'groups']
+const FOR_TCP = [
+  'id',
+  'name',
+  'host',
+  'to',
+  'targets',
+  'sticky',
+  'timeoutSeconds',
+  'allow',
+  'groups',
+  'adminTargets',
+  'inheritedTargets'
+]
 
 const isTcpServer = (target: Target): boolean => target.type === 'server' && target.tcp === true
 const isService = (target: Target): boolean => target.type === 'service' && target.base === null

@@ -3,7 +3,7 @@
  * to permitted targets. See docs/ssh-proxy.md.
  */
 
-import { CONNECTIONS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
+import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
@@ -28,7 +28,9 @@ export const role = defineRole({
   about: 'SSH proxy: users of the cluster forward connections to permitted targets.',
   holders: 'every',
   degraded: 'continue',
-  watches: { members: true, resources: [USER.name, MACHINE.name, POOL.name], feeds: [USERS, SESSIONS] },
+  watches: {
+    members: true, resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network], feeds: [USERS, SESSIONS]
+  },
   publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
   receives: {
     [WITHDRAWN]: (value, from, context) => { proxy.withdraw(value, from, context) },

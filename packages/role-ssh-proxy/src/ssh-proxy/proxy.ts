@@ -169,7 +169,7 @@ export class SshProxy {
       throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
     const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser } = config
     const sshd = await this.#sshd.write(refusedKeys(access), context)
-    const settings: ListenerSettings = { port, address, connectionsMax, ...sshd }
+    const settings: ListenerSettings = { port, address, connectionsMax, ...sshd, adminNetworks: view.adminNetworks }
     const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
     await this.#applyFiles(this.#linesOf(access), text, context)
     const problem = readState()?.problem ?? ''

@@ -1,6 +1,7 @@
 /** Connections of this node, which the listener saves in a file and the role reads. */
 import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
+import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny, sendSignal, statOf } from '@hivemind/system'
 import type { Limits } from './gate/limits.ts'
 
@@ -25,7 +26,7 @@ export interface Connection {
 }
 
 /** A listener outlives an update. Raise this when the role must replace those of earlier releases. */
-export const LISTENER_VERSION = 2
+export const LISTENER_VERSION = 3
 
 export interface ListenerState {
   /** Of the listener. */
@@ -58,6 +59,7 @@ export interface ListenerSettings extends Partial<Limits> {
   readonly sshd?: typeof FILES.sshd | typeof FILES.sharedSshd
   /** False on a machine where no guard works. */
   readonly canGuard?: boolean
+  readonly adminNetworks?: readonly AdminNetwork[]
 }
 
 /** sshd needs it when it runs as root. systemd removes it whenever the machine's own sshd stops. */

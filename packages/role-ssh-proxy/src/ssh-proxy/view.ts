@@ -1,6 +1,8 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
+import { isDeepStrictEqual } from 'node:util'
 import {
-  type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, POOL, pickFields, readRows, USER
+  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, POOL, pickFields,
+  readRows, USER
 } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
@@ -37,6 +39,7 @@ export interface View {
   readonly poolCapacity?: number
   /** The first IP address that this node advertises, if it has one. */
   readonly address?: string
+  readonly adminNetworks: readonly AdminNetwork[]
 }
 
 /** Each change costs what it touches: users that did not change stay the same objects. */
@@ -48,8 +51,8 @@ class ViewTracker implements StateTracker<View> {
   readonly #users = new Map<string, User>()
   readonly #rows = new Map<string, ResourceRow>()
   readonly #loads = new Map<string, FeedRow>()
-  /** Machines and pools. */
-  readonly #fleet = new Map<string, ResourceRow>()
+  /** Machines, pools and networks. */
+  readonly #others = new Map<string, ResourceRow>()
   #view: View | null = null
 
   apply ({ members, resources, feeds }: StateChanges): void {
@@ -60,14 +63,14 @@ class ViewTracker implements StateTracker<View> {
     for (const id of resources.drop) {
       if (this.#users.delete(id)) this.#view = null
       this.#rows.delete(id)
-      this.#fleet.delete(id)
+      this.#others.delete(id)
     }
     for (const row of resources.put) {
       if (row.kind === USER.name) {
         this.#users.set(row.id, userOf(row))
         this.#rows.set(row.id, row)
         this.#view = null
-      } else this.#fleet.set(row.id, row)
+      } else this.#others.set(row.id, row)
     }
   }
 
@@ -82,13 +85,14 @@ class ViewTracker implements StateTracker<View> {
     const fields = {
       degraded,
       isDraining,
+      adminNetworks: adminNetworksIn([...this.#others.values()]),
       ...(address === undefined ? {} : { address }),
       ...(pool && { poolCapacity: pool.connections, poolRoom: pool.freeLow }),
       ...(machine?.spare && { isSpare: true as const })
     }
     const isSame = before?.degraded === degraded && before.isDraining === isDraining && before.address === address &&
       before.poolCapacity === fields.poolCapacity && before.poolRoom === fields.poolRoom &&
-      before.isSpare === fields.isSpare
+      before.isSpare === fields.isSpare && isDeepStrictEqual(before.adminNetworks, fields.adminNetworks)
     if (isSame) return before
     const users = before?.users ?? [...this.#users.values()]
     this.#view = {
@@ -100,7 +104,7 @@ class ViewTracker implements StateTracker<View> {
   }
 
   #definition<Of extends Kind> (kind: Of, name: string | undefined): DefinitionOf<Of> | undefined {
-    return readRows(kind, [...this.#fleet.values()].filter(row => row.name === name))[0]?.definition
+    return readRows(kind, [...this.#others.values()].filter(row => row.name === name))[0]?.definition
   }
 
   #nodes (): readonly NodeRow[] {

@@ -3,25 +3,43 @@
  *
  * A pool that no service names any more loses its `--sizes`, and shrinks to its minimum.
  */
-import { GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
+import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
+import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
-import { entrancesOf, networkName, TAGS, volumeResource } from '../names.ts'
+import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
 import type { Outcome } from '../services/order.ts'
 import type { Situation, Surroundings } from '../situation.ts'
+
+/** Balancers and ssh proxies keep operators and users out of its networks then. A clone has the same data. */
+function isAdminOnly ({ cluster, name }: Situation): boolean {
+  const app = originalOf(name)
+  const running = new Set([app, ...cluster.clonesOf(app)].flatMap(one => cluster.ownedBy(one, GUEST_KINDS.guest))
+    .flatMap(({ tags }) => tags[TAGS.revision] ?? []))
+  return adminReasons(cluster.applications.get(app), running).length > 0
+}
 
 export function stepNetworks (at: Situation, { newNetworks }: Surroundings): void {
   const { cluster, name: app } = at
   const wanted = new Map([...at.target.values(), ...at.fallback.values()]
     .flatMap(({ spec }) => spec.networks.map(network => [networkName(app, network), network.internal] as const)))
-  for (const row of cluster.ownedBy(app, GUEST_KINDS.network))
+  const isClosed = isAdminOnly(at)
+  const closing = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
+  for (const row of cluster.ownedBy(app, GUEST_KINDS.network)) {
+    const { [ADMIN_ONLY_TAG]: closed, ...tags } = row.tags
     if (!wanted.has(row.name) && !cluster.isNetworkUsed(row.name)) at.write({ type: 'remove', row }, 'nothing uses it')
+    else if (isClosed !== (closed !== undefined)) {
+      at.write({ type: 'change', row, fields: { tags: { ...tags, ...closing } } },
+        `its application is ${isClosed ? 'admin-only' : 'open to operators'}`)
+    }
+  }
   for (const [name, internal] of wanted) {
     if (cluster.find(GUEST_KINDS.network, name) !== undefined) continue
     const networks = [...cluster.networks.map(({ definition }) => definition), ...newNetworks]
     const definition = networkDefinition({ ...cluster.view, networks }, internal)
     if (definition === null) continue
     newNetworks.push(definition)
-    const fields = { definition: { ...definition, ...at.isClone && { sealed: true } }, tags: { [TAGS.app]: app } }
+    const tags = { [TAGS.app]: app, ...closing }
+    const fields = { definition: { ...definition, ...at.isClone && { sealed: true } }, tags }
     at.write({ type: 'create', kind: GUEST_KINDS.network, name, fields }, 'its services need it')
   }
 }

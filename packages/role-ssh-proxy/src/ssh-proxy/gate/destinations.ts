@@ -1,6 +1,7 @@
 /** Applies the decisions of `targets.ts` to this machine: its addresses, and what names resolve to on it. */
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
+import type { AdminNetwork } from '@hivemind/contracts'
 import { hasPort, isPattern, permits, type Target } from './targets.ts'
 
 export const ownAddresses = (): readonly string[] =>
@@ -11,14 +12,18 @@ const resolved = async ({ host, port }: Target): Promise<readonly Target[]> =>
   (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => ({ host: address, port }))
 
 /** Whether targets permit an address, also as that of a name among them. */
-export async function mayConnect (targets: readonly Target[], to: Target): Promise<boolean> {
-  if (permits(targets, to, ownAddresses())) return true
+export async function mayConnect (
+  targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]
+): Promise<boolean> {
+  if (permits(targets, to, ownAddresses(), networks)) return true
   const named = targets.filter(target => !isPattern(target) && hasPort(target, to.port))
   return permits((await Promise.all(named.map(resolved))).flat(), to, [])
 }
 
 /** Whether the patterns among targets permit all addresses of some names. */
-export async function coverNames (targets: readonly Target[], names: readonly Target[]): Promise<boolean> {
+export async function coverNames (
+  targets: readonly Target[], names: readonly Target[], networks: readonly AdminNetwork[]
+): Promise<boolean> {
   const [found, own] = [await Promise.all(names.map(resolved)), ownAddresses()]
-  return found.every(addresses => addresses.length > 0 && addresses.every(to => permits(targets, to, own)))
+  return found.every(addresses => addresses.length > 0 && addresses.every(to => permits(targets, to, own, networks)))
 }

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
+import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny } from '@hivemind/system'
 import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
 import { recordUser, sessionFile } from '../accounting-files.ts'
@@ -48,6 +49,7 @@ export class Gate implements Answers {
   #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
   #sshd: PamService = FILES.sshd
   #guards = false
+  #networks: readonly AdminNetwork[] = []
   /** Whether PAM has ever reached this listener. Where it cannot, waiting for it would keep everybody out. */
   #hasPamAsked = false
   #keys = ''
@@ -78,6 +80,7 @@ export class Gate implements Answers {
     this.#limits = { ...DEFAULT_LIMITS, ...settings }
     this.#sshd = settings.sshd ?? FILES.sshd
     this.#guards = settings.canGuard !== false && hasPatterns(keys)
+    this.#networks = settings.adminNetworks ?? []
     const before = this.#lines
     this.#keys = keys
     this.#lines = readLines(keys, before)
@@ -119,7 +122,7 @@ export class Gate implements Answers {
     if (session === undefined || session.user === '' || this.#dismissed.has(pid)) return false
     // sshd has read this very line. Without a pattern for the port, it has found the name among the targets.
     if (!grantOf(session.line).targets.some(target => isPattern(target) && hasPort(target, to.port))) return true
-    if (await mayConnect(grantOf(this.#lines.get(session.key) ?? '').targets, to)) return true
+    if (await mayConnect(grantOf(this.#lines.get(session.key) ?? '').targets, to, this.#networks)) return true
     log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: no target names it`)
     return false
   }
@@ -216,10 +219,10 @@ export class Gate implements Answers {
     const withdraw = (): void => this.#end(session, 'access was withdrawn')
     const { user, targets, from } = grantOf(line ?? '')
     if (user !== session.user || (from !== null && !isFrom(from, session.from))) return withdraw()
-    const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses())
+    const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses(), this.#networks)
     if (lost.length === 0) return
     if (lost.some(isPattern) || !targets.some(isPattern)) return withdraw()
-    void coverNames(targets, lost).then(isCovered => { if (!isCovered) withdraw() })
+    void coverNames(targets, lost, this.#networks).then(isCovered => { if (!isCovered) withdraw() })
   }
 
   #dismiss (session: Session, reason: string): void {

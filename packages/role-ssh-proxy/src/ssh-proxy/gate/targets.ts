@@ -4,7 +4,9 @@
  * sshd compares names as text, and knows nothing of the addresses behind them. So a target that stands for many hosts
  * (a pattern: `*` or a range) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
  */
-import { contains, parseRange, type Range } from '../../shared/address-ranges.ts'
+import {
+  type AddressRange, type AdminNetwork, closedRangeOf, containsRange, parseRange, throughNat64
+} from '@hivemind/contracts'
 
 export interface Target {
   /** A name, an address or a range without brackets, or `*`. */
@@ -35,32 +37,37 @@ export const permitOpenOf = (text: string): string => text.includes('/') ? `*:${
 export const hasPort = (target: Target, port: string): boolean => target.port === '*' || target.port === port
 
 /** The machine itself, networks behind it, and the metadata services of providers (RFC 6890). */
-const CLOSED_IPV4 = [
+const NOT_PUBLIC_IPV4 = [
   '0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '168.63.129.16/32', '169.254.0.0/16', '172.16.0.0/12',
   '192.0.0.0/24', '192.168.0.0/16', '198.18.0.0/15', '224.0.0.0/3'
 ]
-const CLOSED: ReadonlyArray<Range | null> = [
-  ...CLOSED_IPV4,
-  // The same through a NAT64 gateway (RFC 6052).
-  ...CLOSED_IPV4.map(range => `64:ff9b::${range.replace(/\d+$/, bits => String(Number(bits) + 96))}`),
+const NOT_PUBLIC: ReadonlyArray<AddressRange | null> = [
+  ...NOT_PUBLIC_IPV4, ...NOT_PUBLIC_IPV4.map(throughNat64),
   '::/96', '64:ff9b:1::/48', '2002::/16', 'fc00::/7', 'fe80::/10', 'fec0::/10', 'ff00::/8'
 ].map(parseRange)
 
 /**
  * Whether `*`, a range or an address among the targets permits an address, or all of a range. Names permit nothing
- * here: the caller resolves them.
+ * here: the caller resolves them. A closed address needs a target within its closed range: an admin who writes
+ * `0.0.0.0/0` or `10.0.0.0/8` has not thought of it.
  *
  * @param own - the addresses of this machine: from inside, they bypass the firewall of a provider
  */
-export function permits (targets: readonly Target[], { host, port }: Target, own: readonly string[]): boolean {
+export function permits (
+  targets: readonly Target[], { host, port }: Target, own: readonly string[], networks: readonly AdminNetwork[] = []
+): boolean {
   const wanted = parseRange(host)
-  const isPublic = wanted !== null &&
-    ![...CLOSED, ...own.map(parseRange)].some(closed => contains(closed, wanted) || contains(wanted, closed))
+  const closed = closedRangeOf(host, networks)
+  const isPublic = wanted !== null && closed === undefined &&
+    ![...NOT_PUBLIC, ...own.map(parseRange)].some(one => containsRange(one, wanted) || containsRange(wanted, one))
+  const opens = (range: AddressRange | null): boolean =>
+    containsRange(range, wanted) && (closed === undefined || containsRange(closed.range, range))
   return targets.some(target =>
-    hasPort(target, port) && (target.host === '*' ? isPublic : contains(parseRange(target.host), wanted)))
+    hasPort(target, port) && (target.host === '*' ? isPublic : opens(parseRange(target.host))))
 }
 
 /** The earlier targets that the present ones do not contain, as far as that is known without resolving names. */
-export const lostTargets = (now: readonly Target[], earlier: readonly Target[], own: readonly string[]): Target[] =>
-  earlier.filter(one =>
-    !now.some(target => target.host === one.host && hasPort(target, one.port)) && !permits(now, one, own))
+export const lostTargets = (
+  now: readonly Target[], earlier: readonly Target[], own: readonly string[], networks: readonly AdminNetwork[] = []
+): Target[] => earlier.filter(one =>
+  !now.some(target => target.host === one.host && hasPort(target, one.port)) && !permits(now, one, own, networks))

@@ -35,15 +35,27 @@ async function send (change: Change, session: Session): Promise<Outcome> {
   const { key, wanted, present } = change
   if (wanted === undefined) return await removeResource(change, session)
   const fields = { ...defaultsOf(key), ...wanted.spec }
-  if (session.isTrial) {
-    const options = optionsOf(fields)
-    if (present?.row === undefined) await ask(session, ROLE, 'route-add', { match: key, ...options })
-    else await ask(session, ROLE, 'route-change', { route: present.row.name, ...options })
-  }
+  const { adminTargets = [] } = session.isTrial || hasUrl(fields) ? await tryCommand(change, fields, session) : {}
+  const state = stateOf(present, FIELDS)
+  // Only an admin gets new entries from the role, and only an admin may write the field.
+  const isChosen = adminTargets.some(text => !(state['adminTargets'] as string[] | undefined)?.includes(text))
   const match = parseMatch(key)
-  const definition = { ...stateOf(present, FIELDS), ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
+  const definition = { ...state, ...isChosen && { adminTargets }, ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
   const [name, keys] = [routeName(match, sha256), [routeKey(match, sha256)]]
   return await writeResource(change, { kind: ROUTE.name, name, definition, keys }, session)
+}
+
+const hasUrl = ({ to, clusters }: Spec): boolean =>
+  [to, clusters].flat().some(text => /^(bucket:)?http/.test(`${text}`))
+
+/** @returns which targets the route would have by the choice of an admin */
+async function tryCommand (
+  { key, present }: Change, fields: Spec, session: Session
+): Promise<{ readonly adminTargets?: string[] }> {
+  const [trial, options] = [{ ...session, isTrial: true }, optionsOf(fields)]
+  return present?.row === undefined
+    ? await ask(trial, ROLE, 'route-add', { match: key, ...options })
+    : await ask(trial, ROLE, 'route-change', { route: present.row.name, ...options })
 }
 
 const sha256 = (text: string): string => hash('sha256', text, 'hex')

@@ -1,0 +1,81 @@
+/**
+ * Applies the rule of `closedRangeOf` to the servers of routes and shadows. Pure.
+ *
+ * The log does not say who has written a resource. So an admin's targets are listed in a field that operators cannot
+ * write, and all others count as an operator's.
+ */
+import { type AdminNetwork, closedRangeOf, isStream, permissionAdvice } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import type { Endpoint } from '@hivemind/system'
+import { clustersOf } from '../clusters/settings.ts'
+import { canonicalAddress } from '../listeners/sockets.ts'
+import type { Route } from '../routes/route.ts'
+import { serverId } from '../routes/target.ts'
+
+/** Nothing is published on it. That the log lists it shows that the role has a manifest with `adminTargets`. */
+export const TARGETS_TOPIC = 'hivemind-targets'
+
+export interface TargetRule {
+  /** The setting `tcpPermitted`. */
+  readonly permitted: readonly string[]
+  readonly networks: readonly AdminNetwork[]
+  /** What is still of an earlier release, so that `adminTargets` cannot be written; null for nothing. */
+  readonly behind: 'manifest' | 'balancers' | null
+}
+
+/** A server with the entry of `to` or `clusters` that names it. */
+export interface NamedServer extends Endpoint { readonly text: string, readonly isExempt?: boolean }
+
+export const permitFor = ({ host, port }: Endpoint): string =>
+  `tcp://${serverId({ host: canonicalAddress(host), port })}`
+
+/** Why an operator must not have a balancer connect to an address; null if anybody may, and for a name. */
+export function closedProblem (at: Endpoint, { permitted, networks }: TargetRule): string | null {
+  const closed = closedRangeOf(at.host, networks)
+  return closed === undefined || permitted.includes(permitFor(at)) ? null : `${at.host} is ${closed.what}`
+}
+
+export const refusalText = (problem: string, at: Endpoint): string => `${problem}: ${permissionAdvice(permitFor(at))}`
+
+type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets' | 'inheritedTargets'>
+
+/** The servers, buckets and other clusters of a route, or the servers of a shadow. */
+export const serversOf = (one: Targets): readonly NamedServer[] => [
+  ...one.targets.flatMap((target, at) => 'host' in target ? [{ ...target, text: one.to[at] ?? '' }] : []),
+  ...clustersOf(one).map(cluster => ({ ...cluster, text: cluster.url }))
+]
+
+/** Those that a write adds, and that no admin has chosen. What is there already does not stop other changes. */
+export function addedServers (after: Targets, before: Targets | undefined): readonly NamedServer[] {
+  const present = before === undefined ? [] : serversOf(before).map(({ text }) => text)
+  return serversOf(after).filter(({ text, isExempt }) => isExempt !== true && !present.includes(text))
+}
+
+/** For a resource that is written as it is, by a caller who is not known. Names are checked when they are used. */
+export function writeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
+  for (const server of rule.behind === null ? addedServers(after, before) : []) {
+    const problem = closedProblem(server, rule)
+    if (problem !== null) return `${refusalText(problem, server)}, or list ${server.text} in "adminTargets"`
+  }
+  return null
+}
+
+type Definition = ResourceRow['definition']
+
+/**
+ * The definition of a route whose lists of targets have no entry that is gone.
+ *
+ * @param chosen - entries that an admin has just named; for TCP, even an admin needs a permit
+ */
+export function withChosenTargets (definition: Definition, route: Route, chosen: readonly string[]): Definition {
+  const { adminTargets: _admin, inheritedTargets: _inherited, ...rest } = definition
+  const texts = [...new Set(serversOf(route).map(({ text }) => text))]
+  const adminTargets = texts.filter(text =>
+    route.adminTargets?.includes(text) === true || (chosen.includes(text) && !isStream(route)))
+  const inheritedTargets = texts.filter(text => route.inheritedTargets?.includes(text) && !adminTargets.includes(text))
+  return {
+    ...rest,
+    ...(adminTargets.length > 0 && { adminTargets }),
+    ...(inheritedTargets.length > 0 && { inheritedTargets })
+  }
+}

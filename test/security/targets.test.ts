@@ -1,0 +1,153 @@
+/**
+ * Goal: an operator reaches neither the loopback of a balancer nor the network of an admin-only application, and a
+ * hypervisor routes for no stranger. Method: one real agent with runc and nginx, in the network namespace of this
+ * process, and two hosts beside it.
+ *
+ * Roles: certificates, deployer, host, hypervisor, nginx.
+ */
+import { spawnSync } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { type Client, connect } from '@hivemind/api'
+import t from 'tap'
+import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { askStatus } from '../support/balancers.ts'
+import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
+import { until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable() || unavailable('ping')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup, 'a')
+const { fleet, network } = cluster
+const [LOCAL, BY_NAME] = ['http://127.0.0.1:9000', 'http://localhost:9000']
+const local = createServer((_, answer) => answer.end('local')).listen(9_000, '127.0.0.1')
+let operator: Client | undefined
+/** The address of the container of the admin-only application. */
+let inside = ''
+t.teardown(() => {
+  operator?.close()
+  local.close().closeAllConnections()
+  cleanup.run()
+})
+
+const hivemind = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
+const write = (name: string, content: string | Buffer): string => {
+  writeFileSync(join(fleet.directory, name), content)
+  return join(fleet.directory, name)
+}
+const askAsOperator = async (ask: string, input: object, name = 'nginx'): Promise<unknown> =>
+  await operator?.call('role-ask', { params: { name, ask }, body: { input: input as never } }, { deadlineMs: 60_000 })
+const createAsOperator = async (kind: string, name: string, definition: object): Promise<unknown> =>
+  await operator?.call('resource-create', { body: { kind, name, definition: definition as never } })
+const answers = async (host: string, status: number): Promise<boolean> =>
+  await until(
+    `${status} from ${host}`,
+    async () => (await askStatus({ host: network.ip('a'), port: 80 }, host)) === status
+  )
+const hasProblem = async (text: RegExp): Promise<boolean> =>
+  await until(`the problem ${text}`, async () => text.test((await cluster.run(['problems', '-o', 'json'])).stdout))
+
+t.test('a node with an admin-only application, a balancer and an operator', async () => {
+  writeFileSync('/proc/sys/net/ipv4/ip_forward', '0')
+  await fleet.init('a')
+  await Promise.all(['hypervisor --set reservedMiB=0', 'host'].map(role => hivemind(`role enable ${role}`)))
+  const image = write('box.tar', dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-h', '/srv'] }, [[
+    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+    { type: 'file', name: 'srv/index.html', text: 'inside' }
+  ]]))
+  await until('the image', async () => await hivemind(`image import box ${image}`))
+  const { items: [box] } = await cluster.living.client.call('resource-list', { query: { kind: 'image' } })
+  await cluster.apply(write('compose.yaml', `name: ci
+services:
+  runner:
+    image: box@sha256:${box?.definition['sha256']}
+    cap_add: [NET_ADMIN]
+    mem_limit: 32M
+    storage_opt: { size: 64M }
+`), ['--yes'])
+  inside = JSON.parse(await hivemind('vm list -o json')).item[0].address
+  await hivemind('role enable nginx')
+  const {
+    item: { url: addr, certificate }
+  } = await cluster.living.client.call('https-set', { body: { on: true, listen: '127.0.0.1:7443' } })
+  operator = connect({
+    addr,
+    certificate,
+    token: (await hivemind('access-token create o --permission operator')).trim()
+  })
+})
+
+t.test('the HTTP routes of an admin need no permit, by a command or from a file', async t => {
+  await until('the role', async () => await hivemind(`route add admin.test --to ${BY_NAME} --https off`))
+  const file = `hivemind: 1\nroutes:\n  file.test: { to: ["http://${inside}"], https: "off" }\n`
+  await hivemind(`apply --yes -f ${write('routes.yaml', file)}`)
+  for (const host of ['admin.test', 'file.test']) t.ok(await answers(host, 200))
+  await t.rejects(hivemind(`route add tcp:9001 --to tcp://${inside}:80`), /"tcpPermitted"/)
+})
+
+t.test('no command of an operator leads to loopback, or into the application', async t => {
+  for (const [ask, input] of [
+    ['route-add', { match: 'x.test', to: [LOCAL] }],
+    ['route-add', { match: 'x.test', to: [`bucket:${BY_NAME}/x`] }],
+    ['route-add', { match: 'x.test', to: [`http://${inside}`] }],
+    ['route-add', { match: 'tcp:9001', to: [`tcp://${inside}:80`] }],
+    ['route-add', { match: 'x.test', to: ['service:x'], clusters: [LOCAL] }],
+    ['route-change', { route: 'admin.test', to: ['http://localhost:9002'] }],
+    ['shadow-start', { route: 'file.test', to: [BY_NAME] }]
+  ] as const) await t.rejects(askAsOperator(ask, input), /is closed, since/, JSON.stringify(input))
+  await t.rejects(askAsOperator('register', { name: 'x', port: 9_000, address: '127.0.0.1' }, 'host'), /needs an admin/)
+  await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL] }), /loopback/)
+  await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL], adminTargets: [LOCAL] }), /admin/)
+  await askAsOperator('route-change', { route: 'admin.test', timeoutSeconds: 5 })
+  t.match(
+    await hivemind('route show admin.test -o json'),
+    /adminTargets/,
+    'other changes leave the choice of the admin'
+  )
+})
+
+t.test('a balancer does not connect to what a name or a service hides, until an admin permits it', async t => {
+  const end = new Date(Date.now() + 3_600_000).toISOString()
+  await createAsOperator('route', 'named', { host: 'named.test', to: [BY_NAME], https: 'off' })
+  await createAsOperator('hivemind-shadow', 'copy', { route: 'file.test', to: [BY_NAME], until: end })
+  await askAsOperator('register', { name: 'hidden', port: 80, address: inside }, 'host')
+  await askAsOperator('route-add', { match: 'hidden.test', to: ['service:hidden'], https: 'off' })
+  await hasProblem(/localhost:9000 is closed, since 127.0.0.1 is a loopback address/)
+  await hasProblem(/gets no requests, since [\d.]+ is in a network of the admin-only application ci/)
+  await until('the shadow', async () =>
+    /is not ready: 127.0.0.1 is a loopback/.test(await hivemind('shadow report copy -o json').catch(String))
+  )
+  for (const host of ['named.test', 'hidden.test']) t.ok(await answers(host, 503))
+  t.ok(await answers('admin.test', 200), 'the same name serves the route of the admin')
+  await hivemind(`role update nginx --set tcpPermitted=tcp://127.0.0.1:9000,tcp://${inside}:80`)
+  for (const host of ['named.test', 'hidden.test']) t.ok(await answers(host, 200))
+  await askAsOperator('route-add', { match: 'tcp:9001', to: [`tcp://${inside}:80`] })
+})
+
+t.test('the bridge of the application cannot be that of another network', async t => {
+  const [bridge] = /hn\w{4}b\w{7}/.exec(runSystem('ip', 'link')) ?? []
+  await t.rejects(hivemind(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another network/)
+})
+
+t.test('a host on one interface does not reach a host behind another', async t => {
+  network.configure('c', `link add behind type veth peer name second netns ${process.pid}`)
+  for (const [host, line] of [
+    ['a', 'address add 198.19.0.1/24 dev second'], ['a', 'link set second up'],
+    ['c', 'address add 198.19.0.2/24 dev behind'], ['c', 'link set behind up'],
+    ['c', `route add ${network.ip('b')} via 198.19.0.1`], ['b', `route add 198.19.0.0/24 via ${network.ip('a')}`]
+  ] as const) network.configure(host, line)
+  const reaches = (): boolean =>
+    spawnSync('env', [...network.prefix('b'), 'ping', '-c', '1', '-W', '1', '198.19.0.2']).status === 0
+  t.notOk(reaches())
+  runSystem('nft', 'delete', 'table', 'ip', 'hivemind-forwarding')
+  t.ok(await until('the way without the filter', async () => reaches()))
+})
