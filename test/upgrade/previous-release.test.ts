@@ -6,6 +6,7 @@
  * Roles: all.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import t from 'tap'
 import { get } from '../support/clients.ts'
 import { until } from '../support/fleet.ts'
@@ -92,8 +93,21 @@ step('secrets, people, names and users still work', upgrade.useSecretsAndUsers)
 step('roles that release 0.1.2 has enabled report their problems and metrics', upgrade.raiseProblem)
 
 step('the upgrade is finished, and clients notice nothing', async t => {
+  // With the manifest of 0.1.2, a route does not say that an admin has written it.
+  const local = createServer((_, answer) => answer.end('local')).listen(9_000, '127.0.0.1')
+  t.teardown(() => local.close().closeAllConnections())
+  await hivemind('old', 'a', ['route', 'add', 'local.test', '--to', 'http://127.0.0.1:9000', '--https', 'off'])
+  const request = { host: cluster.ip('a'), port: 8080, headers: { host: 'local.test' } }
+  await upgrade.addClient('a route to loopback', async () => await get(request), /^200 local$/)
   await hivemind('new', 'b', ['upgrade', 'finish'])
+  await until('the report of the route', async () =>
+    /no admin has confirmed.*inheritedTargets/s.test(
+      await hivemind('new', 'a', ['route', 'show', 'local.test', '-o', 'json'])
+    )
+  )
   await upgrade.clientsGoOn(t, 'upgrade finish')
+  upgrade.removeClient('a route to loopback')
+  await hivemind('new', 'a', ['route', 'remove', 'local.test'])
   await upgrade.showsAll(t, 'new', 'a', 'all data stays')
   t.equal(await nodeOfVolume(), lastNode)
 })
