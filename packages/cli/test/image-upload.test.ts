@@ -26,9 +26,10 @@ async function importAt (addr: string, input: object, { code, present = {}, aske
       throw new HivemindError({ ...usageError('refused').details, code: code as HivemindError['code'] })
     return { type: 'reply', reply: { item: { answer: present } } }
   }
+  const call = async (): Promise<object> => ({ items: [] })
   const closing: Array<() => void> = []
   const context = {
-    location: { addr }, client: async () => ({ askRole }), globals: { timeout: 1_000 }, closing,
+    location: { addr }, client: async () => ({ askRole, call }), globals: { timeout: 1_000 }, closing,
     io: { stop: new AbortController().signal }, progress: { step: () => {} }
   } as unknown as Context
   try {

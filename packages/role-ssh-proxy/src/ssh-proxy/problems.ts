@@ -53,7 +53,7 @@ export function proxyProblems ({
     problems.push({
       type: 'no-targets', object: 'role/ssh-proxy', severity: 'critical',
       cause: 'the proxies have users and no targets, so nobody can connect to anything',
-      remedy: 'Name some: hivemind role update ssh-proxy --set targets=HOST:PORT. If role enable has reset them: ' +
+      remedy: 'Name some (hivemind role update ssh-proxy --set targets=HOST:PORT), or if role enable has reset them: ' +
         'hivemind role update ssh-proxy --rollback'
     })
   }
