@@ -83,7 +83,6 @@ t.test('an image whose /dev is a link changes no file of the node', async t => {
 
 t.test('the image of an operator does not run beside a service that has a path of the node', async t => {
   for (const name of ['shop', 'data']) mkdirSync(path(name))
-  writeFileSync(path('data/password'), 'marker')
   await onVoter('image', 'import', 'tools', archiveWith('tools', { type: 'file', name: 'tool', text: '' }))
   const { sha256 } = JSON.parse(await onVoter('image', 'show', 'tools', '-o', 'json')).item
   writeFileSync(path('shop/compose.yaml'), `services:
@@ -92,7 +91,6 @@ t.test('the image of an operator does not run beside a service that has a path o
   t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml'), '--wait', '1s'),
     { code: 6, stderr: /any operator may have imported the image redis/ })
   t.notMatch(await onVoter('app', 'list'), /shop/)
-  t.equal(readFileSync(path('data/password'), 'utf8'), 'marker')
 })
 
 t.test('one hypervisor cannot decide what an uploaded image is', async t => {

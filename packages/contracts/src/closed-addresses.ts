@@ -1,6 +1,6 @@
 /**
  * The addresses to which no route, shadow or ssh forward of an operator or a user leads, unless an admin permits it.
- * What listens there trusts everybody who reaches it. Whoever connects applies this to the address that a name has
+ * What listens there trusts everybody who reaches it. The client applies this to the address that a name has
  * resolved to. Pure.
  */
 import { type AddressRange, containsRange, parseRange, throughNat64 } from './address-range.ts'

@@ -35,7 +35,7 @@ async function findShadow (text: string, context: ProxyContext): Promise<Selecte
   return found
 }
 
-/** The same for the same servers, whoever has chosen them. */
+/** The same for the same servers, also if an admin has chosen them. */
 const placeOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
   targetPool({ targets: targets.map(target => ({ ...target, isExempt: false })) })
 

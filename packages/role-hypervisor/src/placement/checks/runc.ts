@@ -16,7 +16,7 @@ export function runcWarnings ({ hosts }: Pick<PlacementView, 'hosts'>): readonly
     const escapes = new Set(nodes.flatMap(({ escapes }) => escapes))
     return {
       type: 'runc-escapes', object: `runc/${version}`, severity: 'warning',
-      cause: `runc ${version} has known escapes (${[...escapes].join(', ')}), so whoever may run an image may ` +
+      cause: `runc ${version} has known escapes (${[...escapes].join(', ')}), so a prepared image may ` +
         `become root on ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
       remedy: 'Put runc 1.3.3 or later from https://github.com/opencontainers/runc/releases on each hypervisor as ' +
         '/usr/local/sbin/runc, make it executable, and run: hivemind role update hypervisor --set ' +

@@ -13,57 +13,36 @@ import type { AccountsView } from '../view.ts'
 /** Refused lines that the answer lists, and notes. */
 const LISTED_MAX = 1_000
 
-export const importAsk: Ask<unknown, AccountsView> = defineAsk(
-  z.strictObject({
-    file: z
-      .string()
-      .max(4 * 1_048_576)
-      .describe('A table (CSV) or authorized_keys; - for stdin.'),
-    'name': z
-      .string()
-      .max(63)
-      .optional()
-      .describe('User of all keys in authorized_keys; by default their comments tell it.'),
-    ignore: z
-      .array(z.string().max(200))
-      .max(64)
-      .default([])
-      .describe('Unknown columns to skip: the heading, or the number if it has none.'),
-    'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
-  }),
-  async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
-    const dryRun = isTrial || context.dryRun
-    const { users, rows } = context.view
-    const read = readUserFile(file, name, ignore)
-    await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
-    const plan = planImport(read, users)
-    const refused: FileProblem[] = [...plan.refused]
-    const count = { created: 0, changed: 0 }
-    if (!dryRun)
-      await resetUsage(
-        plan.steps.filter(({ user }) => user === null).map(({ name }) => name),
-        context
-      )
-    const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
-    const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
-    if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
-    for (const [at, { line, name, user }] of plan.steps.entries()) {
-      const error = results[at]?.error
-      if (error !== undefined) refused.push({ line, name, problem: error.message })
-      else count[user === null ? 'created' : 'changed']++
-    }
-    const more = plan.notes.length - LISTED_MAX
-    return {
-      ...count,
-      unchanged: plan.unchanged,
-      refused: refused.length,
-      dryRun,
-      problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
-      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : [])]
-    }
-  },
-  { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name }
-)
+export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
+  file: z.string().max(4 * 1_048_576).describe('A table (CSV) or authorized_keys; - for stdin.'),
+  'name': z.string().max(63).optional().describe('User of all keys in authorized_keys; by default their comments tell it.'),
+  ignore: z.array(z.string().max(200)).max(64).default([])
+    .describe('Unknown columns to skip: the heading, or the number if it has none.'),
+  'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
+}), async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
+  const dryRun = isTrial || context.dryRun
+  const { users, rows } = context.view
+  const read = readUserFile(file, name, ignore)
+  await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
+  const plan = planImport(read, users)
+  const refused: FileProblem[] = [...plan.refused]
+  const count = { created: 0, changed: 0 }
+  if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)
+  const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
+  const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
+  if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
+  for (const [at, { line, name, user }] of plan.steps.entries()) {
+    const error = results[at]?.error
+    if (error !== undefined) refused.push({ line, name, problem: error.message })
+    else count[user === null ? 'created' : 'changed']++
+  }
+  const more = plan.notes.length - LISTED_MAX
+  return {
+    ...count, unchanged: plan.unchanged, refused: refused.length, dryRun,
+    problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
+    notes: [...plan.notes.slice(0, LISTED_MAX), ...more > 0 ? [`and ${more} more`] : []]
+  }
+}, { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name })
 
 /** A user that somebody else changes at the same time is refused, and taken by the next import. */
 function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows']): RoleFact {

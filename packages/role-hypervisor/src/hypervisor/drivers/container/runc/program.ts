@@ -1,5 +1,7 @@
 /** Which runc this node uses, and what is known against it. Starts runc, and dpkg-query or rpm. */
-import { accessSync, constants, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import {
+  accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync
+} from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import type { Problem } from '@hivemind/role'
@@ -52,7 +54,7 @@ export class RuncProgram {
 
 /** Changes when the file is installed, replaced or made executable. */
 const identityOf = (path: string | undefined): string =>
-  path === undefined ? '' : `${path} ${statSync(path, { throwIfNoEntry: false })?.ctimeMs}`
+  path !== undefined && existsSync(path) ? `${path} ${statSync(path).ctimeMs}` : path ?? ''
 
 async function versionOf (program: string): Promise<string> {
   try { accessSync(program, constants.X_OK) } catch { throw new Error(`${program} is missing, or not executable`) }
