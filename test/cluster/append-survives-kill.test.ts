@@ -22,6 +22,8 @@ t.test('killing the leader during 1,000 appends loses and duplicates nothing', a
     let killing: Promise<void> | null = null
     await appendNumbers(survivors, ledger, {
       first: cycle * 1_000, count: 1_000, inFlight: 16, deadlineMs: 30_000,
+      // On a busy machine an election can outlast the 1.2 s after which agents refuse writes.
+      whileDegraded: 'wait',
       between: count => { if (count >= cycle * 1_000 + 500) killing ??= fleet.kill(leader.name) }
     })
     await killing

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout } from 'node:timers/promises'
-import type { Client } from '@hivemind/api'
+import type { AppendOptions, Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Row } from './logs.ts'
 
@@ -34,18 +34,20 @@ export async function appendNumbers (
     readonly count: number
     readonly inFlight: number
     readonly deadlineMs: number
+    readonly whileDegraded?: 'wait'
     readonly pad?: string
     readonly between?: (acknowledged: number) => void
   }
 ): Promise<void> {
   let next = choice.first
   const end = choice.first + choice.count
+  const options = { deadlineMs: choice.deadlineMs, whileDegraded: choice.whileDegraded ?? 'fail' } as const
   const one = async (lane: number): Promise<void> => {
     while (next < end) {
       const number = next++
       const client = clients[lane % clients.length]
       if (client === undefined) throw new Error('no client was given')
-      await appendOne(client, ledger, number, choice.deadlineMs, choice.pad ?? '')
+      await appendOne(client, ledger, number, options, choice.pad ?? '')
       choice.between?.(ledger.acknowledged.size)
     }
   }
@@ -56,11 +58,11 @@ async function appendOne (
   client: Client,
   ledger: Ledger,
   number: number,
-  deadlineMs: number,
+  options: AppendOptions,
   pad: string
 ): Promise<void> {
   try {
-    const { index } = await client.log.append({ type: 'test.numbered', payload: { number, pad } }, { deadlineMs })
+    const { index } = await client.log.append({ type: 'test.numbered', payload: { number, pad } }, options)
     ledger.acknowledged.set(number, index)
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
@@ -86,7 +88,7 @@ export function keepAppending (clients: readonly Client[], ledger: Ledger, deadl
   const writing = clients.map(async client => {
     while (!stopped) {
       const before = ledger.acknowledged.size
-      await appendOne(client, ledger, ++number, deadlineMs, '')
+      await appendOne(client, ledger, ++number, { deadlineMs }, '')
       if (ledger.acknowledged.size > before) notice()
       await setTimeout(WRITE_EVERY_MS)
     }
