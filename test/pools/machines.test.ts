@@ -8,7 +8,7 @@
  * Roles: fleet.
  */
 import t from 'tap'
-import { until } from '../support/fleet.ts'
+import { expectOk, until } from '../support/fleet.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)
@@ -70,4 +70,18 @@ t.test('a killed holder or leader leaves no orphan, no duplicate and no dead nod
   }
   t.equal(new Set(cluster.created).size, cluster.created.length, 'no machine is created twice')
   t.same(cluster.deletedInUse, [])
+})
+
+t.test('a pool that must shrink cancels a refused order, and keeps the machine that works', async t => {
+  const [working] = await cluster.settled(1)
+  const resize = async (size: string): Promise<unknown> =>
+    expectOk(await cluster.fleet.run('a', ['pool', 'change', 'px', '--minimum', size, '--maximum', size]))
+  const staying = async (): Promise<readonly string[]> =>
+    (await cluster.machines()).filter(({ state }) => /wanted|requested|ready/.test(state)).map(({ name }) => name)
+  cluster.provider.soldOut.add('cx22 in fsn1')
+  await resize('2')
+  await until('the order', async () => (await staying()).length === 2)
+  await resize('1')
+  await until('the decision', async () => (await staying()).length === 1)
+  t.same(await staying(), [working?.name])
 })

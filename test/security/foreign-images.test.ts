@@ -72,9 +72,9 @@ t.test('a cluster with an admin', async () => {
 t.test('an image whose /dev is a link changes no file of the node', async t => {
   mkdirSync(path('of-the-node'))
   writeFileSync(path('of-the-node/ptmx'), 'marker')
-  const archive = archiveWith('redis', { type: 'link', name: 'dev', text: path('of-the-node') })
-  expectOk(await as('operator', 'image', 'import', 'redis', archive))
-  expectOk(await as('operator', 'vm', 'define', 'box', '--driver', 'container', '--image', 'redis', '--memory', '32M'))
+  const archive = archiveWith('linked', { type: 'link', name: 'dev', text: path('of-the-node') })
+  expectOk(await as('operator', 'image', 'import', 'linked', archive))
+  expectOk(await as('operator', 'vm', 'define', 'box', '--driver', 'container', '--image', 'linked', '--memory', '32M'))
   t.match(await as('operator', 'vm', 'start', 'box'), { code: 0 })
   t.same(readdirSync(path('of-the-node')), ['ptmx'])
   t.equal(readFileSync(path('of-the-node/ptmx'), 'utf8'), 'marker')
@@ -83,14 +83,28 @@ t.test('an image whose /dev is a link changes no file of the node', async t => {
 
 t.test('the image of an operator does not run beside a service that has a path of the node', async t => {
   for (const name of ['shop', 'data']) mkdirSync(path(name))
+  writeFileSync(path('data/dump'), 'marker')
+  const forged = archiveWith('redis', { type: 'file', name: 'dump', text: 'of the operator' })
+  expectOk(await as('operator', 'image', 'import', 'redis', forged))
   await onVoter('image', 'import', 'tools', archiveWith('tools', { type: 'file', name: 'tool', text: '' }))
   const { sha256 } = JSON.parse(await onVoter('image', 'show', 'tools', '-o', 'json')).item
   writeFileSync(path('shop/compose.yaml'), `services:
-  cache: { image: redis }
-  backup: { image: "tools@sha256:${sha256}", volumes: ["${path('data')}:/data"] }\n`)
-  t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml'), '--wait', '1s'),
+  cache:
+    image: redis
+    command: /bin/busybox cp /dump /dumps
+    network_mode: none
+    volumes: [dumps:/dumps]
+  backup:
+    image: tools@sha256:${sha256}
+    command: /bin/busybox sh -c 'cp /dumps/dump /data && sleep 600'
+    network_mode: none
+    volumes: [dumps:/dumps, "${path('data')}:/data"]
+    depends_on: { cache: { condition: service_completed_successfully } }
+volumes: { dumps: }\n`)
+  t.match(await as('admin', 'apply', '-f', path('shop/compose.yaml')),
     { code: 6, stderr: /any operator may have imported the image redis/ })
   t.notMatch(await onVoter('app', 'list'), /shop/)
+  t.equal(readFileSync(path('data/dump'), 'utf8'), 'marker')
 })
 
 t.test('one hypervisor cannot decide what an uploaded image is', async t => {

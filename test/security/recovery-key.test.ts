@@ -1,7 +1,7 @@
 /**
  * Goal: the recovery key that `init` printed opens a backup, whatever happens to the first voter before the first
  * secret; and where it cannot, a problem says so until a rotation.
- * Method: one cluster loses its first voter and then the next ones, each in another way.
+ * Method: clusters of real agents lose their first voter, each in another way.
  */
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -49,6 +49,27 @@ t.test('the key outlives voters that are demoted, removed, stopped and lost', as
   t.equal(await verify(fleet, 'c', key), 0)
   t.notOk(await isUnseen(fleet, 'c'))
 })
+
+const ABSENCES: Record<string, (fleet: Fleet) => Promise<unknown>> = {
+  'is stopped': async fleet => expectOk(await fleet.run('a', ['agent', 'stop'])),
+  'has lost its disk': async fleet => {
+    await fleet.kill('a')
+    rmSync(fleet.agent('a').dataDir, { recursive: true })
+  }
+}
+
+for (const [absence, cause] of Object.entries(ABSENCES)) {
+  t.test(`the key opens a backup if the first voter ${absence} before the first secret`, async t => {
+    const fleet = new Fleet()
+    t.teardown(async () => await fleet.stop())
+    const key = await found(fleet)
+    for (const name of ['b', 'c']) await fleet.join(name, 'a', ['--voter'])
+    await cause(fleet)
+    await until('a new leader', async () => /^[bc]$/.test((await fleet.agent('b').client.status()).leader?.name ?? ''))
+    await setSecret(fleet, 'b')
+    t.equal(await verify(fleet, 'b', key), 0)
+  })
+}
 
 t.test('a key that replaces the one of init is a problem until a rotation', async t => {
   const fleet = new Fleet()
