@@ -16,9 +16,11 @@ import { readImageConfig } from '../src/hypervisor/drivers/container/images/imag
 import { stackLayers } from '../src/hypervisor/drivers/container/images/stack.ts'
 import { UnpackedImages } from '../src/hypervisor/drivers/container/images/unpack.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
+import { removeTree } from '../src/hypervisor/images/copy-file.ts'
 import { chainOf } from '../src/hypervisor/images/layers/manifest.ts'
 import { findImage } from '../src/hypervisor/images/layers/oci.ts'
 import { unpackTree } from '../src/hypervisor/transfer/tree.ts'
+import { seedVolume } from '../src/hypervisor/volumes/seed.ts'
 import { LAYERS_MAX } from '../src/shared/image.ts'
 import { dockerArchive, imageFile, type TarEntry, tarArchive } from './tar-archive.ts'
 
@@ -63,6 +65,32 @@ t.test('a layer without its parent directories keeps their modes and owners', RO
   const upper = tarArchive([{ type: 'file', name: './run/a/b/c' }])
   for (const found of await bothWays([lower, tarArchive([]), upper]))
     t.same(found, ['/run d 1777 0', '/run/a d 700 7', '/run/a/b d 755 0', '/run/a/b/c f 755 0'])
+})
+
+t.test('names that are not UTF-8 are unpacked, hidden and copied to a new volume', ROOT, async t => {
+  const source = t.testdir({ lower: {}, upper: {}, volume: { data: {} } })
+  const layerOf = (name: string, script: string): Buffer =>
+    execFileSync('bash', ['-c', `odd=$'caf\\xe9'; ${script}; tar --create .`], { cwd: join(source, name) })
+  const layers = [
+    layerOf('lower', 'mkdir -m 700 $odd; touch $odd/{a,b}$odd; chmod 600 $odd/*'),
+    layerOf('upper', 'mkdir -m 750 $odd; touch $odd/.wh.a$odd')
+  ]
+  const expected = ['/caf\ufffd d 750 0', '/caf\ufffd/bcaf\ufffd f 600 0']
+  t.same(await bothWays(layers), [expected, expected])
+  await seedVolume(join(source, 'volume'), (await unpack(dockerArchive({}, layers))).files, '/', signal)
+  t.same(listing(join(source, 'volume/data')), expected)
+  await removeTree(source)
+})
+
+t.test('a directory of an archive keeps its time and its extended attributes', ROOT, async t => {
+  const options = ['--format=posix', '--mtime=@1000', '--pax-option=SCHILY.xattr.user.team:=shop']
+  const layer = execFileSync('tar', ['--create', ...options, `--directory=${t.testdir({ a: { b: '' } })}`, 'a'])
+  const { files } = await unpack(dockerArchive({}, [layer]))
+  t.equal(lstatSync(join(files, 'a')).mtimeMs, 1_000_000)
+  t.match(
+    String(execFileSync('tar', ['--create', '--xattrs', '--no-recursion', 'a'], { cwd: files })),
+    'user.team=shop'
+  )
 })
 
 t.test('a layer may end with the last byte of its file, as umoci insert writes it', ROOT, async t => {

@@ -3,6 +3,7 @@ import { chmodSync, chownSync, lstatSync, readdirSync, readlinkSync, renameSync,
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
+import { namesIn, pathIn } from '../file-names.ts'
 import { exists } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
 
@@ -27,8 +28,8 @@ export async function seedVolume (point: string, root: string, path: string, sig
       renameSync(begun, seed)
     } finally { await rm(begun, { recursive: true, force: true }) }
   }
-  const present = new Set(readdirSync(content))
-  for (const name of readdirSync(seed)) if (!present.has(name)) renameSync(join(seed, name), join(content, name))
+  const present = new Set(namesIn(content))
+  for (const name of namesIn(seed)) if (!present.has(name)) renameSync(pathIn(seed, name), pathIn(content, name))
   const { uid, gid, mode } = statSync(seed)
   chownSync(content, uid, gid)
   chmodSync(content, mode)

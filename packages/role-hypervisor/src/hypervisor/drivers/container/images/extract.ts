@@ -9,6 +9,7 @@ import { once } from 'node:events'
 import { chmodSync, mkdirSync, readFileSync, rmSync, statfsSync, statSync } from 'node:fs'
 import { posix } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { NAME_ENCODING } from '../../../file-names.ts'
 import { readFrom } from '../../../images/copy-file.ts'
 import { compressionOf } from '../../../images/examine.ts'
 import { decompress } from '../../../images/source.ts'
@@ -77,7 +78,7 @@ async function extract (chunks: AsyncIterable<Buffer>, to: string, signal: Abort
     await runTar([...OPTIONS, `--directory=${to}`, `--index-file=${names}`], chunks, [signal, excess.signal])
     check()
     excess.signal.throwIfAborted()
-    return readFileSync(names, 'utf8')
+    return readFileSync(names, NAME_ENCODING)
   } finally {
     clearInterval(watch)
     rmSync(names, { force: true })

@@ -6,6 +6,7 @@ import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, ren
 import { join } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
 import { run, runSync } from '@hivemind/system'
+import { NAME_ENCODING, namesIn, type Path, pathIn } from '../../../file-names.ts'
 import { removeTree } from '../../../images/copy-file.ts'
 import type { ImageLayer } from '../../driver.ts'
 import { extractLayer, type Listed } from './extract.ts'
@@ -63,33 +64,33 @@ interface Extracted { readonly root: string, readonly listed: Listed, readonly w
  * @param below - the same directory in the lower layers that show through, the highest one first
  * @param isHiding - whether a directory above hides all that lower layers have
  */
-async function adapt (layer: Extracted, path: string, below: readonly string[], isHiding: boolean): Promise<void> {
+async function adapt (layer: Extracted, path: string, below: readonly Path[], isHiding: boolean): Promise<void> {
   await pause() // A layer can have 100,000 directories, and the agent ends a role that is silent for long.
-  const directory = join(layer.root, path)
+  const directory = pathIn(layer.root, path)
   const isListed = layer.listed.has(path)
   if (!isListed) chmodSync(directory, 0o755)
   const attributes = lstatSync(isListed || isHiding ? directory : below[0] ?? directory)
-  const entries = readdirSync(directory, { withFileTypes: true })
+  const entries = readdirSync(directory, { withFileTypes: true, encoding: NAME_ENCODING })
   const names = new Set(entries.map(({ name }) => name))
   const isHidden = (name: string): boolean => isHiding || names.has(OPAQUE) || names.has(WHITEOUT + name)
   for (const entry of entries) {
     const { name } = entry
     // A container may open no devices of its image, and an overlay takes one of them for a whiteout.
     if (name.startsWith(WHITEOUT) || entry.isBlockDevice() || entry.isCharacterDevice())
-      await remove(join(directory, name))
+      await remove(pathIn(directory, name))
     else if (entry.isDirectory()) await adapt(layer, join(path, name), directoriesIn(below, name), isHidden(name))
   }
   if (isHiding || entries.some(({ name }) => name.startsWith(WHITEOUT))) {
-    const lower = new Set(below.flatMap(one => readdirSync(one)))
-    for (const name of lower) if (isHidden(name)) hide(join(directory, name), layer.whiteout)
+    const lower = new Set(below.flatMap(namesIn))
+    for (const name of lower) if (isHidden(name)) hide(pathIn(directory, name), layer.whiteout)
   }
   copyAttributes(attributes, directory)
 }
 
 /** An overlay merges directories of one name down to the first thing that is none. */
-function directoriesIn (layers: readonly string[], name: string): readonly string[] {
-  const found: string[] = []
-  for (const path of layers.map(layer => join(layer, name))) {
+function directoriesIn (layers: readonly Path[], name: string): readonly Path[] {
+  const found: Path[] = []
+  for (const path of layers.map(layer => pathIn(layer, name))) {
     const isDirectory = lstatSync(path, { throwIfNoEntry: false })?.isDirectory()
     if (isDirectory === false) break
     if (isDirectory === true) found.push(path)
@@ -98,7 +99,7 @@ function directoriesIn (layers: readonly string[], name: string): readonly strin
 }
 
 /** Node makes no devices, so whiteouts are links to one. A file can only have so many. */
-function hide (path: string, whiteout: string): void {
+function hide (path: Path, whiteout: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return
   try {
     if (!existsSync(whiteout)) runSync('mknod', [whiteout, 'c', '0', '0'])
