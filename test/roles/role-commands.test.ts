@@ -140,12 +140,19 @@ t.test('role update changes one setting, and says which others a new --config re
 t.test('role update changes the nodes alone, and undoes a reset by role enable', async t => {
   const shown = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item
   t.match(await hivemind('role', 'update', 'pool', '--on', 'b,x'), { code: 5 })
+  t.match(await hivemind('role', 'update', 'pool', '-l', 'zone=misspelt'), {
+    code: 6,
+    stderr: /disable role pool on b/
+  })
+  t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--dry-run'), {
+    stderr: /would disable role pool on b/
+  })
   t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--set', 'depth=1'), { code: 2 })
   await out('role', 'update', 'pool', '--on', 'a,b')
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
   t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'),
     { code: 0, stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/ })
-  await out('role', 'update', 'pool', '--on', 'b', '--detach')
+  await out('role', 'update', 'pool', '--on', 'b', '--detach', '--yes')
   await out('role', 'update', 'pool', '--rollback')
   t.match(await shown(), { members: ['b'], config: { depth: 4 } })
 })

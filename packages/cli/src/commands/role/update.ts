@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import type { Client, Role } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { confirm } from '../../framework/confirm.ts'
@@ -29,7 +30,7 @@ export const roleUpdate = defineCommand({
     'display, not the update. Without SOURCE, the command shows the running update; if there is none, it rolls out ' +
     'the directory of the role again, after confirmation on a terminal. The cluster keeps the code of the version ' +
     'before, for --abort and --rollback, unless the role is used in place. --on and -l change only the nodes, all at ' +
-    'once, and wait until the role is ready there.',
+    'once, and wait until the role is ready there. Taking the role from a node needs a confirmation.',
   examples: [
     'hivemind role update pages /opt/roles/pages-1.1',
     'hivemind role update pages',
@@ -127,7 +128,7 @@ async function confirmAgain (context: Context, yes: boolean, { name, version, so
   await confirm(context, yes, name, `roll out ${source.packedFrom ?? source.at} again, one node at a time`)
 }
 
-const isInPlace = ({ source: { type } }: Role): boolean => type !== 'archive'
+const isInPlace = ({ source }: Role): boolean => source.type !== 'archive' && shippedRoleAt(source) === undefined
 
 /** @param text - SOURCE; empty for what is in the directory of the role now, null for the same code */
 async function nextSource (
@@ -163,6 +164,7 @@ interface NodeOptions {
   readonly selector: string | undefined
   readonly wait: number | undefined
   readonly detach: boolean
+  readonly yes: boolean
   readonly 'dry-run': boolean
   readonly reason: string | undefined
 }
@@ -172,9 +174,31 @@ async function changeNodes (context: Context, name: string, options: NodeOptions
   const members = splitWords(on ?? '')
   if (on !== undefined && members.length === 0) throw usageError('--on names no node', 'For all nodes, use -l "".')
   const client = await context.client()
-  const body = { nodes: { members, selector }, ...dryRunOf(dryRun), ...reasonOf(reason) }
-  const reply = await client.call('role-update', { params: { name }, body })
+  const write = async (isTried: boolean) => await client.call('role-update', {
+    params: { name }, body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
+  })
+  const trial = await write(true)
+  const dropped = await droppedHolders(client, name, members, selector)
+  if (dropped.length > 0) {
+    const action = `disable role ${name} on ${dropped.join(', ')}, which ends what it serves there`
+    if (dryRun || options.yes) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${action}`)
+    else await confirm(context, false, name, action)
+  }
+  const reply = dryRun ? trial : await write(false)
   const { role } = reply.item
   showWritten(context, reply, `changed the nodes of ${name}, revision ${role.revision}`)
   return detach || dryRun ? EXIT.ok : await awaitReady(context, role, wait)
+}
+
+/** The names of the nodes that hold a role, and are not among the given ones. */
+async function droppedHolders (
+  client: Client, role: string, members: readonly string[], selector: string
+): Promise<string[]> {
+  const [{ item }, { items: tagged }] = await Promise.all([
+    client.call('role-show', { params: { name: role } }), client.call('member-list', { query: { selector } })
+  ])
+  const staying = tagged.filter(
+    ({ id, name }) => members.length === 0 || members.includes(name) || members.includes(id)
+  )
+  return item.holding.filter(holder => !staying.some(({ id }) => id === holder.id)).map(({ name }) => name)
 }

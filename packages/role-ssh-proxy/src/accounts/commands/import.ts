@@ -60,7 +60,7 @@ function factOf ({ name, user, fields }: ImportStep, rows: AccountsView['rows'])
 
 export const importCommand: CommandInput = {
   about: 'Import users from a table (CSV) or from authorized_keys.',
-  details: 'A table has the columns name, key, groups, expires, quota, and enabled or disabled; only the name is ' +
+  details: 'A table has the columns name, key, groups (or teams, or roles), expires, quota, and enabled or disabled; only the name is ' +
     'required. What the file does not have, and empty cells, change nothing: write "none" to clear a field. Users that ' +
     'are not in the file stay, and a repeated import changes nothing. A table replaces the keys of its users, and ' +
     'authorized_keys add to them. Lines that cannot be used are listed, and the others imported. ' +
