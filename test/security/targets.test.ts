@@ -94,6 +94,31 @@ t.test('the HTTP routes of an admin need no permit, by a command or from a file'
   await t.rejects(hivemind(`route add tcp:9001 --to tcp://${inside}:80`), /"tcpPermitted"/)
 })
 
+t.test('a route or shadow that an admin writes as a resource needs no permit either', async t => {
+  const definition = { host: 'raw.test', to: [LOCAL], https: 'off' }
+  await hivemind(`resource create route raw -d ${JSON.stringify(definition)}`)
+  t.ok(await answers('raw.test', 200))
+  const changed = { ...definition, host: 'changed.test', to: [BY_NAME] }
+  await hivemind(`resource change route/raw -d ${JSON.stringify(changed)}`)
+  t.ok(await answers('changed.test', 200))
+  const changeAsOperator = async (fields: object): Promise<unknown> => await operator
+    ?.call('resource-change', { params: { name: 'route/raw' }, body: { definition: { ...changed, ...fields } } })
+  await t.rejects(changeAsOperator({ to: [LOCAL] }), /loopback/)
+  await changeAsOperator({ host: 'kept.test' })
+  t.ok(await answers('kept.test', 200), 'the choice stays when an operator leaves the list out')
+
+  const { client } = cluster.living
+  const shadow = { route: 'raw', to: [LOCAL], until: new Date(Date.now() + 3_600_000).toISOString() }
+  await t.rejects(createAsOperator('hivemind-shadow', 'raw', shadow), /loopback/)
+  const batch = async (definition: object): Promise<string | undefined> => (await client.call('resource-batch', {
+    body: { resources: [{ kind: 'hivemind-shadow', name: 'raw', definition: definition as never }] }
+  })).items[0]?.outcome
+  t.equal(await batch(shadow), 'created')
+  const { item } = await client.call('resource-show', { params: { name: 'hivemind-shadow/raw' } })
+  const { adminTargets, ...rest } = item.definition
+  t.same([adminTargets, await batch(rest)], [[LOCAL], 'unchanged'])
+})
+
 t.test('no command of an operator leads to loopback, or into the application', async t => {
   for (const [ask, input] of [
     ['route-add', { match: 'x.test', to: [LOCAL] }],
@@ -118,6 +143,7 @@ t.test('no command of an operator leads to loopback, or into the application', a
 t.test('a balancer does not connect to what a name or a service hides, until an admin permits it', async t => {
   const end = new Date(Date.now() + 3_600_000).toISOString()
   await createAsOperator('route', 'named', { host: 'named.test', to: [BY_NAME], https: 'off' })
+  await hivemind('resource change route/named --tags seen=yes') // An admin's other change confirms no target.
   await createAsOperator('hivemind-shadow', 'copy', { route: 'file.test', to: [BY_NAME], until: end })
   await askAsOperator('register', { name: 'hidden', port: 80, address: inside }, 'host')
   await askAsOperator('route-add', { match: 'hidden.test', to: ['service:hidden'], https: 'off' })

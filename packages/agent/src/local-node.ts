@@ -63,7 +63,7 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     roleStatus: name => needs.roles.status(name), roleCleanupProblem: name => needs.roles.cleanupProblem(name),
     examineRole: role => needs.roles.examine(role), roleCode: needs.roles.code,
     describeRole: async (...args) => await needs.roles.describe(...args),
-    checkResource: async resource => await needs.roles.checkResource(resource),
+    checkResource: async (resource, isAdmin) => await needs.roles.checkResource(resource, isAdmin),
     roleReach: async () => await needs.roles.reach(),
     askVoter: needs.secrets.ask, handOverSecrets: async () => await needs.secrets.handOver(),
     processOutput: (id, lines) => needs.processes.output(id, lines),

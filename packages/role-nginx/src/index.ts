@@ -36,13 +36,10 @@ import { askGeneration } from './nginx/control-client.ts'
 import { cleanUp, renameLargeLog } from './nginx/directory.ts'
 import { PROGRAM, WebProxy } from './proxy.ts'
 import { Reservations, reservationTopics } from './replay/reservation.ts'
-import { pathProblem } from './routes/local-paths.ts'
-import { readRoute } from './routes/route.ts'
-import { readShadow, targetsOf } from './shadow/selection.ts'
+import { checkResource } from './resource-check.ts'
 import { Shadows } from './shadow/shadows.ts'
 import { TapQueue } from './taps/tap-queue.ts'
-import { TARGETS_TOPIC, writeProblem } from './targets/rule.ts'
-import { permissionProblem } from './tcp/permission.ts'
+import { TARGETS_TOPIC } from './targets/rule.ts'
 import { selectView, type View } from './view.ts'
 
 /** It must keep its path: the agent restarts a program whose command has changed. */
@@ -87,18 +84,7 @@ export const role = defineRole({
   systemPackages,
   ports: rolePorts,
   select: selectView,
-  checkResource (row, { routes, shadows, targetRule }, config) {
-    if (row.kind === SHADOW.name) {
-      const [shadow, before] = [readShadow(row), shadows.find(({ id }) => id === row.id)]
-      return typeof shadow === 'string'
-        ? shadow
-        : writeProblem(targetsOf(shadow), before && targetsOf(before), targetRule)
-    }
-    if (row.kind !== ROUTE.name) return null
-    const route = readRoute(row)
-    return typeof route === 'string' ? route : pathProblem(route, config) ?? permissionProblem(route, config) ??
-      writeProblem(route, routes.find(({ id }) => id === row.id), targetRule)
-  },
+  checkResource,
   processes: {
     [PROGRAM]: {
       lifetime: 'role',

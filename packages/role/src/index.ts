@@ -53,3 +53,4 @@ export {
 export type * from './state/state.ts'
 export type { StateTracker } from './state/state-tracker.ts'
 export { type ChangedResource, type TrackedResources, trackResources } from './state/tracked-resources.ts'
+export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'

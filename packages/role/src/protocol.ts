@@ -54,6 +54,10 @@ export const resource = z.object({
   parent: z.string().max(256), keys: z.array(z.string()), version: z.int().min(1),
   changedIndex: index.optional()
 })
+/** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */
+export const checkedResource = resource.extend({
+  write: z.object({ isAdmin: z.boolean(), before: resource.shape.definition }).partial().default({})
+})
 const feed = z.object({
   topic, origin: id, boot: index, seq: index, at: z.number(), facts: z.record(z.string(), z.unknown())
 })
@@ -243,4 +247,5 @@ export type { StreamPage } from './runner/ask-streams.ts'
 export { bootMs } from './runner/boot-clock.ts'
 export { NdjsonStream, NdjsonStream as Lines } from './runner/ndjson.ts'
 export { publishedServices, SERVICES } from './state/services.ts'
+export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'
 export type { FeedRow, LogPosition, MemberRow, ResourceRow } from './state/state.ts'

@@ -121,8 +121,13 @@ export interface LocalNode {
   ): Promise<RoleExamination>
   /** Archives with the code of roles. */
   readonly roleCode: CodeAccess
-  /** Ask roles whether they can use a resource, before it is written. @throws {HivemindError} HIVE_ROLE_DECLINED */
-  checkResource (resource: ResourceRow): Promise<void>
+  /**
+   * Ask roles whether they can use a resource, before it is written.
+   *
+   * @returns the definition to write, which the role of its kind may have amended
+   * @throws {HivemindError} HIVE_ROLE_DECLINED
+   */
+  checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']>
   /** Sends requests to roles, here and on other nodes. */
   roleReach (): Promise<Pick<RoleReach, 'askAny' | 'askSoon' | 'askAll' | 'askNode' | 'askStandby' | 'query'>>
   /** Ask a voter about secrets, this node first if it votes. @throws {HivemindError} HIVE_SECRET_* */

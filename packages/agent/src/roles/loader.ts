@@ -171,10 +171,10 @@ export class RoleLoader {
   }
 
   /** Ask the roles that watch its kind about a resource. @throws {HivemindError} as `Roles.checkResource` */
-  async checkResource (resource: ResourceRow): Promise<void> {
+  async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
     const watching = [...this.#needs.control().roles.values()]
       .some(({ watches }) => watches.resources.includes(resource.kind))
-    if (watching) await (await this.#load()).checkResource(resource)
+    return watching ? await (await this.#load()).checkResource(resource, isAdmin) : resource.definition
   }
 
   readonly code: CodeAccess = {

@@ -10,7 +10,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
 import type { Control, Role } from '@hivemind/control'
-import { CHECK_RESOURCE, type ResourceRow } from '@hivemind/role/protocol'
+import { CHECK_RESOURCE, type ResourceRow, type ResourceVerdict, type ResourceWrite } from '@hivemind/role/protocol'
 import type { StandbyProcesses } from './standby-process.ts'
 
 const CHECK_MS = 5_000
@@ -27,6 +27,10 @@ export interface ResourceChecksNeeds {
   readonly standby: Pick<StandbyProcesses, 'of'>
 }
 
+/** A role that only watches a kind must not get to write it with the rights of a caller. */
+const ownsKind = ({ kinds = [], proposes }: Role, name: string): boolean =>
+  kinds.some(({ kind }) => kind === name) && proposes.resources.includes(name)
+
 export class ResourceChecks {
   readonly #needs: ResourceChecksNeeds
   /** Roles, with their revision, whose code checks no resources. */
@@ -34,25 +38,28 @@ export class ResourceChecks {
 
   constructor (needs: ResourceChecksNeeds) { this.#needs = needs }
 
-  /** @returns why a role could not use it, or null */
-  async check (resource: ResourceRow): Promise<string | null> {
+  /** @returns why a role could not use it, or the definition to write */
+  async check (resource: ResourceRow, isAdmin: boolean): Promise<string | ResourceRow['definition']> {
+    const write = { isAdmin, before: this.#needs.control().resources.get(resource.id)?.definition }
+    let { definition } = resource
     for (const role of this.#needs.control().roles.values()) {
       const key = `${role.id}@${role.revision}`
       if (!role.watches.resources.includes(resource.kind) || this.#withoutCheck.has(key)) continue
-      const problem = await this.#ask(role, resource).catch(() => null)
-      if (problem === false) this.#withoutCheck.add(key)
-      if (typeof problem === 'string') return `${role.id}: ${problem}`
+      const verdict = await this.#ask(role, { ...resource, definition, write }).catch(() => null)
+      if (typeof verdict === 'string') return `${role.id}: ${verdict}`
+      if (verdict === false) this.#withoutCheck.add(key)
+      else if (ownsKind(role, resource.kind)) definition = verdict?.definition ?? definition
     }
-    return null
+    return definition
   }
 
-  async #ask (role: Role, resource: ResourceRow): Promise<unknown> {
+  async #ask (role: Role, resource: ResourceRow & { readonly write: ResourceWrite }): Promise<ResourceVerdict | false> {
     const { control, present, standby } = this.#needs
     const end = performance.now() + CHECK_MS
     for (;;) {
       const asked = present(role.id) ?? standby.of(role, control().resources.size <= COMPARED_MAX)
       try {
-        return await asked.ask(CHECK_RESOURCE, resource, true, CHECK_MS)
+        return await asked.ask(CHECK_RESOURCE, resource, true, CHECK_MS) as ResourceVerdict | false
       } catch (error) {
         const isBusy = error instanceof HivemindError && error.code === 'HIVE_BUSY'
         if (!isBusy || performance.now() > end) throw error

@@ -208,11 +208,11 @@ export class Roles {
   }
 
   /** Ask the roles that watch its kind whether they can use a resource. @throws {HivemindError} HIVE_ROLE_DECLINED */
-  async checkResource (resource: ResourceRow): Promise<void> {
+  async checkResource (resource: ResourceRow, isAdmin: boolean): Promise<ResourceRow['definition']> {
     this.reconcile() // They get what was written before.
-    const problem = await this.#checks.check(resource)
-    if (problem === null) return
-    const message = `cannot write ${resource.kind}/${resource.name}: ${problem}`
+    const verdict = await this.#checks.check(resource, isAdmin)
+    if (typeof verdict !== 'string') return verdict
+    const message = `cannot write ${resource.kind}/${resource.name}: ${verdict}`
     throw new HivemindError(roleErrorOf('HIVE_ROLE_DECLINED', message))
   }
 

@@ -70,7 +70,9 @@ function revised (before: Definition, fields: Definition, { caller, view }: Rout
   const route = readRoute({ id: '', name: '', definition })
   if (typeof route === 'string') throw new Error(route)
   const named = [...'to' in fields ? route.to : [], ...'clusters' in fields ? route.clusters ?? [] : []]
-  return withChosenTargets(definition, route, caller.isAdmin && view.targetRule.behind === null ? named : [])
+  // For TCP, even an admin needs a permit.
+  const mayChoose = caller.isAdmin && view.targetRule.behind === null && !isStream(route)
+  return withChosenTargets(definition, route, mayChoose ? named : [])
 }
 
 /** @throws when no node could use the route, the caller may not have its targets, or nginx refuses it on this node */

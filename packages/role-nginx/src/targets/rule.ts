@@ -4,7 +4,7 @@
  * The log does not say who has written a resource. So an admin's targets are listed in a field that operators cannot
  * write, and all others count as an operator's.
  */
-import { type AdminNetwork, closedRangeOf, isStream, permissionAdvice } from '@hivemind/contracts'
+import { type AdminNetwork, closedRangeOf, permissionAdvice } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
 import { clustersOf } from '../clusters/settings.ts'
@@ -37,7 +37,7 @@ export function closedProblem (at: Endpoint, { permitted, networks }: TargetRule
 
 export const refusalText = (problem: string, at: Endpoint): string => `${problem}: ${permissionAdvice(permitFor(at))}`
 
-type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets' | 'inheritedTargets'>
+export type Targets = Pick<Route, 'to' | 'targets' | 'clusters' | 'adminTargets' | 'inheritedTargets'>
 
 /** The servers, buckets and other clusters of a route, or the servers of a shadow. */
 export const serversOf = (one: Targets): readonly NamedServer[] => [
@@ -51,11 +51,11 @@ export function addedServers (after: Targets, before: Targets | undefined): read
   return serversOf(after).filter(({ text, isExempt }) => isExempt !== true && !present.includes(text))
 }
 
-/** For a resource that is written as it is, by a caller who is not known. Names are checked when they are used. */
+/** Why a write needs a permit, unless an admin chooses its targets. Names are checked when they are used. */
 export function writeProblem (after: Targets, before: Targets | undefined, rule: TargetRule): string | null {
   for (const server of rule.behind === null ? addedServers(after, before) : []) {
     const problem = closedProblem(server, rule)
-    if (problem !== null) return `${refusalText(problem, server)}, or list ${server.text} in "adminTargets"`
+    if (problem !== null) return refusalText(problem, server)
   }
   return null
 }
@@ -63,15 +63,14 @@ export function writeProblem (after: Targets, before: Targets | undefined, rule:
 type Definition = ResourceRow['definition']
 
 /**
- * The definition of a route whose lists of targets have no entry that is gone.
+ * The definition of a route or shadow whose lists of targets have no entry that is gone.
  *
- * @param chosen - entries that an admin has just named; for TCP, even an admin needs a permit
+ * @param chosen - entries that an admin has just named
  */
-export function withChosenTargets (definition: Definition, route: Route, chosen: readonly string[]): Definition {
+export function withChosenTargets (definition: Definition, route: Targets, chosen: readonly string[]): Definition {
   const { adminTargets: _admin, inheritedTargets: _inherited, ...rest } = definition
   const texts = [...new Set(serversOf(route).map(({ text }) => text))]
-  const adminTargets = texts.filter(text =>
-    route.adminTargets?.includes(text) === true || (chosen.includes(text) && !isStream(route)))
+  const adminTargets = texts.filter(text => route.adminTargets?.includes(text) === true || chosen.includes(text))
   const inheritedTargets = texts.filter(text => route.inheritedTargets?.includes(text) && !adminTargets.includes(text))
   return {
     ...rest,

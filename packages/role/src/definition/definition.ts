@@ -5,6 +5,7 @@ import { broadcastsOf, type Receive } from '../context/broadcasts.ts'
 import type { ActionContext, Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
 import { LAST_RUN_KIND } from '../runner/last-runs.ts'
+import type { ResourceVerdict, ResourceWrite } from './resource-check.ts'
 import type { ResourceRow, RoleState, Self } from '../state/state.ts'
 import type { StateTracker } from '../state/state-tracker.ts'
 import { type Action, type AnyAction, manifestAction, runAction } from './actions.ts'
@@ -67,9 +68,10 @@ export interface RoleDefinition<
    * Check a resource before it is created or changed, if its kind is in `watches`. It must be quick and change nothing.
    *
    * @param view - the present view, to compare it with others
-   * @returns why the role could not use it, or null
    */
-  readonly checkResource?: (resource: ResourceRow, view: NoInfer<View>, config: z.output<Schema>) => string | null
+  readonly checkResource?: (
+    resource: ResourceRow, view: NoInfer<View>, config: z.output<Schema>, write: ResourceWrite
+  ) => ResourceVerdict
   /** Select the part of the state that matters. It must be pure, and return JSON. */
   readonly select: (state: RoleState, config: z.output<Schema>) => View
   /**
@@ -162,7 +164,9 @@ export interface Role {
   /** Absent for roles whose settings need no check beyond their schema, and those of earlier releases. */
   readonly checkConfig?: (config: unknown, node: ConfigCheck<unknown>) => Promise<string | null>
   readonly initialConfig?: (config: unknown) => Readonly<Record<string, unknown>>
-  readonly checkResource?: (resource: ResourceRow, view: unknown, config: unknown) => string | null
+  readonly checkResource?: (
+    resource: ResourceRow, view: unknown, config: unknown, write?: ResourceWrite
+  ) => ResourceVerdict
   readonly select: (state: RoleState, config: unknown) => unknown
   /** Absent for roles that select their view from the whole state. */
   readonly track?: (config: unknown) => StateTracker<unknown>
@@ -260,7 +264,10 @@ const checksOf = (
   ...checkConfig === undefined ? {} : {
     checkConfig: async (config, node) => await (checkConfig as NonNullable<Checks['checkConfig']>)(config, node)
   },
-  ...checkResource === undefined ? {} : { checkResource: checkResource as NonNullable<Checks['checkResource']> },
+  ...checkResource === undefined ? {} : {
+    checkResource: (resource, view, config, write = {}) =>
+      (checkResource as NonNullable<Checks['checkResource']>)(resource, view, config, write)
+  },
   ...initialConfig === undefined ? {} : { initialConfig: initialConfig as NonNullable<Checks['initialConfig']> }
 })
 

@@ -3,7 +3,7 @@ import { EXIT } from '@hivemind/base'
 import { roleError } from '../context/context.ts'
 import {
   CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS, LIST_PROBLEMS, NEXT_VALUES,
-  ROLE_LINE_MAX, resource
+  ROLE_LINE_MAX, checkedResource
 } from '../protocol.ts'
 import { afterChanges, askError, isInterruption } from './ask-checks.ts'
 import { AskStreams, type AskWrites, isStream } from './ask-streams.ts'
@@ -55,9 +55,11 @@ export class AskServer {
       case LIST_COMMANDS: return this.#runner.commands
       case LIST_PROBLEMS: return await this.#runner.problems()
       case LIST_METRICS: return await this.#runner.metrics()
-      case CHECK_RESOURCE:
+      case CHECK_RESOURCE: {
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.
-        return await this.#runner.checkResource(resource.parse(input))
+        const { write, ...resource } = checkedResource.parse(input)
+        return await this.#runner.checkResource(resource, write)
+      }
     }
     const cancel = new AbortController()
     const { signal: revoked } = this.#runner

@@ -12,6 +12,7 @@ import { type RoleMetrics, readMetrics } from '../definition/metrics.ts'
 import { type CheckedProblem, readProblems } from '../definition/problems.ts'
 import type { ReleaseReason } from '../definition/release.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
+import type { ResourceVerdict, ResourceWrite } from '../definition/resource-check.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
@@ -140,16 +141,16 @@ export class Runner {
   /**
    * Check a resource that somebody wants to write. A process that only checks has no fence, and selects its view here.
    *
-   * @returns why the role could not use it; null when it can, or does not work yet; false when it checks none
+   * @returns the verdict of the role; null when it does not work yet; false when it checks none
    */
-  async checkResource (resource: ResourceRow): Promise<string | false | null> {
+  async checkResource (resource: ResourceRow, write?: ResourceWrite): Promise<ResourceVerdict | false> {
     const { checkResource } = this.#role
     const { self, config } = this.#needs
     if (checkResource === undefined) return false
     while (this.#reconciled === null && this.#reconciling !== null && performance.now() < this.#startingUntil)
       await sleep(POLL_MS)
-    if (this.#input === null) return checkResource(resource, this.#tracker.view({ self, degraded: false }), config)
-    return this.#reconciled === null ? null : checkResource(resource, this.#reconciled.value, config)
+    const view = this.#input === null ? { value: this.#tracker.view({ self, degraded: false }) } : this.#reconciled
+    return view === null ? null : checkResource(resource, view.value, config, write)
   }
 
   get commands (): NonNullable<Role['commands']> { return this.#role.commands ?? [] }

@@ -6,16 +6,16 @@
 import { randomBytes } from 'node:crypto'
 import type { ResourceOutcome } from '@hivemind/api'
 import { canonical, type ErrorDetails, HivemindError, type Index } from '@hivemind/base'
-import type { Draft, Resource } from '@hivemind/control'
+import type { Resource } from '@hivemind/control'
 import { checkDraft } from '../authorisation.ts'
 import { problemOf } from '../problem.ts'
 import { type Call, type Handler, list } from '../service.ts'
 import { catchUp, draft, propose } from '../write-commands.ts'
-import { resourceNamed, waitForApplied } from './resources.ts'
+import { checkedByRoles, type ResourceDraft, resourceNamed, waitForApplied } from './resources.ts'
 
 type BatchCall = Call<'resource-batch'>
 type Given = BatchCall['body']['resources'][number]
-interface Step { readonly outcome: 'created' | 'changed', readonly draft: Draft }
+interface Step { readonly outcome: 'created' | 'changed', readonly draft: ResourceDraft }
 
 /** Resources that the roles check at the same time. A role accepts a limited number of requests. */
 const CHECKS_MAX = 32
@@ -23,8 +23,7 @@ const CHECKS_MAX = 32
 export const writeResources: Handler<'resource-batch'> = async call => {
   const { resources, dryRun = false } = call.body
   await catchUp(call)
-  const steps = resources.map(given => stepOf(call, given, resourceNamed(call.node.control(), given.kind, given.name)))
-  const errors = await checkAll(call, steps)
+  const { steps, errors } = await checkAll(call)
   const accepted = steps.flatMap((step, at) => step === null || errors[at] !== null ? [] : [{ at, step }])
   if (dryRun) {
     for (const { at, step } of accepted) {
@@ -68,24 +67,29 @@ function stepOf (call: BatchCall, { kind, name, definition }: Given, before: Res
   }
 }
 
-/** Let the roles check what would be written. @returns an error or null for each */
-async function checkAll (call: BatchCall, steps: ReadonlyArray<Step | null>): Promise<Array<ErrorDetails | null>> {
-  const errors: Array<ErrorDetails | null> = steps.map(() => null)
-  const left = steps.entries()
+/** Let the roles check what would be written. @returns for each resource a step, an error, or neither */
+async function checkAll (call: BatchCall): Promise<{ steps: Array<Step | null>, errors: Array<ErrorDetails | null> }> {
+  const { resources } = call.body
+  const steps: Array<Step | null> = resources.map(() => null)
+  const errors: Array<ErrorDetails | null> = resources.map(() => null)
+  const left = resources.entries()
   await Promise.all(Array.from({ length: CHECKS_MAX }, async () => {
-    for (const [at, step] of left) if (step !== null) errors[at] = await check(call, step, at)
+    for (const [at, given] of left) {
+      try { steps[at] = await checkedStep(call, given) } catch (error) {
+        if (!(error instanceof HivemindError)) throw error
+        errors[at] = error.details
+      }
+    }
   }))
-  return errors
+  return { steps, errors }
 }
 
-async function check (call: BatchCall, { draft: { body } }: Step, at: number): Promise<ErrorDetails | null> {
-  const { kind } = call.body.resources[at] as Given
-  const resource = body as Omit<Resource, 'kind' | 'version'> & { readonly from?: number }
-  try {
-    await call.node.checkResource({ ...resource, kind, version: (resource.from ?? 0) + 1 })
-    return null
-  } catch (error) {
-    if (error instanceof HivemindError) return error.details
-    throw error
-  }
+async function checkedStep (call: BatchCall, given: Given): Promise<Step | null> {
+  const before = resourceNamed(call.node.control(), given.kind, given.name)
+  const step = stepOf(call, given, before)
+  if (step === null) return null
+  const checked = await checkedByRoles(call, given.kind, step.draft)
+  // It may have differed only by what its role adds.
+  const isSame = before !== undefined && canonical(before.definition) === canonical(checked.body.definition)
+  return isSame ? null : { ...step, draft: checked }
 }

@@ -2,7 +2,8 @@
 import { randomBytes } from 'node:crypto'
 import { errorOf, type Resource as Shown } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, selects, type Tags } from '@hivemind/base'
-import { allTokens, type Control, endOfToken, nameKey, PERSON_KIND, type Resource } from '@hivemind/control'
+import { allTokens, type Control, type Draft, type EntryBodies, endOfToken, nameKey, PERSON_KIND, type Resource } from '@hivemind/control'
+import { askerOf } from '../authorisation.ts'
 import { observationsOf } from '../observations.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'
 import { catchUp, checkOne, draft, findMember, propose, proposeOne, proposeRepeatable } from '../write-commands.ts'
@@ -55,8 +56,7 @@ export const createResource: Handler<'resource-create'> = async call => {
     reason
   } = call.body
   const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
-  const entry = draft(call, 'resource-created', fact, { reason })
-  await call.node.checkResource({ ...entry.body, version: 1 })
+  const entry = await checkedByRoles(call, kind, draft(call, 'resource-created', fact, { reason }))
   const written =
     dryRun === true
       ? await checkOne(call, entry)
@@ -66,6 +66,18 @@ export const createResource: Handler<'resource-create'> = async call => {
         })
   await waitForApplied(call, written.index)
   return one(call, 'ResourceCreated', { ...written, resource: { id, kind, name, version: 1 } }, 'linearizable')
+}
+
+export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
+
+/** The entry with the definition that the roles have accepted. @throws {HivemindError} HIVE_ROLE_DECLINED */
+export async function checkedByRoles<Entry extends ResourceDraft> (
+  call: Pick<AnyCall, 'node' | 'caller'>, kind: string, entry: Entry
+): Promise<Entry> {
+  const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
+  const version = 'from' in body ? body.from + 1 : 1
+  const definition = await call.node.checkResource({ ...body, kind, version }, askerOf(call).permission === 'admin')
+  return { ...entry, body: { ...body, definition } }
 }
 
 /** What a command sets of a resource, for comparison. */
@@ -84,8 +96,7 @@ export const changeResource: Handler<'resource-change'> = async call => {
     parent: parent === undefined ? before.parent : parentId(call, parent),
     ...dropUndefined(over)
   }
-  const entry = draft(call, 'resource-changed', fact, { reason })
-  await call.node.checkResource({ ...entry.body, kind: before.kind, version: fact.from + 1 })
+  const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }

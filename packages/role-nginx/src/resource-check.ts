@@ -1,0 +1,36 @@
+/** Checks a route or shadow that is written as a resource, and not by a command of this role. Pure. */
+import { isStream, ROUTE, SHADOW } from '@hivemind/contracts'
+import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
+import type { Config } from './config.ts'
+import { pathProblem } from './routes/local-paths.ts'
+import { type Route, readRoute } from './routes/route.ts'
+import { readShadow, targetsOf } from './shadow/selection.ts'
+import { addedServers, type Targets, withChosenTargets, writeProblem } from './targets/rule.ts'
+import { permissionProblem } from './tcp/permission.ts'
+import type { View } from './view.ts'
+
+/** A client need not know these lists, so they stay if it leaves them out. */
+const KEPT_FIELDS = ['adminTargets', 'inheritedTargets']
+
+/** An admin chooses only the targets that the write adds: an operator may have written the others. */
+export function checkResource (
+  row: ResourceRow, { targetRule }: Pick<View, 'targetRule'>, config: Config, { isAdmin, before = {} }: ResourceWrite
+): ResourceVerdict {
+  if (row.kind !== ROUTE.name && row.kind !== SHADOW.name) return null
+  const kept = Object.entries(before).filter(([field]) => KEPT_FIELDS.includes(field))
+  const definition = { ...Object.fromEntries(kept), ...row.definition }
+  const read: (row: ResourceRow) => Route | Targets | string = row.kind === ROUTE.name ? readRoute : readShadowTargets
+  const [after, earlier] = [read({ ...row, definition }), read({ ...row, definition: before })]
+  if (typeof after === 'string') return after
+  const problem = 'host' in after ? pathProblem(after, config) ?? permissionProblem(after, config) : null
+  if (problem !== null) return problem
+  const present = typeof earlier === 'string' ? undefined : earlier
+  const mayChoose = isAdmin === true && targetRule.behind === null && !('host' in after && isStream(after))
+  if (!mayChoose) return writeProblem(after, present, targetRule) ?? { definition }
+  return { definition: withChosenTargets(definition, after, addedServers(after, present).map(({ text }) => text)) }
+}
+
+function readShadowTargets (row: ResourceRow): Targets | string {
+  const shadow = readShadow(row)
+  return typeof shadow === 'string' ? shadow : { ...targetsOf(shadow), adminTargets: shadow.definition.adminTargets }
+}
