@@ -20,13 +20,12 @@ t.test('others see all images of a node, however many there are', async t => {
 })
 
 t.test('volumes must arrive as files once the log has the manifest of this release', async t => {
-  const movesFiles = (publishes: readonly string[]): boolean => {
-    const [tracker, none] = [trackView(), { put: [], drop: [] }]
-    const self = { id: 'A', name: 'a', addresses: [], reachable: true, publishes }
-    tracker.apply({ members: { put: [self], drop: [] }, resources: none, feeds: none })
-    return tracker.view({ self, degraded: false }).movesFiles
+  const [tracker, none] = [trackView(), { put: [], drop: [] }]
+  const movesFiles = (capabilities?: readonly string[]): boolean => {
+    tracker.apply({ members: none, resources: none, feeds: none, capabilities })
+    return tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).movesFiles
   }
-  const { watches: { feeds = [] }, publishes } = role.manifest
-  t.ok(movesFiles(feeds.filter(topic => publishes.includes(topic))))
-  t.notOk(movesFiles(['guest-moves', 'hivemind-guest-networks', 'services']), 'the topics of release 0.1.2')
+  t.notOk(movesFiles(['host.services/1']), 'the manifests of release 0.1.2')
+  t.ok(movesFiles(role.manifest.performs))
+  t.ok(movesFiles(), 'other changes leave it')
 })

@@ -39,7 +39,7 @@ import { Reservations, reservationTopics } from './replay/reservation.ts'
 import { checkResource } from './resource-check.ts'
 import { Shadows } from './shadow/shadows.ts'
 import { TapQueue } from './taps/tap-queue.ts'
-import { TARGETS_TOPIC } from './targets/rule.ts'
+import { TARGET_RULE } from './targets/rule.ts'
 import { selectView, type View } from './view.ts'
 
 /** It must keep its path: the agent restarts a program whose command has changed. */
@@ -61,15 +61,15 @@ export const role = defineRole({
   about: 'Web traffic: an nginx on each node sends requests to the services of the cluster.',
   holders: 'every',
   degraded: 'continue',
-  performs: [ADMISSION.capability],
+  performs: [ADMISSION.capability, TARGET_RULE],
   watches: {
     members: true,
     resources: [ROUTE.name, CERTIFICATE.name, POOL.name, MACHINE.name, ADDRESS.name, SHADOW.name, GUEST_KINDS.network],
-    feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name, TARGETS_TOPIC]
+    feeds: [SERVICES, ROUTES.name, SHADOW_TALLIES.name]
   },
   publishes: {
     [SERVICES]: {}, [ROUTES.name]: {}, [WAITS.name]: {}, [ROUTE_GROUPS.name]: { kiB: ROUTE_GROUPS.kiB },
-    [SHADOW_TALLIES.name]: { kiB: SHADOW_TALLIES.kiB }, [TARGETS_TOPIC]: {}
+    [SHADOW_TALLIES.name]: { kiB: SHADOW_TALLIES.kiB }
   },
   observes: [ROUTE.name],
   proposes: { resources: [ROUTE.name, SHADOW.name] },

@@ -27,7 +27,7 @@ import { keyOf } from './routes/match.ts'
 import { definitionText, type Route, readRoute } from './routes/route.ts'
 import { hostText, isProxied, type ProxiedTarget, poolOf } from './routes/target.ts'
 import { type SelectedShadow, selectShadows } from './shadow/selection.ts'
-import { TARGETS_TOPIC, type TargetRule } from './targets/rule.ts'
+import { TARGET_RULE, type TargetRule } from './targets/rule.ts'
 import { type Certificates, selectCertificates } from './tls/certificates.ts'
 
 const ADDRESS_IP = pickFields(ADDRESS, 'ip')
@@ -153,7 +153,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
 
 function behind (state: RoleState): TargetRule['behind'] {
   const [balancers, published] = [balancersOf(state), readFacts(ROUTES, state.feeds)]
-  if (balancers.length > 0 && publishersOf({ name: TARGETS_TOPIC }, balancers).length === 0) return 'manifest'
+  if (balancers.length > 0 && state.capabilities?.includes(TARGET_RULE) !== true) return 'manifest'
   const isOld = (id: string): boolean =>
     published.has(id) && (published.get(id)?.facts.routes?.format ?? 1) < ROUTE_FORMAT
   // What this node has published may be from before its upgrade.

@@ -82,7 +82,7 @@ export class Harness {
     this.#config = read.config
     this.#self = self
     this.#cluster = cluster
-    this.#state = { self, members: [], resources: [], feeds: [], degraded: false }
+    this.#state = { self, members: [], resources: [], feeds: [], degraded: false, capabilities: role.manifest.performs }
     this.#registry = new RegistryDouble(role.manifest)
     this.#secrets = new SecretsDouble(secrets)
     this.#runner = this.#start()

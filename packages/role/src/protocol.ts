@@ -110,6 +110,7 @@ export const fromAgent = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('rows'),
     lineage: z.string().max(64).optional(),
+    capabilities: z.array(id).optional(),
     members: z.object({ put: z.array(member), drop: z.array(id) }),
     resources: z.object({ put: z.array(resource), drop: z.array(id) }),
     feeds: z.object({ put: z.array(feed), drop: z.array(z.object({ topic, origin: id })) })

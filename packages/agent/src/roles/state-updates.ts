@@ -45,6 +45,7 @@ export class StateUpdates {
   #position: JournalPosition | null = null
   readonly #unchecked = new Set<string>()
   #lineage = ''
+  #capabilities = ''
 
   /** The next message with rows that the role lacks, which count as sent; null when it has all. */
   next (control: WatchedState, topics: Topics, watches: Role['watches']): Rows | null {
@@ -52,11 +53,14 @@ export class StateUpdates {
     const resources = this.#resourceChanges(control, watches.resources)
     const feeds = this.#feedChanges(topics, watches.feeds ?? [])
     const lineage = watches.resources.length === 0 ? '' : String(control.lineage)
-    if (lineage !== this.#lineage) {
-      this.#lineage = lineage
-      return { type: 'rows', lineage, members, resources, feeds }
+    const capabilities = [...new Set([...control.roles.values()].flatMap(({ performs }) => performs))].sort()
+    const changed = {
+      ...lineage !== this.#lineage && { lineage }, ...capabilities.join() !== this.#capabilities && { capabilities }
     }
-    return [members, resources, feeds].every(isEmpty) ? null : { type: 'rows', members, resources, feeds }
+    this.#lineage = lineage
+    this.#capabilities = capabilities.join()
+    const hasAll = Object.keys(changed).length === 0 && [members, resources, feeds].every(isEmpty)
+    return hasAll ? null : { type: 'rows', ...changed, members, resources, feeds }
   }
 
   #memberChanges (control: WatchedState, topics: readonly string[]): Changes<MemberPut> {

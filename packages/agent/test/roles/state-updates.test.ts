@@ -1,6 +1,6 @@
 /** State updates: a role gets all rows that it watches, then only those that changed, whatever else is written. */
 import { epoch, type Index, wallMs } from '@hivemind/base'
-import { type Control, type Resource, recordChange, start } from '@hivemind/control'
+import { type Control, type Resource, type Role, recordChange, start } from '@hivemind/control'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import fc from 'fast-check'
 import t from 'tap'
@@ -74,4 +74,17 @@ t.test('a recovery begins another log, and a new epoch does not', async t => {
   t.equal(next({})?.lineage, '0')
   t.equal(next({ epoch: epoch(7) }), null)
   t.equal(next({ lineage: 5 })?.lineage, '5')
+})
+
+t.test('a role learns of a capability once, when the update that brings it is complete', async t => {
+  const [control, updates] = [start(), new StateUpdates()]
+  const next = (role: object): unknown => {
+    control.roles.set('shop', role as Role)
+    return updates.next(control, () => new Map(), WATCHES)?.capabilities
+  }
+  const [old, updated] = [{ performs: ['shop/1'] }, { performs: ['shop/1', 'shop/2'] }]
+  t.same(next(old), old.performs)
+  t.equal(next({ ...old, update: { to: updated } }), undefined)
+  t.same(next(updated), updated.performs)
+  t.same(next({ performs: [] }), [])
 })

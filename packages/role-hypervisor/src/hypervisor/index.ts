@@ -2,7 +2,7 @@
 
 import { DEPLOYER, GUEST_NETWORKS } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
-import { FILE_MOVES, GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
+import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND } from '../shared/image.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
@@ -23,7 +23,7 @@ import { Uploads } from './images/uploads.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { MEASURE_MS } from './usage-meter.ts'
-import { trackView } from './view.ts'
+import { trackView, FILE_MOVES } from './view.ts'
 
 const hypervisor = new Hypervisor()
 const uploads = new Uploads()
@@ -34,14 +34,15 @@ export const role = defineRole({
   about: 'Runs virtual machines and containers. They go on when the agent or the role stops.',
   holders: 'every',
   degraded: 'continue',
+  performs: [FILE_MOVES],
   watches: {
     members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND],
-    feeds: [MOVES, FILE_MOVES, GUEST_NETWORKS.name, SERVICES]
+    feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]
   },
   observes: [VM_KIND],
   publishes: {
     [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
-    [SERVICES]: { kiB: 256 }, [FILE_MOVES]: {}
+    [SERVICES]: { kiB: 256 }
   },
   secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`],
   config,

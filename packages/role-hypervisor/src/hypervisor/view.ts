@@ -4,7 +4,7 @@
  * Pure. There may be thousands of guests, of which few concern a node, so only changes are looked at.
  */
 import { addressesOf, type MemberRow, type ResourceRow, type StateChanges, type StateTracker } from '@hivemind/role'
-import { FILE_MOVES, MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
+import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
 import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
 import {
@@ -19,6 +19,12 @@ import { validRows } from '../shared/valid-rows.ts'
 import { readVm, VM_KIND } from '../shared/vm.ts'
 import { TrackedLog } from './kept/tracked-log.ts'
 import { NetworkTracker, type NetworkView, NO_NETWORK_VIEW } from './networks/network-view.ts'
+
+/**
+ * A capability that release 0.1.2 does not declare. The log has it once `upgrade finish` has run, and so no node can
+ * pretend that it still has to send a volume as a whole file system.
+ */
+export const FILE_MOVES = 'hypervisor.file-moves/1'
 
 /** Another node with the role. */
 export interface OtherNode {
@@ -67,16 +73,18 @@ class ViewTracker implements StateTracker<View> {
   readonly #facts = new Map<string, Readonly<Record<string, unknown>>>()
   readonly #changed = new Set<string>()
   readonly #net = new NetworkTracker()
+  #capabilities: readonly string[] = []
   #isStale = true
   #view: View = {
     addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
     net: NO_NETWORK_VIEW, tracked: new TrackedLog(), isFenced: false, movesFiles: false
   }
 
-  apply ({ members, resources, feeds, lineage }: StateChanges): void {
+  apply ({ members, resources, feeds, lineage, capabilities }: StateChanges): void {
     this.#net.apply({ members, resources, feeds })
     this.#view.tracked.apply({ resources, lineage })
-    this.#isStale ||= lineage !== undefined
+    this.#capabilities = capabilities ?? this.#capabilities
+    this.#isStale ||= lineage !== undefined || capabilities !== undefined
     for (const row of members.put) this.#members.set(row.id, row)
     for (const id of members.drop) this.#members.delete(id)
     for (const { topic, origin, facts } of feeds.put) if (topic === MOVES) this.#facts.set(origin, facts)
@@ -116,7 +124,7 @@ class ViewTracker implements StateTracker<View> {
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
       images: validRows(rest, IMAGE_KIND, readImage),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
-      movesFiles: own?.publishes?.includes(FILE_MOVES) === true,
+      movesFiles: this.#capabilities.includes(FILE_MOVES),
       others: [...this.#members.values()]
         .filter(({ id }) => id !== self.id && this.#facts.has(id))
         .map(member => otherNode(member, this.#facts.get(member.id) ?? {}))

@@ -96,12 +96,6 @@ export const storageProblem = (storage: string): string => `storage ${storage}`
 /** Topic on which two hypervisors agree on a move, by `factName`. */
 export const MOVES = 'guest-moves'
 
-/**
- * A topic without facts, which release 0.1.2 does not declare. The log has it once `upgrade finish` has run, and so no
- * node can pretend that it still has to send a volume as a whole file system.
- */
-export const FILE_MOVES = 'guest-file-moves'
-
 export const moveFact = z.object({
   /** Number of the move. */
   move: z.int(),

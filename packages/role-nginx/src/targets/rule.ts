@@ -12,8 +12,8 @@ import { canonicalAddress } from '../listeners/sockets.ts'
 import type { Route } from '../routes/route.ts'
 import { serverId } from '../routes/target.ts'
 
-/** Nothing is published on it. That the log lists it shows that the role has a manifest with `adminTargets`. */
-export const TARGETS_TOPIC = 'hivemind-targets'
+/** A capability. The log lists it once the role has a manifest with `adminTargets`. */
+export const TARGET_RULE = 'nginx.target-rule/1'
 
 export interface TargetRule {
   /** The setting `tcpPermitted`. */

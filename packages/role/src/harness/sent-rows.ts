@@ -3,6 +3,7 @@ import type { FeedRow, RoleState, RowChanges, StateChanges } from '../state/stat
 
 export class SentRows {
   readonly #whole: boolean
+  #capabilities = ''
   readonly #tables = {
     members: new Map<string, string>(),
     resources: new Map<string, string>(),
@@ -12,13 +13,16 @@ export class SentRows {
   /** @param whole - send all rows each time, so that `select` gets them in the order of the test */
   constructor (whole: boolean) { this.#whole = whole }
 
-  changesTo ({ members, resources, feeds }: RoleState): StateChanges {
+  changesTo ({ members, resources, feeds, capabilities = [] }: RoleState): StateChanges {
+    const areNew = capabilities.join() !== this.#capabilities
+    this.#capabilities = capabilities.join()
     const feedKey = ({ topic, origin }: Pick<FeedRow, 'topic' | 'origin'>): string => `${topic}/${origin}`
     const changedFeeds = this.#changes(this.#tables.feeds, feeds, feedKey)
     const drop = changedFeeds.drop.map(key => ({
       topic: key.slice(0, key.indexOf('/')), origin: key.slice(key.indexOf('/') + 1)
     }))
     return {
+      ...areNew && { capabilities },
       members: this.#changes(this.#tables.members, members, ({ id }) => id),
       resources: this.#changes(this.#tables.resources, resources, ({ id }) => id),
       feeds: { put: changedFeeds.put, drop }

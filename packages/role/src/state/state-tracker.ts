@@ -17,11 +17,13 @@ export class SelectingTracker implements StateTracker<unknown> {
   readonly #members = new Map<string, MemberRow>()
   readonly #resources = new Map<string, ResourceRow>()
   readonly #feeds = new Map<string, FeedRow>()
+  #capabilities: readonly string[] = []
   #view: { readonly text: string, readonly value: unknown } | null = null
 
   constructor (select: (state: RoleState) => unknown) { this.#select = select }
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+    this.#capabilities = capabilities ?? this.#capabilities
     for (const id of members.drop) this.#members.delete(id)
     for (const id of resources.drop) this.#resources.delete(id)
     for (const { topic, origin } of feeds.drop) this.#feeds.delete(`${topic}/${origin}`)
@@ -33,7 +35,7 @@ export class SelectingTracker implements StateTracker<unknown> {
   view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): unknown {
     const value = this.#select({
       self, degraded, members: [...this.#members.values()], resources: [...this.#resources.values()],
-      feeds: [...this.#feeds.values()]
+      feeds: [...this.#feeds.values()], capabilities: this.#capabilities
     })
     const text = JSON.stringify(value) ?? 'null'
     if (this.#view?.text !== text) this.#view = { text, value }

@@ -64,6 +64,11 @@ export interface RoleState {
   readonly feeds: readonly FeedRow[]
   /** Whether there is no quorum. Then members and resources are as they were when it was lost. */
   readonly degraded: boolean
+  /**
+   * What the enabled roles perform, by their manifests in the log. A capability that new code declares appears when the
+   * update of its role is complete, so it tells when a new format may be used. Agents before 0.1.3 send none.
+   */
+  readonly capabilities?: readonly string[] | undefined
 }
 
 /** Rows that are new or changed, and the ids of those that are gone. */
@@ -76,6 +81,8 @@ export interface StateChanges {
    * recovery and restore, after which resources may be older than what the role has done outside.
    */
   readonly lineage?: string | undefined
+  /** All of `RoleState.capabilities`; absent if they are the same as before. */
+  readonly capabilities?: readonly string[] | undefined
   readonly members: RowChanges<MemberRow>
   readonly resources: RowChanges<ResourceRow>
   readonly feeds: RowChanges<FeedRow, Pick<FeedRow, 'topic' | 'origin'>>
