@@ -109,6 +109,7 @@ t.test('a role runs as its account in its own directory, and cannot read files o
   const beside = join(home, 'beside')
   writeFileSync(beside, '')
   symlinkSync(beside, join(directory, 'link'))
+  symlinkSync(join(home, 'wal'), join(directory, 'directory-link'))
   const secrets = [join(home, 'agent.log'), join(home, 'wal', '1'), join(home, 'roles', 'other', 'x')]
   const node = runRole(t, home, { user: USER, config: { secrets } }, code)
   const status = await node.until(({ state }) => state === 'ready')
@@ -118,6 +119,7 @@ t.test('a role runs as its account in its own directory, and cannot read files o
   const owners = [statSync(directory).uid, statSync(join(directory, 'kept')).uid]
   t.same(owners, [uid, uid], 'files of an earlier run now belong to it')
   t.equal(statSync(beside).uid, 0, 'a link is not followed')
+  t.equal(statSync(join(home, 'wal', '1')).uid, 0, 'nor is a link to a directory')
   t.match(await node.roles.inspection.describe({ type: 'path', at: code }, {}, USER), {
     name: 'pages',
     version: '1.0.0'

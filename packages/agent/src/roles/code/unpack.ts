@@ -4,6 +4,7 @@
  * Loaded with the first archive, since it needs a library.
  */
 import { hash } from 'node:crypto'
+import type { Dirent } from 'node:fs'
 import { chmod, lstat, mkdir, readdir, readFile, realpath } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import { LIMITS } from '@hivemind/base'
@@ -29,8 +30,16 @@ export async function unpack (file: string, directory: string): Promise<void> {
   await settleModes(await realpath(directory))
 }
 
+/** Not with the option `recursive`, with which Node may follow links to directories. */
+async function * entriesBelow (directory: string): AsyncGenerator<Dirent> {
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    yield entry
+    if (entry.isDirectory()) yield * entriesBelow(join(directory, entry.name))
+  }
+}
+
 async function settleModes (directory: string): Promise<void> {
-  for (const entry of await readdir(directory, { recursive: true, withFileTypes: true })) {
+  for await (const entry of entriesBelow(directory)) {
     const path = join(entry.parentPath, entry.name)
     if (entry.isDirectory()) await chmod(path, 0o755)
     else if (entry.isFile()) await chmod(path, ((await lstat(path)).mode & 0o100) === 0 ? 0o644 : 0o755)
@@ -46,7 +55,7 @@ async function settleModes (directory: string): Promise<void> {
  */
 export async function fingerprintOf (directory: string): Promise<string> {
   const rows = [await readFile('/proc/sys/kernel/random/boot_id', 'utf8')]
-  for (const { parentPath, name } of await readdir(directory, { recursive: true, withFileTypes: true })) {
+  for await (const { parentPath, name } of entriesBelow(directory)) {
     const path = join(parentPath, name)
     const { size, mode, mtimeMs } = await lstat(path)
     rows.push(`${relative(directory, path)} ${size} ${mode} ${mtimeMs}`)

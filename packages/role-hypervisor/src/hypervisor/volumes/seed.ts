@@ -1,13 +1,11 @@
 /** Gives an empty volume what the container has at its path, with owner and mode, as Docker does. */
-import { chmodSync, chownSync, lstatSync, readdirSync, readlinkSync, renameSync, statSync } from 'node:fs'
+import { chmodSync, chownSync, readdirSync, renameSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
 import { namesIn, pathIn } from '../file-names.ts'
 import { exists } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
-
-const LINKS_MAX = 40
 
 /**
  * Another container may use the volume, and could lead a copy out of it with links. So the files are copied beside
@@ -34,24 +32,4 @@ export async function seedVolume (point: string, root: string, path: string, sig
   chownSync(content, uid, gid)
   chmodSync(content, mode)
   await rm(seed, { recursive: true })
-}
-
-/** Follows links as the container would, for which `root` is `/`. @returns null if that is no directory */
-export function directoryInside (root: string, path: string): string | null {
-  const ahead = path.split('/')
-  let passed: string[] = []
-  let links = 0
-  for (let name = ahead.shift(); name !== undefined; name = ahead.shift()) {
-    if (name === '..') passed.pop()
-    if (name === '' || name === '.' || name === '..') continue
-    const found = lstatSync(join(root, ...passed, name), { throwIfNoEntry: false })
-    if (found?.isDirectory() === true) passed.push(name)
-    else if (found?.isSymbolicLink() !== true || ++links > LINKS_MAX) return null
-    else {
-      const target = readlinkSync(join(root, ...passed, name))
-      if (target.startsWith('/')) passed = []
-      ahead.unshift(...target.split('/'))
-    }
-  }
-  return join(root, ...passed)
 }

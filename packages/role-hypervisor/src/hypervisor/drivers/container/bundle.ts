@@ -5,7 +5,7 @@
  * with `--disk`.
  */
 import { createHash } from 'node:crypto'
-import { chmodSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as z from 'zod'
 import { sizeOf } from '../../../shared/volume.ts'
@@ -14,7 +14,7 @@ import type { Guest, GuestPlace } from '../driver.ts'
 import { mountFiles } from './files.ts'
 import { ensureMountPoints } from './mount-points.ts'
 import { hasSeccomp, openFilesMax } from './node-check.ts'
-import { bundleOf, readInside } from './paths.ts'
+import { bundleOf, existsInside, readInside } from './paths.ts'
 import { cloneRights } from './replicas/clone-rights.ts'
 import { mountPrivate } from './replicas/private-files.ts'
 import { mountProject } from './replicas/project-files.ts'
@@ -36,8 +36,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
   ensureMountPoints(files)
   const secret = await mountPrivate(guest)
   const read = (name: string): string => readInside(files, name) ?? ''
-  const hasInit = lstatSync(join(files, SYSTEM_INIT), { throwIfNoEntry: false }) !== undefined
-  const init = hasInit ? SYSTEM_INIT : '/bin/sh'
+  const init = existsInside(files, SYSTEM_INIT) ? SYSTEM_INIT : '/bin/sh'
   const [program] = commandOf({ vm, image, init })
   const systemdGroup = findSystemdGroup(files, program, cgroupOf(guest))
   const config = runtimeConfig({

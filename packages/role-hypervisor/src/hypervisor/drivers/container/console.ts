@@ -3,12 +3,11 @@
  * with that.
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
-import { lstatSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Duplex, type Readable } from 'node:stream'
 import type { GuestConsole, GuestPlace, Program, TerminalSize } from '../driver.ts'
-import { bundleOf } from './paths.ts'
+import { bundleOf, existsInside } from './paths.ts'
 import { execute } from './running/exec.ts'
 import { decodeOutput } from './running/output.ts'
 import { outputOf } from './runtime.ts'
@@ -60,10 +59,7 @@ export class ContainerConsole extends Duplex implements GuestConsole {
     this.#follower.stdout.destroy() // While it is paused, it would stay open.
   }
 
-  get #hasShell (): boolean {
-    const path = join(bundleOf(this.#place), 'files/bin/sh')
-    return lstatSync(path, { throwIfNoEntry: false }) !== undefined
-  }
+  get #hasShell (): boolean { return existsInside(join(bundleOf(this.#place), 'files'), '/bin/sh') }
 
   override _read (): void { (this.#shell ?? this.#follower).stdout.resume() }
 

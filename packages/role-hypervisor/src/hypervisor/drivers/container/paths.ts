@@ -1,9 +1,10 @@
 /** Files of a container on this node. */
-import { readFileSync, realpathSync, statSync } from 'node:fs'
-import { dirname, join, sep } from 'node:path'
+import { lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
 import type { GuestPlace } from '../driver.ts'
 
 const TEXT_MAX = 4_194_304
+const LINKS_MAX = 40
 
 /** What belongs to its run: the bundle of runc, where conmon also puts its sockets. */
 export const bundleOf = ({ directory }: Pick<GuestPlace, 'directory'>): string => join(directory, 'container')
@@ -32,4 +33,30 @@ export function readInside (directory: string, name: string): string | null {
   const path = findInside(directory, name)
   const found = path === null ? null : statSync(path)
   return path !== null && found?.isFile() === true && found.size <= TEXT_MAX ? readFileSync(path, 'utf8') : null
+}
+
+/** Follows links as the container would, for which `root` is `/`. @returns null if that is no directory */
+export function directoryInside (root: string, path: string): string | null {
+  const ahead = path.split('/')
+  let passed: string[] = []
+  let links = 0
+  for (let name = ahead.shift(); name !== undefined; name = ahead.shift()) {
+    if (name === '..') passed.pop()
+    if (name === '' || name === '.' || name === '..') continue
+    const found = lstatSync(join(root, ...passed, name), { throwIfNoEntry: false })
+    if (found?.isDirectory() === true) passed.push(name)
+    else if (found?.isSymbolicLink() !== true || ++links > LINKS_MAX) return null
+    else {
+      const target = readlinkSync(join(root, ...passed, name))
+      if (target.startsWith('/')) passed = []
+      ahead.unshift(...target.split('/'))
+    }
+  }
+  return join(root, ...passed)
+}
+
+/** Whether a container has an entry at a path. A link there counts, since its target may be in a volume. */
+export function existsInside (root: string, path: string): boolean {
+  const directory = directoryInside(root, dirname(path))
+  return directory !== null && lstatSync(join(directory, basename(path)), { throwIfNoEntry: false }) !== undefined
 }
