@@ -133,6 +133,17 @@ t.test('--dry-run checks schemas, resources and roles as the leader would, and w
   t.equal((await client.status()).commitIndex, commitIndex)
 })
 
+t.test('kind define and resource change say what they replace', async t => {
+  const define = ['kind', 'define', 'page', '{"type":"object","properties":{"a":{"type":"integer","default":1},' +
+    '"b":{"type":"integer","default":1},"c":{"type":"integer"}}}']
+  t.notMatch((await run(define)).stderr, /replaced/)
+  t.match(await run(define), { code: 0, stderr: /it replaced the whole schema of revision 1/ })
+  await run(['resource', 'create', 'page', 'home', '-d', '{"b":2,"c":2}', '--tags', 'x=1', '--keys', 'path-home'])
+  t.match(await run(['resource', 'change', 'page/home', '-d', '{"c":3}', '--tags', 'y=1', '--keys', 'path-start']),
+    { code: 0, stderr: '(it dropped the field b, the tag x, the key path-home)' })
+  t.notMatch((await run(['resource', 'change', 'page/home', '--name', 'start'])).stderr, /dropped/)
+})
+
 function post (body: string | Uint8Array): Promise<{ readonly status: number | undefined, readonly text: string }> {
   const socketPath = join(fleet.agent('a').dataDir, 'agent.sock')
   const headers = { 'content-type': 'application/json' }

@@ -99,6 +99,7 @@ t.test('a typed value is not shown', async t => {
   child.stdin?.write(`${values[3]}\r`)
   await ended
   t.match(written(), /set token, version 5/)
+  t.match(written(), 'it replaced the earlier value')
   t.notMatch(written(), values[3])
   for (const name of NODES) await reads(name, values[3] ?? '')
 })

@@ -2,12 +2,15 @@
 import { closedRangeOf } from '@hivemind/contracts'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { listInput, selectServices, service } from './service.ts'
+import { listInput, selectServices, service, droppedParts } from './service.ts'
 import type { RegistryHolder } from './service-registry.ts'
 
 export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask>> => ({
   register: defineAsk(
-    service, async wanted => ({ service: wanted, replaced: await holder.registry.register(wanted) }),
+    service, async wanted => {
+      const before = await holder.registry.register(wanted)
+      return { service: wanted, replaced: before !== undefined, dropped: before ? droppedParts(before, wanted) : [] }
+    },
     {
       local: true, needs: 'operator', ownNode: true,
       // A script runs with the rights of the agent, and a balancer would connect to the address as its own.

@@ -35,10 +35,10 @@ export class ServiceRegistry {
     return [...this.#services.values()].map(({ service, health }) => ({ service, health }))
   }
 
-  /** Register a service, or replace it. @returns whether it was registered before */
-  async register (service: Service): Promise<boolean> {
-    const before = this.#services.has(service.name)
-    if (!before && this.#services.size >= SERVICES_MAX)
+  /** Register a service, or replace it. @returns the registration that it replaces */
+  async register (service: Service): Promise<Service | undefined> {
+    const before = this.#services.get(service.name)?.service
+    if (before === undefined && this.#services.size >= SERVICES_MAX)
       throw new Error(`this node has ${SERVICES_MAX} services already, which is the limit`)
     await this.#write(all => [...all.filter(({ name }) => name !== service.name), service])
     this.#services.get(service.name)?.cancel.abort()

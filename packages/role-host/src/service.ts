@@ -53,6 +53,14 @@ export const service = z.strictObject({
 export type Service = z.output<typeof service>
 export const services = z.array(service).max(SERVICES_MAX)
 
+/** What a registration loses when another one replaces it, in words. */
+export const droppedParts = (before: Service, after: Service): readonly string[] => [
+  ...before.check !== null && after.check === null ? ['the health check'] : [],
+  ...before.address !== undefined && after.address === undefined ? [`the address ${before.address}`] : [],
+  ...before.protocol === after.protocol ? [] : [`the protocol ${before.protocol}`],
+  ...before.tags.filter(tag => !after.tags.includes(tag)).map(tag => `the tag ${tag}`)
+]
+
 export interface Health {
   readonly state: 'unknown' | 'passing' | 'failing'
   /** Results in a row that contradict the state. */

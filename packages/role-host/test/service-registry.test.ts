@@ -54,7 +54,9 @@ t.test('a service is checked, and published when its health changes', async t =>
 t.test('services survive a restart, until they are deregistered', async t => {
   const cluster = harness(role).grant()
   await cluster.settled()
-  await cluster.ask('register', { name: 'db', port: 5432 })
+  await cluster.ask('register', { name: 'db', port: 5432, address: '127.0.0.2', tags: ['primary'] })
+  t.match(await cluster.ask('register', { name: 'db', port: 5432 }),
+    { replaced: true, dropped: ['the address 127.0.0.2', 'the tag primary'] })
   cluster.restart()
   await cluster.settled()
   t.match(published(cluster), { 'service/db': { health: 'passing', port: 5432 } })

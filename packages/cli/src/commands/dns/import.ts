@@ -16,7 +16,7 @@ import { FILE_FORMATS, type RecordFile, type RecordSet, readRecordFile } from '.
 const BATCH = 500
 /** Requests at the same time: the roles check one batch while another is written. */
 const REQUESTS = 4
-/** Refused records that are shown as text. */
+/** Refused or replaced records that are shown as text. */
 const SHOWN_MAX = 20
 
 export const dnsImport = defineCommand({
@@ -102,7 +102,8 @@ function show (
   })
   const leftOut = [...refused, ...unsupported.map(one => ({ ...one, reason: 'this type is not supported' }))]
     .sort((one, other) => one.line - other.line)
-  const item = { ...count, ignored, unsupported: unsupported.length, dryRun, leftOut }
+  const replaced = sets.filter((_, at) => outcomes[at]?.outcome === 'changed').map(({ name, type }) => ({ name, type }))
+  const item = { ...count, ignored, unsupported: unsupported.length, dryRun, leftOut, replaced }
   context.output.show({
     kind: 'DnsImport', item, text: style => [
       `${count.created} created, ${count.changed} changed, ${count.unchanged} unchanged` +
@@ -111,6 +112,11 @@ function show (
       ...dryRun ? ['(dry run: nothing was changed)'] : []
     ].join('\n')
   })
+  if (replaced.length > 0 && context.output.form === 'table') {
+    const names = replaced.slice(0, SHOWN_MAX).map(({ name, type }) => `${name} ${type}`).join(', ')
+    const more = replaced.length > SHOWN_MAX ? ` and ${replaced.length - SHOWN_MAX} more` : ''
+    context.progress.hint(`(${dryRun ? 'it would replace' : 'it replaced'} the records of ${names}${more})`)
+  }
   if (context.io.stop.aborted) return EXIT.interrupted
   return leftOut.length === 0 ? EXIT.ok : EXIT.partial
 }

@@ -41,7 +41,10 @@ export const kindDefine = defineCommand({
       ...reasonOf(reason)
     }
     const reply = await client.call('kind-define', { body })
-    showWritten(context, reply, `defined ${name}, revision ${reply.item.kind.revision}`)
+    const { revision } = reply.item.kind
+    showWritten(context, reply, `defined ${name}, revision ${revision}`)
+    if (revision > 1)
+      context.progress.hint(`(${dryRun ? 'it would replace' : 'it replaced'} the whole schema of revision ${revision - 1})`)
     return EXIT.ok
   }
 })

@@ -1,4 +1,6 @@
 /** `hivemind resource change NAME`. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Resource } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { usageError } from '../../framework/options.ts'
@@ -7,8 +9,9 @@ import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../.
 
 export const resourceChange = defineCommand({
   name: 'resource change',
-  about: 'Change a resource. Omitted fields stay the same.',
-  details: 'With --from, the command fails with exit code 6 if the resource has changed since that version. Unique ' +
+  about: 'Change a resource. What no option names stays the same.',
+  details: '--definition replaces the whole definition, and the command names what it drops. ' +
+    'With --from, the command fails with exit code 6 if the resource has changed since that version. Unique ' +
     'keys that it no longer has are released.',
   examples: [
     'hivemind resource change site/shop -d \'{"port":8081}\'',
@@ -30,6 +33,7 @@ export const resourceChange = defineCommand({
       throw usageError('nothing to change', 'Use --name, --definition, --tags, --keys or --parent.')
     }
     const client = await context.client()
+    const { item: before } = await client.call('resource-show', { params: { name } })
     const reply = await client.call('resource-change', {
       params: { name },
       body: {
@@ -39,6 +43,24 @@ export const resourceChange = defineCommand({
     })
     const { resource } = reply.item
     showWritten(context, reply, `changed ${resource.kind}/${resource.name} to version ${resource.version}`)
+    // Defaults, and what a role keeps, show only in the result.
+    const after = options['dry-run']
+      ? wanted : (await client.call('resource-show', { params: { name: resource.id } }).catch(() => null))?.item ?? wanted
+    const lost = lostParts(before, wanted, after).join(', ')
+    if (lost !== '') context.progress.hint(`(${options['dry-run'] ? 'it leaves out' : 'it dropped'} ${lost})`)
     return EXIT.ok
   }
 })
+
+type Parts = { readonly [Part in 'definition' | 'tags' | 'keys']?: Resource[Part] | undefined }
+
+/** The fields, tags and keys that a change has left out, and that have lost their value by that. */
+function lostParts (before: Resource, wanted: Parts, after: Parts): readonly string[] {
+  const lostIn = (part: 'definition' | 'tags'): readonly string[] => Object.keys(before[part]).filter(name =>
+    !Object.hasOwn(wanted[part] ?? before[part], name) && !isDeepStrictEqual(before[part][name], after[part]?.[name]))
+  const keys = wanted.keys === undefined ? [] : before.keys.filter(key => after.keys?.includes(key) !== true)
+  return [
+    ...lostIn('definition').map(name => `the field ${name}`), ...lostIn('tags').map(name => `the tag ${name}`),
+    ...keys.map(key => `the key ${key}`)
+  ]
+}

@@ -49,6 +49,7 @@ export const secretSet = defineCommand({
     })
     const { secret, recoveryKey, isNewKey } = reply.item
     showWritten(context, reply, `set ${name}, version ${secret.version}`)
+    if (!keeps && secret.version > 1) context.progress.hint('(it replaced the earlier value)')
     const lost = before.filter(role => roles?.includes(role) === false)
     if (lost.length > 0) {
       context.progress.print(`warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +

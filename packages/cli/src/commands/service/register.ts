@@ -7,6 +7,9 @@ import { defineCommand } from '../../framework/command.ts'
 import { parsedBy, usageError } from '../../framework/options.ts'
 import { showReply } from '../../output/reply.ts'
 
+/** Release 0.1.2 does not say what it has dropped. */
+interface Registered { readonly replaced: boolean, readonly dropped?: readonly string[] }
+
 export const serviceRegister = defineCommand({
   name: 'service register',
   about: 'Register a service of this node, or replace its registration.',
@@ -55,13 +58,15 @@ export const serviceRegister = defineCommand({
   async run ({ operands: [name = ''], options }, context) {
     const { port, address, protocol, tags, check, interval: intervalMs, within: timeoutMs, rise, fall } = options
     if (port === undefined) throw usageError('--port is missing', 'Example: --port 8080.')
-    const reply = await askRole<{ readonly replaced: boolean }>(await context.client(), 'host', 'register', {
+    const reply = await askRole<Registered>(await context.client(), 'host', 'register', {
       name, port, protocol, intervalMs, timeoutMs, rise, fall,
       check: withHeaders(check === undefined ? null : checkFrom(check), options['check-header']),
       tags: (tags ?? '').split(',').map(tag => tag.trim()).filter(tag => tag !== ''),
       ...address === undefined ? {} : { address }
     })
     showReply(context, reply, () => `${reply.item.replaced ? 'updated' : 'registered'} ${name}, port ${port}`)
+    const { dropped = [] } = reply.item
+    if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
     return EXIT.ok
   }
 })
