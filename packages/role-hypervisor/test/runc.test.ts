@@ -1,7 +1,9 @@
 /** What is known against a runc, and for whom that is a problem. */
+import { chmodSync } from 'node:fs'
 import t from 'tap'
 import { escapesOf } from '../src/hypervisor/drivers/container/runc/escapes.ts'
-import { runcProblems } from '../src/placement/checks/runc.ts'
+import { RuncProgram } from '../src/hypervisor/drivers/container/runc/program.ts'
+import { runcProblems, runcWarnings } from '../src/placement/checks/runc.ts'
 import type { PlacementView } from '../src/placement/view.ts'
 
 t.test('each line of releases has a fix from its own version on', async t => {
@@ -26,4 +28,18 @@ t.test('it is a problem while a person, a valid token or a group of single sign-
   t.notOk(isProblem('access-token', { permission: 'operator', expiresAt: 100 }))
   t.notOk(isProblem('person', { permission: 'admin' }))
   t.notOk(isProblem('person', { permission: 'viewer' }))
+})
+
+t.test('a runc that does not tell its version is a warning', async t => {
+  const [directory, before, path] = [t.testdir({ runc: '#!/bin/sh\nexit 1\n' }), process.cwd(), process.env['PATH']]
+  const program = new RuncProgram()
+  process.chdir(directory)
+  process.env['PATH'] = `${directory}:${path}`
+  chmodSync('runc', 0o755)
+  await program.check(undefined).finally(() => {
+    process.chdir(before)
+    process.env['PATH'] = path
+  })
+  const hosts = new Map([['N1', { name: 'a', offer: { runc: program.fact } }]])
+  t.match(runcWarnings({ hosts } as unknown as PlacementView), [{ cause: /gives no version.*root on a$/ }])
 })

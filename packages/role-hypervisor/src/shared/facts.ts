@@ -90,6 +90,9 @@ export const hypervisorFact = z.object({
 })
 export type HypervisorFact = z.output<typeof hypervisorFact>
 
+/** Stands for the version of a runc that does not tell it. */
+export const UNKNOWN_RUNC = 'unknown'
+
 /** Name of what is wrong with a storage: no driver has a space in its name. */
 export const storageProblem = (storage: string): string => `storage ${storage}`
 

@@ -37,7 +37,9 @@ export const plan = defineCommand({
     const found = missing.some(({ name }) => name === DEPLOYER)
       ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
       : await askedPlan(context, project, options.pull, terms)
-    showPlan(context, { ...found, notes: [...await projectNotes(project), ...found.notes, ...missing.map(roleNote)] })
+    const warnings = (await hypervisorWarnings(await context.client())).map(({ cause, remedy }) => `${cause}. ${remedy}`)
+    const notes = [...await projectNotes(project), ...found.notes, ...warnings, ...missing.map(roleNote)]
+    showPlan(context, { ...found, notes })
     return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
   }
 })
@@ -50,8 +52,7 @@ async function askedPlan (
 ): Promise<Plan> {
   const images = await findImages(context, project, pull)
   const found = await tryOrder(context, { application: images.application, ...terms })
-  const warnings = (await hypervisorWarnings(await context.client())).map(({ cause, remedy }) => `${cause}. ${remedy}`)
-  return { ...found, notes: [...images.notes, ...found.notes, ...warnings] }
+  return { ...found, notes: [...images.notes, ...found.notes] }
 }
 
 /** On a cluster that has no applications yet. */

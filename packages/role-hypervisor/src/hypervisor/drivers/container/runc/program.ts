@@ -6,7 +6,7 @@ import { delimiter, join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import type { Problem } from '@hivemind/role'
 import { findProgram, run } from '@hivemind/system'
-import type { HypervisorFact } from '../../../../shared/facts.ts'
+import { type HypervisorFact, UNKNOWN_RUNC } from '../../../../shared/facts.ts'
 import { escapesOf } from './escapes.ts'
 
 type RuncFact = NonNullable<HypervisorFact['runc']>
@@ -30,7 +30,7 @@ export class RuncProgram {
   /** A setting that names no runc leaves the node with that of its system, so that containers still start. */
   async check (chosen: string | undefined): Promise<void> {
     const files = JSON.stringify([chosen, findProgram('runc')].map(identityOf))
-    if (files === this.#checked) return
+    if (files === this.#checked && this.fact?.version !== UNKNOWN_RUNC) return
     this.#failure = chosen === undefined ? '' : await versionOf(chosen).then(() => '', (error: Error) => error.message)
     rmSync(PROGRAMS, { recursive: true, force: true })
     if (chosen !== undefined && this.#failure === '') {
@@ -39,7 +39,7 @@ export class RuncProgram {
     }
     preferChosenRunc()
     const program = findProgram('runc')
-    this.fact = program === undefined ? undefined : await examine(program).catch(() => undefined)
+    this.fact = program === undefined ? undefined : await examine(program)
     this.#checked = JSON.stringify([chosen, program].map(identityOf))
   }
 
@@ -64,7 +64,8 @@ async function versionOf (program: string): Promise<string> {
 }
 
 async function examine (program: string): Promise<RuncFact> {
-  const version = await versionOf(program)
+  const version = await versionOf(program).catch(() => null)
+  if (version === null) return { version: UNKNOWN_RUNC, escapes: [] }
   const isSuspect = escapesOf(version).length > 0
   return { version, escapes: isSuspect ? escapesOf(version, await changelogOf(realpathSync(program))) : [] }
 }
