@@ -148,7 +148,11 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
     stderr: /would disable role pool on b/
   })
   t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--set', 'depth=1'), { code: 2 })
+  await out('node', 'tag', 'b', 'pool=yes')
+  await out('role', 'update', 'pool', '-l', 'pool=yes')
+  t.match(await shown(), { selector: 'pool=yes', holding: { length: 1, 0: { name: 'b' } }, config: { depth: 4 } })
   await out('role', 'update', 'pool', '--on', 'a,b')
+  t.notMatch(await shown(), { selector: 'pool=yes' })
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
   t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'),
     { code: 0, stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/ })

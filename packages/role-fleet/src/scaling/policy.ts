@@ -152,7 +152,8 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   if (unsure !== null) return nothing(unsure)
   const loads = loadsOf(ready)
   if (staying > limit) {
-    const dispensable = [...leastAdvanced(arriving).map(machine => ({ machine })), ...byUse(loads)]
+    // `cancelOrdersFirst` chooses among those that are not ready.
+    const dispensable = [...arriving.filter(({ holdsData }) => !holdsData).map(machine => ({ machine })), ...byUse(loads)]
     return drain(dispensable.slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
   }
   const large = unpaidIn(policy, [...arriving, ...ready], loads)

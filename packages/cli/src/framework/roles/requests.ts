@@ -5,7 +5,7 @@ import { errorOf } from '../../errors.ts'
 import { errorFromProblem } from '../../output/reply.ts'
 import { type Context, pause, throwIfInterrupted } from '../context.ts'
 import { usageError } from '../options.ts'
-import { receiveImage } from './image-witnesses.ts'
+import { isElsewhere, receiveImage } from './image-receivers.ts'
 import type { OfferedFiles } from './uploads.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
@@ -55,8 +55,7 @@ export async function sendCommand (
       return await client.askRole(request)
     } catch (error) {
       // The agent waits for a role only if it may choose the node.
-      const isStarting = request.on !== undefined && error instanceof HivemindError &&
-        error.code === 'HIVE_ROLE_ELSEWHERE' && error.details.changed === 'no'
+      const isStarting = request.on !== undefined && isElsewhere(error)
       if (!isStarting || performance.now() > endMs) throw error
     }
     await pause(RETRY_MS, signal)

@@ -1,7 +1,7 @@
 /** Brings images of an application into the cluster. Their names follow from their contents, so these never change. */
 import { imageNameOf } from '@hivemind/contracts'
 import type { Context } from '../../../framework/context.ts'
-import { receiveImage } from '../../../framework/roles/image-witnesses.ts'
+import { receiveImage } from '../../../framework/roles/image-receivers.ts'
 import { lastValue, sendCommand } from '../../../framework/roles/requests.ts'
 import type { OfferedFiles } from '../../../framework/roles/uploads.ts'
 import { NOT_ORDERED, withRetries } from '../retry.ts'

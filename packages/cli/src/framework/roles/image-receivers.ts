@@ -10,12 +10,12 @@ import { errorOf } from '../../errors.ts'
 /** Has one hypervisor pull or receive the image; without `on`, the agent chooses it. @returns what it says of it */
 export type Receive = (on: string | undefined) => Promise<unknown>
 
-interface Witness { readonly name: string, readonly isVoter: boolean }
+interface Receiver { readonly name: string, readonly isVoter: boolean }
 
 /** @throws {HivemindError} HIVE_CLI_IMAGE_DISPUTED, and the errors of `receive` */
 export async function receiveImage (client: Client, receive: Receive): Promise<unknown> {
   let first: { readonly name: string, readonly answer: unknown } | null = null
-  for (const { name, isVoter } of await findWitnesses(client)) {
+  for (const { name, isVoter } of await findReceivers(client)) {
     let answer: unknown
     try { answer = await receive(name) } catch (error) {
       if (isElsewhere(error)) continue
@@ -32,7 +32,7 @@ export async function receiveImage (client: Client, receive: Receive): Promise<u
 }
 
 /** Voters first. None if there is no choice, or if the node that has the caller's token is a hypervisor itself. */
-async function findWitnesses (client: Client): Promise<readonly Witness[]> {
+async function findReceivers (client: Client): Promise<readonly Receiver[]> {
   const role = (await client.call('role-list')).items.find(({ name }) => name === 'hypervisor')
   const holders = role?.holding.filter(({ reachable }) => reachable) ?? []
   if (role?.here !== null || holders.length < 2) return []
@@ -42,5 +42,5 @@ async function findWitnesses (client: Client): Promise<readonly Witness[]> {
 }
 
 /** Whether the role has not got the request. */
-const isElsewhere = (error: unknown): boolean =>
+export const isElsewhere = (error: unknown): boolean =>
   error instanceof HivemindError && error.code === 'HIVE_ROLE_ELSEWHERE' && error.details.changed === 'no'
