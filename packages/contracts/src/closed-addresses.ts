@@ -48,10 +48,14 @@ const ALWAYS: readonly ClosedRange[] = [
   ])
 ]
 
+export const closedRanges = (networks: readonly AdminNetwork[]): readonly ClosedRange[] => [
+  ...ALWAYS,
+  ...networks.flatMap(({ subnet, application }) =>
+    closed('application', `in a network of the admin-only application ${application}`, [subnet]))
+]
+
 /** The closed range that contains an address, or all of a range; undefined for others, and for names. */
 export function closedRangeOf (address: string, networks: readonly AdminNetwork[] = []): ClosedRange | undefined {
   const wanted = parseRange(address)
-  const ofApplications = networks.flatMap(({ subnet, application }) =>
-    closed('application', `in a network of the admin-only application ${application}`, [subnet]))
-  return [...ALWAYS, ...ofApplications].find(({ range }) => containsRange(range, wanted))
+  return closedRanges(networks).find(({ range }) => containsRange(range, wanted))
 }

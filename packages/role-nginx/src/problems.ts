@@ -70,9 +70,11 @@ export const proxyProblems = (
   }))
 ]
 
-export const offerProblems = (refused: readonly Offer[]): readonly Problem[] => refused.map(offer => ({
+export const offerProblems = (
+  refused: readonly Offer[], isUpgrading: boolean
+): readonly Problem[] => refused.map(offer => ({
   type: 'target-refused', object: `service/${offer.service}`, severity: 'warning',
-  cause: `the instance on ${offer.node} gets no requests, since ${offer.refusal}`,
+  cause: `the instance on ${offer.node} gets no requests${isUpgrading ? ' after upgrade finish' : ''}, since ${offer.refusal}`,
   remedy: `Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(offer))}.`
 }))
 

@@ -186,7 +186,7 @@ export class WebProxy {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const situation = this.situation(view)
     return [
-      ...proxyProblems(situation), ...offerProblems(view.refusedOffers),
+      ...proxyProblems(situation), ...offerProblems(view.refusedOffers, view.targetRule.behind === 'manifest'),
       ...clusterProblems(situation.routes, this.clusters.problem)
     ]
   }

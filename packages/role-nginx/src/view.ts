@@ -113,7 +113,7 @@ export interface View extends Certificates {
   /** Whether the log has a manifest of the role that knows shadows. */
   readonly canShadow: boolean
   readonly targetRule: TargetRule
-  /** Instances of the services of routes that are left out for their address. */
+  /** Instances of the services of routes that are left out for their address, or will be after the upgrade. */
   readonly refusedOffers: readonly Offer[]
 }
 
@@ -126,9 +126,9 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     networks: adminNetworksIn(state.resources),
     behind: behind(state)
   }
-  const { offers = [], refused = [] } = Object.groupBy(selectOffers(state, config, targetRule), ({ refusal }) =>
-    refusal === null ? 'offers' : 'refused'
-  )
+  const all = selectOffers(state, config, targetRule)
+  const offers = all.filter(({ refusal }) => refusal === null || targetRule.behind === 'manifest')
+  const refused = all.filter(({ refusal }) => refusal !== null)
   const published = readFacts(ROUTES, state.feeds)
   const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
   const agents = selectAgents(state)

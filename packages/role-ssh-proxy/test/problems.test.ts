@@ -9,6 +9,7 @@ const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
   ['one with a wrong host key', { hostKey: 'it has a passphrase' }, /^host-key-unusable node\/a: .*passphrase$/],
   ['one whose guard does not work', { guard: 'seccomp: busy' }, /^targets-unchecked node\/a: .*busy$/],
   ['one with users and no targets', { lacksTargets: true }, /^no-targets role\/ssh-proxy/],
+  ['one with a wide range', { partlyClosed: ['0.0.0.0/0:*'] }, /^targets-partly-closed .*through 0.0.0.0\/0:\*$/],
   ['proxies that are all full', { areAllFull: true }, /^no-room role\/ssh-proxy/]
 ]
 for (const [what, over, expected] of CASES) {
@@ -21,6 +22,7 @@ for (const [what, over, expected] of CASES) {
       guard: '',
       areAllFull: false,
       lacksTargets: false,
+      partlyClosed: [],
       ...over
     })
     t.match(found.map(({ type, object, cause }) => `${type} ${object}: ${cause}`).join('\n'), expected)

@@ -4,7 +4,7 @@ import { containsRange, parseRange } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
 import { invalidOrigin, isFrom } from '../src/shared/address-ranges.ts'
-import { isTarget, lostTargets, parseTarget, permits } from '../src/ssh-proxy/gate/targets.ts'
+import { isTarget, lostTargets, parseTarget, partlyClosed, permits } from '../src/ssh-proxy/gate/targets.ts'
 
 const OWN = ['198.51.100.1']
 const targetsOf = (text: string) => text.split(' ').map(parseTarget)
@@ -103,4 +103,11 @@ t.test('ranges contain what those of Node contain, and any text can be read', t 
     { seed: 48, numRuns: 500 }
   )
   t.end()
+})
+
+t.test('a range with closed addresses is reported, until a target names one of them', async t => {
+  const networks = [{ subnet: '10.208.0.0/22', application: 'ci' }]
+  t.same(partlyClosed(['0.0.0.0/0:*', '10.0.0.0/8:*', '*:*', 'db.test:5432'], []), ['0.0.0.0/0:*'])
+  t.same(partlyClosed(['10.0.0.0/8:*', '127.0.0.0/8:*'], networks), ['10.0.0.0/8:*'])
+  t.same(partlyClosed(['10.0.0.0/8:*', '10.208.0.5:80'], networks), [])
 })

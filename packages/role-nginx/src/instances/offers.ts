@@ -36,7 +36,7 @@ export interface Offer {
   readonly udp: boolean
   /** `unconfirmed` while its agent is away, or has not checked it yet; null when it fails. */
   readonly state: 'active' | 'standby' | 'unconfirmed' | null
-  /** Why this balancer does not connect to its address; null if it does. */
+  /** Why this balancer does not connect to its address once the upgrade is finished; null if it does. */
   readonly refusal: string | null
 }
 
@@ -64,7 +64,7 @@ export function selectOffers (
         const offer = { service: service.name, node: member.name, udp: service.protocol === 'udp' }
         if (host === undefined) return []
         const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
-        const refusal = isOwn || rule.behind === 'manifest' ? null : closedProblem({ host, port }, rule)
+        const refusal = isOwn ? null : closedProblem({ host, port }, rule)
         return [{ ...offer, name, tags, host, port, state, refusal }]
       })
   })

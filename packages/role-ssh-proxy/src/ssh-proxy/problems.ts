@@ -16,6 +16,8 @@ export interface Situation {
   readonly areAllFull: boolean
   /** Whether there are users, and the settings have no target for anybody. */
   readonly lacksTargets: boolean
+  /** Targets whose range contains closed addresses. */
+  readonly partlyClosed: readonly string[]
 }
 
 export function proxyProblems ({
@@ -25,7 +27,8 @@ export function proxyProblems ({
   hostKey,
   guard,
   areAllFull,
-  lacksTargets
+  lacksTargets,
+  partlyClosed
 }: Situation): readonly Problem[] {
   const problems: Problem[] = []
   if (isWaiting || failure !== '') {
@@ -55,6 +58,14 @@ export function proxyProblems ({
       cause: 'the proxies have users and no targets, so nobody can connect to anything',
       remedy: 'Name some (hivemind role update ssh-proxy --set targets=HOST:PORT), or if role enable has reset them: ' +
         'hivemind role update ssh-proxy --rollback'
+    })
+  }
+  if (partlyClosed.length > 0) {
+    problems.push({
+      type: 'targets-partly-closed', object: 'role/ssh-proxy', severity: 'info',
+      cause: 'users reach no loopback, link-local or metadata address, and no admin-only application, through ' +
+        partlyClosed.slice(0, 5).join(', '),
+      remedy: 'If they need such an address, name it in a target of its own, such as 127.0.0.1:5432.'
     })
   }
   if (areAllFull) {

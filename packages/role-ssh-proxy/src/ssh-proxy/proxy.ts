@@ -1,5 +1,6 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
 
+import { partlyClosed } from './gate/targets.ts'
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -136,7 +137,8 @@ export class SshProxy {
     return proxyProblems({
       node: self.name, isWaiting: !this.#isConfirmed && !config.admitUnconfirmed, failure: this.#facts.problem,
       ...this.#sshd.problems, areAllFull: load !== null && view.candidates(load).length === 0,
-      lacksTargets: view.users.length > 0 && allTargets(config).length === 0
+      lacksTargets: view.users.length > 0 && allTargets(config).length === 0,
+      partlyClosed: partlyClosed(allTargets(config), view.adminNetworks)
     })
   }
 

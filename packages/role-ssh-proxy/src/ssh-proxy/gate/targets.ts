@@ -5,7 +5,7 @@
  * (a pattern: `*` or a range) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
  */
 import {
-  type AddressRange, type AdminNetwork, closedRangeOf, containsRange, parseRange, throughNat64
+  type AddressRange, type AdminNetwork, closedRangeOf, closedRanges, containsRange, parseRange, throughNat64
 } from '@hivemind/contracts'
 
 export interface Target {
@@ -64,6 +64,18 @@ export function permits (
     containsRange(range, wanted) && (closed === undefined || containsRange(closed.range, range))
   return targets.some(target =>
     hasPort(target, port) && (target.host === '*' ? isPublic : opens(parseRange(target.host))))
+}
+
+/**
+ * The ranges among the targets that contain closed addresses, which they do not open. An admin who has named one of
+ * these in a target of its own knows that.
+ */
+export function partlyClosed (texts: readonly string[], networks: readonly AdminNetwork[]): readonly string[] {
+  const ranges = texts.map(text => parseRange(parseTarget(text).host))
+  return texts.filter((_, at) => {
+    const inside = closedRanges(networks).filter(({ range }) => containsRange(ranges[at] ?? null, range))
+    return inside.length > 0 && !inside.some(({ range }) => ranges.some(named => containsRange(range, named)))
+  })
 }
 
 /** The earlier targets that the present ones do not contain, as far as that is known without resolving names. */
