@@ -108,6 +108,12 @@ step('the upgrade is finished, and clients notice nothing', async t => {
   await upgrade.clientsGoOn(t, 'upgrade finish')
   upgrade.removeClient('a route to loopback')
   await hivemind('new', 'a', ['route', 'remove', 'local.test'])
+  const file = `${t.testdir()}/local.yaml`
+  writeFileSync(file, 'hivemind: 1\nroutes:\n  applied.test: { to: ["http://127.0.0.1:9000"], https: "off" }\n')
+  await hivemind('old', 'a', ['apply', '--yes', '-f', file])
+  await until('the route that the old apply has written', async () =>
+    await get({ ...request, headers: { host: 'applied.test' } }) === '200 local')
+  await hivemind('new', 'a', ['route', 'remove', 'applied.test'])
   await upgrade.showsAll(t, 'new', 'a', 'all data stays')
   t.equal(await nodeOfVolume(), lastNode)
 })

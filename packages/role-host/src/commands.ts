@@ -2,7 +2,7 @@
 import { closedRangeOf } from '@hivemind/contracts'
 import { type Ask, defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { listInput, selectServices, service, droppedParts } from './service.ts'
+import { droppedParts, listInput, selectServices, service } from './service.ts'
 import type { RegistryHolder } from './service-registry.ts'
 
 export const asksOf = (holder: RegistryHolder): Readonly<Record<string, Ask>> => ({

@@ -8,6 +8,7 @@ import { RefusedRoutes } from '../src/nginx/refused-routes.ts'
 import { ServerAddresses } from '../src/nginx/server-addresses.ts'
 import { closedInstead } from '../src/routes/closed-route.ts'
 import { type Route, readRoute } from '../src/routes/route.ts'
+import { TARGET_RULE } from '../src/targets/rule.ts'
 import { instanceAt, selectView } from '../src/view.ts'
 
 const route = (name: string, definition: object, keys: readonly string[] = []): ResourceRow =>
@@ -29,6 +30,18 @@ t.test('instances of all nodes are selected, and nodes that are still unknown ar
   const { services, unknownNodes } = selectView(stateWith(rows), settings)
   t.same(services, { 'service:api': [instanceAt('10.0.0.1', 80, 'a'), instanceAt('10.0.0.2', 80, 'b')] })
   t.same(unknownNodes, ['c'])
+})
+
+t.test('an instance at the loopback of another node is reported at once, and left out after the upgrade', async t => {
+  const facts = { 'service/api': { port: 80, address: '127.0.0.1', protocol: 'tcp', tags: [], health: 'passing' } }
+  const feeds = [{ topic: 'services', origin: 'c', boot: 1, seq: 1, at: 1, facts }]
+  const counts = (capabilities: readonly string[]): unknown => {
+    const state = stateWith([route('r', { host: 'x.test', to: ['service:api'] })], { feeds, capabilities })
+    const { services, refusedOffers } = selectView(state, settings)
+    return { served: services['service:api']?.length, reported: refusedOffers.length }
+  }
+  t.same(counts([]), { served: 1, reported: 1 })
+  t.same(counts([TARGET_RULE]), { served: 0, reported: 1 })
 })
 
 t.test('a machine that is being drained gets no new requests', async t => {

@@ -37,6 +37,7 @@ export type { Problem, Severity } from './definition/problems.ts'
 export type { ProcessInput } from './definition/process-template.ts'
 export type { ProcessStatus, ProgramInput } from './definition/program.ts'
 export type { ReleaseReason } from './definition/release.ts'
+export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'
 export type { SystemPackages } from './definition/system-packages.ts'
 export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {
@@ -53,4 +54,3 @@ export {
 export type * from './state/state.ts'
 export type { StateTracker } from './state/state-tracker.ts'
 export { type ChangedResource, type TrackedResources, trackResources } from './state/tracked-resources.ts'
-export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'

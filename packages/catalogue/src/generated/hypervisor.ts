@@ -7,7 +7,7 @@ export const hypervisor: ShippedRole = {
   module: "@hivemind/role-hypervisor",
   holders: "every",
   systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools"],
-  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services","guest-file-moves"],
+  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services"],
   secrets: ["placement.transfer","registry-credentials","hivemind-deployer.*"],
   settings: [
     {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},

@@ -7,7 +7,7 @@ export const nginx: ShippedRole = {
   module: "@hivemind/role-nginx",
   holders: "every",
   systemPackages: ["nginx","libnginx-mod-http-lua","lua-cjson","openssl","ca-certificates"],
-  topics: ["services","routes","waits","hivemind-route-groups","hivemind-shadows","hivemind-targets"],
+  topics: ["services","routes","waits","hivemind-route-groups","hivemind-shadows"],
   secrets: ["bucket-keys","certificates.key.*"],
   settings: [
     {"name":"port","type":"whole number, 1 to 65535","about":"Port for HTTP; by default 80 if the role runs as root, and 8080 otherwise.","required":false},

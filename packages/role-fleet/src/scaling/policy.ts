@@ -153,7 +153,10 @@ function decideOnLoads ({ policy, statistics, machines, now, waits }: PoolState)
   const loads = loadsOf(ready)
   if (staying > limit) {
     // `cancelOrdersFirst` chooses among those that are not ready.
-    const dispensable = [...arriving.filter(({ holdsData }) => !holdsData).map(machine => ({ machine })), ...byUse(loads)]
+    const dispensable = [
+      ...arriving.filter(({ holdsData }) => !holdsData).map(machine => ({ machine })),
+      ...byUse(loads)
+    ]
     return drain(dispensable.slice(0, staying - limit), `${staying} machines, and ${limit} are allowed`)
   }
   const large = unpaidIn(policy, [...arriving, ...ready], loads)

@@ -23,7 +23,7 @@ import { Uploads } from './images/uploads.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { MEASURE_MS } from './usage-meter.ts'
-import { trackView, FILE_MOVES } from './view.ts'
+import { FILE_MOVES, trackView } from './view.ts'
 
 const hypervisor = new Hypervisor()
 const uploads = new Uploads()

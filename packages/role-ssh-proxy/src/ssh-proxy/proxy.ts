@@ -1,6 +1,5 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
 
-import { partlyClosed } from './gate/targets.ts'
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,6 +9,7 @@ import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
+import { partlyClosed } from './gate/targets.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'

@@ -2,8 +2,16 @@
 import { EXIT } from '@hivemind/base'
 import { roleError } from '../context/context.ts'
 import {
-  CHECK_RESOURCE, END_STREAM, type FromAgent, type FromRole, LIST_COMMANDS, LIST_METRICS, LIST_PROBLEMS, NEXT_VALUES,
-  ROLE_LINE_MAX, checkedResource
+  CHECK_RESOURCE,
+  checkedResource,
+  END_STREAM,
+  type FromAgent,
+  type FromRole,
+  LIST_COMMANDS,
+  LIST_METRICS,
+  LIST_PROBLEMS,
+  NEXT_VALUES,
+  ROLE_LINE_MAX
 } from '../protocol.ts'
 import { afterChanges, askError, isInterruption } from './ask-checks.ts'
 import { AskStreams, type AskWrites, isStream } from './ask-streams.ts'

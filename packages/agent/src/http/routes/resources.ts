@@ -2,7 +2,16 @@
 import { randomBytes } from 'node:crypto'
 import { errorOf, type Resource as Shown } from '@hivemind/api'
 import { canonical, HivemindError, type NodeId, parseSelector, selects, type Tags } from '@hivemind/base'
-import { allTokens, type Control, type Draft, type EntryBodies, endOfToken, nameKey, PERSON_KIND, type Resource } from '@hivemind/control'
+import {
+  allTokens,
+  type Control,
+  type Draft,
+  type EntryBodies,
+  endOfToken,
+  nameKey,
+  PERSON_KIND,
+  type Resource
+} from '@hivemind/control'
 import { askerOf } from '../authorisation.ts'
 import { observationsOf } from '../observations.ts'
 import { type Call, type Handler, list, one, timeText } from '../service.ts'

@@ -37,8 +37,10 @@ export const plan = defineCommand({
     const found = missing.some(({ name }) => name === DEPLOYER)
       ? { ...firstPlan(project), refusals: shadow === undefined ? [] : [NOTHING_TO_SHADOW] }
       : await askedPlan(context, project, options.pull, terms)
-    const warnings = (await hypervisorWarnings(await context.client())).map(({ cause, remedy }) => `${cause}. ${remedy}`)
-    const notes = [...await projectNotes(project), ...found.notes, ...warnings, ...missing.map(roleNote)]
+    const warnings = (await hypervisorWarnings(await context.client())).map(
+      ({ cause, remedy }) => `${cause}. ${remedy}`
+    )
+    const notes = [...(await projectNotes(project)), ...found.notes, ...warnings, ...missing.map(roleNote)]
     showPlan(context, { ...found, notes })
     return found.refusals.length === 0 ? EXIT.ok : EXIT.conflict
   }

@@ -1,6 +1,6 @@
 /** `hivemind resource change NAME`. */
 import { isDeepStrictEqual } from 'node:util'
-import type { Resource } from '@hivemind/api'
+import type { Client, Resource } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { usageError } from '../../framework/options.ts'
@@ -33,7 +33,7 @@ export const resourceChange = defineCommand({
       throw usageError('nothing to change', 'Use --name, --definition, --tags, --keys or --parent.')
     }
     const client = await context.client()
-    const { item: before } = await client.call('resource-show', { params: { name } })
+    const before = await readIfQuick(client, name)
     const reply = await client.call('resource-change', {
       params: { name },
       body: {
@@ -44,13 +44,18 @@ export const resourceChange = defineCommand({
     const { resource } = reply.item
     showWritten(context, reply, `changed ${resource.kind}/${resource.name} to version ${resource.version}`)
     // Defaults, and what a role keeps, show only in the result.
-    const after = options['dry-run']
-      ? wanted : (await client.call('resource-show', { params: { name: resource.id } }).catch(() => null))?.item ?? wanted
-    const lost = lostParts(before, wanted, after).join(', ')
+    const after = options['dry-run'] ? wanted : await readIfQuick(client, resource.id)
+    const lost = before === null || after === null ? '' : lostParts(before, wanted, after).join(', ')
     if (lost !== '') context.progress.hint(`(${options['dry-run'] ? 'it leaves out' : 'it dropped'} ${lost})`)
     return EXIT.ok
   }
 })
+
+const READ_MS = 2_000
+
+/** The agent also asks the nodes that observe the resource. A silent one must not stop the change. */
+const readIfQuick = async (client: Client, name: string): Promise<Resource | null> => await client
+  .call('resource-show', { params: { name } }, { deadlineMs: READ_MS }).then(({ item }) => item, () => null)
 
 type Parts = { readonly [Part in 'definition' | 'tags' | 'keys']?: Resource[Part] | undefined }
 
