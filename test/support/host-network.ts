@@ -85,8 +85,10 @@ export class Network {
       count = done.size
       const pids = this.#hosts.flatMap(host => runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? [])
       for (const pid of pids.map(Number).filter(pid => !done.has(pid))) {
-        done.add(pid)
-        try { process.kill(pid, 'SIGKILL') } catch { /* It has ended. */ }
+        try {
+          process.kill(pid, 'SIGKILL')
+          done.add(pid)
+        } catch { /* It has ended, like `ip` itself, which is in each list of the host of this process. */ }
       }
     }
   }
