@@ -3,6 +3,7 @@ import { chmodSync, chownSync, readdirSync, renameSync, statSync } from 'node:fs
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
+import { directoryInside } from '../drivers/container/paths.ts'
 import { namesIn, pathIn } from '../file-names.ts'
 import { exists } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
