@@ -111,7 +111,8 @@ t.test('the default script outlasts a busy apt, and prepares the machine for its
     0, 'chage today', `${install} curl ca-certificates`,
     `${install} --no-install-recommends --no-upgrade --no-remove nginx`,
     'systemctl disable --now nginx', `${install} ./hivemind.deb`, 'ufw allow 7400/tcp', 'ufw allow 80/tcp',
-    'ufw allow 53/udp', 'ufw allow 2222/tcp', 'ufw allow 8000:8099/tcp', JOIN, 'chage 0'
+    'ufw allow 53/udp', 'ufw allow 2222/tcp', 'ufw allow 8000:8099/tcp', 'ufw allow in on hn+',
+    'ufw route allow in on hn+', 'ufw route allow out on hn+', JOIN, 'chage 0'
   ])
   t.same(reports.filter(line => !line.includes('takes long')), [
     ...[1, 2].map(attempt => `install curl: attempt ${attempt} of 120 has failed: E: Could not get lock`),

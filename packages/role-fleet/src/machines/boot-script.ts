@@ -94,6 +94,8 @@ step 'download hivemind' 120 download
 step 'install hivemind' 120 apt_install ./hivemind.deb
 if command -v ufw > /dev/null; then
   for port in {{ports}}; do step "open port $port" 120 ufw allow "$port"; done
+  # The bridges of guests, which only a hypervisor has.
+  for rule in 'allow in' 'route allow in' 'route allow out'; do step 'let guests through' 120 ufw $rule on hn+; done
 fi
 echo '{{token}}' > token
 step 'join the cluster' 1 hivemind join {{peers}} --name '{{name}}' --token-file token --wait 10m $listen
