@@ -64,8 +64,24 @@ t.test('each registry gets only its own credentials', async t => {
     auths: { 'https://index.docker.io/v1/': { auth: btoa('hub:1') }, 'a.b:5000': { username: 'ann', password: 'x:y' } }
   })
   const registries = ['docker.io', 'a.b:5000', 'a.b', 'a.b:5001', 'docker.io.a.b', 'constructor']
-  t.same(registries.map(one => credentialsFor(one, secret)), [btoa('hub:1'), btoa('ann:x:y'), null, null, null, null])
-  t.throws(() => credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*is not like/ })
+  t.same(await Promise.all(registries.map(one => credentialsFor(one, secret))),
+    [btoa('hub:1'), btoa('ann:x:y'), null, null, null, null])
+  await t.rejects(credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*is not like/ })
+})
+
+t.test('a credential helper of the node gives the password of its registry', async t => {
+  const bin = t.testdir({})
+  const scripts = {
+    good: `printf '{"Username":"%s","Secret":"%s"}' "$1" "$(cat)"`, odd: 'echo hunter2', bad: 'echo no token; exit 1'
+  }
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(`${bin}/docker-credential-${name}`, `#!/bin/sh\n${script}`, { mode: 0o755 })
+  process.env['PATH'] += `:${bin}`
+  const ask = async (suffix: string, registry = 'a.b'): Promise<string | null> =>
+    await credentialsFor(registry, JSON.stringify({ credHelpers: { 'a.b': suffix } }))
+  t.same([await ask('good'), await ask('good', 'c.d'), await ask('absent')], [btoa('get:a.b'), null, null])
+  await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*has printed no JSON/ })
+  await t.rejects(ask('bad'), /docker-credential-bad exited with 1: no token/)
 })
 
 t.test('the driver learns the volumes, ports and health check of an image', async t => {

@@ -102,7 +102,7 @@ async function accessTo (registry: string, { config, secret }: ImageContext): Pr
   const { plainHttp = false, caFile } =
     Object.entries(config.registries ?? {}).find(([host]) => registryName(host) === registry)?.[1] ?? {}
   const credentials = async (): Promise<string | null> => {
-    try { return credentialsFor(registry, await secret(REGISTRY_SECRET)) } catch (error) {
+    try { return await credentialsFor(registry, await secret(REGISTRY_SECRET)) } catch (error) {
       if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
       throw error
     }
