@@ -65,6 +65,13 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
       hostPaths: [{ source: '/etc/ssl', path: '/ssl', readOnly: true }]
     }
   }],
+  ['network_mode: host\nports: ["81:81"]', { networks: [], ports: [], runtime: { hostNetwork: true } }],
+  ['init: true\ntty: true\nstdin_open: false\ncpus: 0.5', { runtime: { init: true, tty: true, cpuLimit: 0.5 } }],
+  ['ulimits: { core: 0, nofile: { soft: 9, hard: -1 } }',
+    { runtime: { ulimits: { core: { soft: 0, hard: 0 }, nofile: { soft: 9, hard: -1 } } } }],
+  ['dns: 192.0.2.1\ngroup_add: [video, 44]', { runtime: { dns: ['192.0.2.1'], groupAdd: ['video', '44'] } }],
+  ['security_opt: ["no-new-privileges:true"]\npids_limit: 9', { runtime: { noNewPrivileges: true, pidsLimit: 9 } }],
+  ['sysctls: [net.core.somaxconn=511]', { runtime: { sysctls: { 'net.core.somaxconn': '511' } } }],
   ['network_mode: none\nscale: 0', { networks: [], replicas: 0 }],
   ['x-hivemind: { job: true }', { job: true }]
 ]
@@ -110,7 +117,13 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['ports: 8080:80', /expected a list/],
   ['ports: [8080:80]', /port 8080 is also used by web/, '  api: { image: app, ports: [8080:81] }'],
   ['command: migrate && serve', /no shell reads this/],
-  ['network_mode: host', /addresses of its own/],
+  ['network_mode: container:x', /expected bridge, none, host or service:NAME/],
+  ['network_mode: service:absent', /there is no service absent/],
+  ['sysctls: { vm.overcommit_memory: 1 }', /set it on the nodes/],
+  ['sysctls: [net.core.somaxconn=9]\nnetwork_mode: host', /would change the node/],
+  ['ulimits: { nofile: { soft: 2, hard: 1 } }', /at most the hard one/],
+  ['ulimits: { files: 1 }', /expected one of core/],
+  ['dns: example.org', /expected an IP address/],
   ['mem_limit: 512', /expected at least 8 MiB/],
   ['stop_grace_period: 30', /with a unit/],
   ['environment:\n  - A: b', /:5: expected a text/],
@@ -131,7 +144,7 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['depends_on: [db]', /wait for each other/, '  db: { image: db, depends_on: [web] }'],
   ['scale: 1', /same name as a_b/, '  a_b: { image: a }\n  a-b: { image: a }'],
   ['scale: 1', /would find no services/, '  proxy: { image: traefik, volumes: [/run/docker.sock:/d.sock] }'],
-  ['pid: host\ndns: 1.1.1.1', /:4: .*\n.*:5: /]
+  ['pid: host\nipc: host', /:4: .*\n.*:5: /]
 ]
 for (const [keys, reason, rest] of REFUSALS) {
   t.test(`${JSON.stringify(keys.slice(0, 60))} is refused with ${reason}`, async t => {
@@ -199,4 +212,28 @@ t.test('the schema of the deployer accepts what the compiler makes', async t => 
   const services = shop.services.map(one =>
     ({ name: one.name, spec: { ...one.spec, image: 'a', filesImage: 'b' }, private: one.private }))
   t.equal(compiledApplication.safeParse({ name: shop.name, services }).error, undefined)
+})
+
+t.test('a service in the network of another one starts after it', async t => {
+  t.match(read(web('network_mode: service:my_vpn', '  my_vpn: { image: vpn }')).services, [
+    { spec: { runtime: { networkOf: 'my-vpn' }, networks: { length: 0 }, dependsOn: [{ service: 'my-vpn' }] } },
+    { spec: { runtime: { networkOf: 'my-vpn' }, networks: { length: 1 } } }
+  ])
+  t.match(refusal(web('network_mode: service:vpn', '  vpn: { image: vpn, scale: 2 }')), /one replica each/)
+})
+
+t.test('a volume that binds a folder is a path of the node, and other mounts are refused', async t => {
+  const file = (options: string): string =>
+    web('volumes: [data:/data]', `volumes: { data: { driver_opts: ${options} } }`)
+  t.same(read(file('{ type: none, o: bind, device: /srv/data }')).services[0]?.spec.rights, {
+    hostPaths: [{ source: '/srv/data', path: '/data', readOnly: false }]
+  })
+  t.match(refusal(file('{ type: nfs, o: addr=192.0.2.1, device: ":/data" }')), /only "o: bind" is possible/)
+})
+
+t.test('long names that begin alike stay apart, and still resolve', async t => {
+  const names = ['a', 'b'].map(end => `${'worker-'.repeat(7)}${end}`)
+  const { services } = read(`services:\n${names.map(name => `  ${name}: { image: app }\n`).join('')}`)
+  t.equal(new Set(services.map(({ name }) => name)).size, 2)
+  t.same(services.flatMap(({ spec }) => spec.container.aliases), names)
 })

@@ -6,6 +6,7 @@ import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
 import { isStream, matchProblem } from './route-match.ts'
 import { parseTestRequest } from './route-test.ts'
+import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
 
 export const APPLICATION_LIMITS = {
   servicesMax: 256,
@@ -104,8 +105,20 @@ const volume = z.strictObject({
   path: mountPath,
   readOnly: z.boolean().default(false),
   sizeMiB: z.int().min(16).max(MIB_MAX).optional(),
-  external: z.literal(true).optional()
+  external: z.literal(true).optional(),
+  /** The deployer has added it for a `VOLUME` of the image. */
+  ofImage: z.literal(true).optional()
 })
+
+const VOLUME_NAME_MAX = 58
+
+/** For a volume that has only a path. The name must stay the same, or the next release would get an empty volume. */
+export function volumeNameAt (prefix: string, path: string, sha256: (text: string) => string): string {
+  const parts = path.split('/').filter(part => part !== '')
+  const name = [prefix, ...parts].join('.')
+  if (name.length <= VOLUME_NAME_MAX && parts.every(part => /^[\w-]+$/.test(part))) return name
+  return `${name.replace(/[^\w-]+/g, '.').slice(0, VOLUME_NAME_MAX - 9)}-${sha256(`${prefix}/${path}`).slice(0, 8)}`
+}
 
 /** A file or folder of the image `filesImage`. What a replica writes there ends with that replica. */
 const file = z.strictObject({
@@ -175,7 +188,8 @@ export const serviceDraft = z.strictObject({
   routes: z.array(httpRoute).max(8).default([]),
   /** The pool of machines that follows its load. */
   pool: z.string().regex(NAMES.resource.pattern, `expected ${NAMES.resource.expected}`).optional(),
-  rights: serviceRights.optional()
+  rights: serviceRights.optional(),
+  runtime: runtimeOptions.optional()
 })
 export type ServiceDraft = z.output<typeof serviceDraft>
 
@@ -219,8 +233,10 @@ export const compiledApplication = z.strictObject({
 })
 export type CompiledApplication = z.output<typeof compiledApplication>
 
-export const needsAdmin = ({ rights = {}, volumes }: Pick<ServiceDraft, 'rights' | 'volumes'>): boolean =>
-  volumes.some(({ external }) => external) ||
+export const needsAdmin = (
+  { rights = {}, volumes, runtime }: Pick<ServiceDraft, 'rights' | 'volumes' | 'runtime'>
+): boolean =>
+  volumes.some(({ external }) => external) || adminOptionsOf(runtime).length > 0 ||
   Object.values(rights).some(value => Array.isArray(value) ? value.length > 0 : value === true)
 
 interface Named { readonly name: string, readonly spec: ServiceDraft, readonly private: PrivatePart }
@@ -252,10 +268,26 @@ export function applicationProblems (services: readonly Named[]): readonly Servi
     }
     if (!ordered.has(name)) add('dependsOn', 'the services that it waits for wait for each other')
     if (spec.job && spec.replicas > 1) add('replicas', 'a job has one replica')
+    const sharing = networkSharingProblem(one, byName)
+    if (sharing !== null) add('runtime', sharing)
     for (const secret of spec.secrets)
       if (!Object.hasOwn(one.private.secrets, secret.name)) add('secrets', `the secret ${secret.name} has no content`)
     return problems
   })
+}
+
+function networkSharingProblem ({ name, spec }: Named, services: ReadonlyMap<string, Named>): string | null {
+  const { networkOf, hostNetwork } = spec.runtime ?? {}
+  if (hostNetwork && (spec.networks.length > 0 || networkOf !== undefined))
+    return 'a service in the network of its node has no other network, and shares none'
+  if (networkOf === undefined) return null
+  const owner = services.get(networkOf)?.spec
+  if (owner?.runtime?.networkOf !== networkOf || owner.job)
+    return `${networkOf} must be a service that keeps running, with a network of its own`
+  if (networkOf !== name && spec.networks.length > 0) return `it has the networks of ${networkOf}, and no others`
+  return spec.replicas > 1 || spec.pool !== undefined
+    ? 'services that share a network namespace have one replica each'
+    : null
 }
 
 /** Names of the services, each after those that it waits for. Those in or behind a cycle are missing. */

@@ -88,6 +88,8 @@ export interface Plan {
   readonly needsAdmin: readonly string[]
   /** Why this caller cannot order it now, such as a clash of names. Without a dry run, the ask fails instead. */
   readonly refusals: readonly string[]
+  /** The data that it deletes. */
+  readonly losses?: readonly string[]
   readonly notes: readonly string[]
 }
 

@@ -5,6 +5,7 @@
  */
 import * as z from 'zod'
 import { containerSpec, type ServiceSpec, serviceDraft, serviceRights } from './application.ts'
+import { runtimeOptions } from './runtime-options.ts'
 
 export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } as const
 
@@ -17,8 +18,14 @@ export const REPLICAS_FEATURE = 'replicas'
 /** The field of a guest that names its secret: the JSON of a `PrivatePart`. For `protects.secrets` of the deployer. */
 export const REPLICA_SECRET_FIELD = 'vm.secret'
 
-/** What a replica gets whose service does not say it. The disk is for what it writes outside of volumes. */
+/**
+ * What a replica gets whose service does not say it. The disk is for what it writes outside of volumes. With runtime
+ * options the memory has no limit, and the disk and the volumes grow from these sizes.
+ */
 export const REPLICA_DEFAULTS = { memoryMiB: 512, diskMiB: 1_024, volumeMiB: 2_048 } as const
+
+/** What placement counts for a replica without a memory limit. */
+export const MEMORY_ESTIMATE_MIB = 128
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
 
@@ -40,6 +47,9 @@ export const replicaFields = z.object({
   hasCpuLimit: z.boolean().default(false),
   ...containerSpec.pick({ readOnly: true, tmpfs: true, capDrop: true, hostname: true, extraHosts: true }).shape,
   rights: serviceRights.optional(),
+  runtime: runtimeOptions.optional(),
+  /** It has no limit of its own, and `memoryMiB` is an estimate. */
+  sharesMemory: z.literal(true).optional(),
   /** Of a clone: what it writes to paths of its node goes to its own disk. */
   isClone: z.boolean().optional()
 })
@@ -63,16 +73,19 @@ export interface ReplicaOrder extends Pick<ReplicaFields, 'application' | 'servi
 /** A replica that gets a node and its images, and is `prepared` then. It mounts no volume before `startedReplica`. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone } = order
-  const { job, files, secrets, rights, volumes } = spec
+  const { job, files, secrets, rights, volumes, runtime } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
+  const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
+  const grows = (runtime !== undefined && diskMiB === undefined) || undefined
   const replica = {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
-    names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone
+    names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
+    runtime, sharesMemory
   }
   return withoutUndefined({
-    driver: 'container', image: spec.image, memoryMiB: REPLICA_DEFAULTS.memoryMiB, ...container,
-    ...job && { restartPolicy: 'no' },
+    driver: 'container', image: spec.image, memoryMiB: sharesMemory ? MEMORY_ESTIMATE_MIB : REPLICA_DEFAULTS.memoryMiB,
+    ...container, grows, ...job && { restartPolicy: 'no' },
     disks: [{ name: 'root', sizeMiB: diskMiB ?? REPLICA_DEFAULTS.diskMiB }],
     networks: order.networks.map(network => ({ network })), services: order.services,
     volumes: volumes.map(({ name, path, readOnly, external }) =>

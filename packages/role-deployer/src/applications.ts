@@ -80,7 +80,13 @@ export function servicesOf ({ row, app, releases, revisions }: Application, rele
  * @param service - with the replicas of its file
  */
 export const scaleMaxOf = ({ spec, replicas }: Pick<ReleasedService, 'spec' | 'replicas'>): number =>
-  replicas <= 1 && spec.volumes.some(({ readOnly }) => !readOnly) ? 1 : Infinity
+  spec.runtime?.networkOf !== undefined || (replicas <= 1 && spec.volumes.some(({ readOnly }) => !readOnly))
+    ? 1
+    : Infinity
+
+/** Two revisions of such a service would listen on the same ports. */
+export const sharesNetwork = ({ runtime }: ReleasedService['spec']): boolean =>
+  runtime?.hostNetwork === true || runtime?.networkOf !== undefined
 
 /** A service may be called `constructor`. */
 export const ownValue = <Value>(record: Readonly<Record<string, Value>>, name: string): Value | undefined =>

@@ -11,9 +11,11 @@ class RowTracker implements StateTracker<View> {
   readonly #feeds = new Map<string, FeedRow>()
   /** Facts change every second, and resources rarely: what was made from the same list is still right. */
   #rows: readonly ResourceRow[] | null = null
+  #capabilities: readonly string[] = []
   #view: View | null = null
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+    this.#capabilities = capabilities ?? this.#capabilities
     this.#view = null
     if (resources.put.length + resources.drop.length > 0) this.#rows = null
     for (const id of members.drop) this.#members.delete(id)
@@ -28,7 +30,8 @@ class RowTracker implements StateTracker<View> {
     if (this.#view?.degraded === degraded) return this.#view
     this.#rows ??= [...this.#resources.values()]
     this.#view = {
-      self, degraded, resources: this.#rows, members: [...this.#members.values()], feeds: [...this.#feeds.values()]
+      self, degraded, resources: this.#rows, members: [...this.#members.values()], feeds: [...this.#feeds.values()],
+      capabilities: this.#capabilities
     }
     return this.#view
   }

@@ -1,6 +1,6 @@
 /** The asks and the pruner of the deployer in a harness. Tests say themselves how each rollout ends. */
 import { createHash } from 'node:crypto'
-import { type AppStatus, imageNameOf, type Plan } from '@hivemind/contracts'
+import { type AppStatus, imageNameOf, type Plan, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import type { ResourceRow, Role } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { deployerRole } from '../src/index.ts'
@@ -32,6 +32,11 @@ export class Deployer {
   constructor (adapt = (role: Role): Role => role) {
     const role = adapt(deployerRole(new OrderDesk(() => this.nowMs)))
     this.role = harness({ ...role, reconcile: async () => {} }).grant()
+  }
+
+  finishUpgrade (): this {
+    this.role.apply({ capabilities: [RUNTIME_OPTIONS] })
+    return this
   }
 
   rows (kind: string): ResourceRow[] { return this.role.resources.filter(row => row.kind === kind) }

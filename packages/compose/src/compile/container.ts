@@ -15,7 +15,6 @@ export function compileContainer (service: Value, isJob: boolean): Record<string
   const text = (key: string, schema: z.ZodType): unknown =>
     service.get(key).checked(schema, service.get(key).text() || undefined)
   const entrypoint = wordsOf(service.get('entrypoint'))
-  checkKernelSettings(service)
   return {
     // An empty one removes that of the image.
     ...entrypoint === undefined ? {} : { entrypoint },
@@ -63,7 +62,8 @@ function stopSecondsOf (value: Value): number | undefined {
 }
 
 const RESTARTS = { 'no': 'no', 'on-failure': 'on-failure', 'always': 'always', 'unless-stopped': 'always' }
-const SWARM_RESTARTS = { 'none': 'no', 'on-failure': 'on-failure', 'any': 'always' }
+/** Compose also takes the words of `restart` there. */
+const SWARM_RESTARTS = { none: 'no', any: 'always', ...RESTARTS }
 
 function restartOf (service: Value, isJob: boolean): string | undefined {
   const condition = service.get('deploy').get('restart_policy').get('condition')
@@ -109,7 +109,6 @@ function limitsOf (service: Value): object {
   resources.get('reservations')
   const cpus = firstGiven(resources.get('limits').get('cpus'), service.get('cpus'))
   const count = cpus.number() || undefined
-  if (count !== undefined && count % 1 > 0) cpus.note(`the limit is ${Math.ceil(count)}: it counts whole CPUs`)
   const size = (value: Value, field: keyof typeof sizes.shape): object =>
     value.checked(sizes, present({ [field]: value.mebibytes() || undefined })) ?? {}
   return {
@@ -143,26 +142,6 @@ function extraHostsOf (hosts: Value): unknown {
 
 const capabilitiesOf = (list: Value): readonly string[] =>
   [...new Set(list.texts().map(name => name.toUpperCase().replace(/^CAP_/, '')))]
-
-const NEEDLESS_SYSCTLS: ReadonlyMap<string, string> = new Map([
-  ['net.ipv4.ip_unprivileged_port_start', 'not needed: all users of a container may use all ports'],
-  ['net.ipv4.ping_group_range', 'not needed: all users of a container may ping'],
-  ['net.core.somaxconn', 'not applied: it is 4096, since Linux 5.4']
-])
-
-function checkKernelSettings (service: Value): void {
-  for (const [name, value] of service.get('sysctls').entries()) {
-    const note = NEEDLESS_SYSCTLS.get(name)
-    if (note === undefined) value.reject('a container cannot have settings of the kernel of its own')
-    else value.note(note)
-  }
-  for (const option of service.get('security_opt').items()) {
-    const text = option.text() ?? ''
-    if (/^no-new-privileges([:=]true)?$/.test(text)) option.note('not needed: this holds for every container')
-    else if (/^(label[:=]disable|apparmor[:=]unconfined)$/.test(text)) option.note('not needed: there is no profile')
-    else option.reject('every container has the same filter of system calls, and gains no privileges by setuid')
-  }
-}
 
 /** Without the paths of the node, which are among the mounts. */
 export function compileRights (service: Value): Record<string, unknown> {

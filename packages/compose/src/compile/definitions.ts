@@ -1,5 +1,6 @@
 /** What the services of one project share while they are compiled. */
-import { applicationName } from '@hivemind/contracts'
+import { createHash } from 'node:crypto'
+import { APPLICATION_LIMITS, applicationName } from '@hivemind/contracts'
 import type { Lookup, Sources } from '../loading/sources.ts'
 import type { Value } from './value.ts'
 
@@ -62,15 +63,24 @@ export class Definitions {
 /** Compose also allows capitals, dots and underscores in names. */
 export const labelOf = (name: string): string => name.toLowerCase().replace(/[._]/g, '-').replace(/^-+|(?<!-)-+$/g, '')
 
+export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
+
+/** A long name keeps its beginning, and a digest tells it from others that begin alike. */
+function shortLabelOf (name: string): string {
+  const [label, { nameLengthMax }] = [labelOf(name), APPLICATION_LIMITS]
+  if (label.length <= nameLengthMax || !/^[a-z0-9-]+$/.test(label)) return label
+  return `${labelOf(label.slice(0, nameLengthMax - 7))}-${sha256(label).slice(0, 6)}`
+}
+
 /** Gives each name its label, and rejects two names with the same one. */
 export function labelsOf (entries: Iterable<readonly [string, Value]>): ReadonlyMap<string, string> {
   const [labels, names] = [new Map<string, string>(), new Map<string, string>()]
   for (const [name, value] of entries) {
-    const label = labelOf(name)
+    const label = shortLabelOf(name)
     const other = names.get(label)
     if (other !== undefined) value.reject(`here it has the same name as ${other.slice(0, 80)}`)
     else if (applicationName.safeParse(label).success) labels.set(name, label)
-    else value.reject('expected a name of up to 40 letters, digits, dots, dashes and underscores')
+    else value.reject('expected a name of letters, digits, dots, dashes and underscores')
     names.set(label, name)
   }
   return labels

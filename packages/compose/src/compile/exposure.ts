@@ -9,7 +9,7 @@ type Exposure = Pick<ServiceDraft, 'ports' | 'routes' | 'pool'>
 interface Listed extends Port { readonly item: Value }
 type Published = Listed & { readonly published: number }
 
-export function compileExposure (service: Value): Exposure {
+export function compileExposure (service: Value, hasHostNetwork: boolean): Exposure {
   const own = service.get('x-hivemind')
   const [route, port, test, isPublic] = [own.get('route'), own.get('port'), own.get('test'), own.get('public').flag()]
   const listed = service.get('ports').items().flatMap(item => portsOf(item).map(one => ({ ...one, item })))
@@ -18,8 +18,9 @@ export function compileExposure (service: Value): Exposure {
   const routes = route.oneOrMore().flatMap(item => routesOf(item, { port, test, isPublic, candidates }))
   if (!route.isGiven && service.get('expose').isGiven)
     service.get('expose').note('not needed: services reach all ports of each other')
+  if (hasHostNetwork && listed.length > 0) service.get('ports').note('not used: the service listens on its node itself')
   const ports: Exposure['ports'] = []
-  for (const { item, published, target, protocol } of publishable(listed)) {
+  for (const { item, published, target, protocol } of publishable(hasHostNetwork ? [] : listed)) {
     if (protocol === 'udp') ports.push({ published, target, protocol, public: isPublic ?? false })
     else if (published !== HTTP_PORT) ports.push({ published, target, public: isPublic ?? false })
     else if (route.isGiven) item.note('not published: port 80 of the balancers serves the route of this service')

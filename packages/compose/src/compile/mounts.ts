@@ -1,11 +1,12 @@
 /** What a service mounts: volumes, files of the project, paths of its node, and memory. */
-import { createHash } from 'node:crypto'
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, posix, relative, resolve } from 'node:path'
-import { type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights } from '@hivemind/contracts'
+import {
+  type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, volumeNameAt
+} from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/quantities.ts'
-import { isExternal, type Surroundings } from './definitions.ts'
+import { isExternal, type Surroundings, sha256 } from './definitions.ts'
 import type { SecretFiles } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
@@ -28,16 +29,8 @@ const DATABASE_FOLDER =
   /^\/var\/lib\/(postgresql|mysql|mongodb|redis|rabbitmq|clickhouse|influxdb2?)(\/|$)|^\/data\/db$/
 /** They only keep an empty folder in Git. */
 const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.placeholder', '.DS_Store']
-const VOLUME_NAME_MAX = 58
 
-/** It must stay the same, or the next release would get an empty volume. */
-function volumeNameOf (prefix: string, path: string): string {
-  const parts = path.split('/').filter(part => part !== '')
-  const name = [prefix, ...parts].join('.')
-  if (name.length <= VOLUME_NAME_MAX && parts.every(part => /^[\w-]+$/.test(part))) return name
-  const hash = createHash('sha256').update(`${prefix}/${path}`).digest('hex').slice(0, 8)
-  return `${name.replace(/[^\w-]+/g, '.').slice(0, VOLUME_NAME_MAX - 9)}-${hash}`
-}
+const volumeNameOf = (prefix: string, path: string): string => volumeNameAt(prefix, path, sha256)
 
 function examine (path: string): 'missing' | 'empty' | 'folder' | 'file' | Error {
   try {
@@ -75,7 +68,7 @@ export class MountCompiler {
       // Its keys get their remarks one by one.
       item.get('volume')
       if (type === 'tmpfs') addTmpfs(mounts, target, sizeMiB)
-      else if (type === 'volume') this.#addVolume(mounts, target, source, name)
+      else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
       else if (type === 'bind' && source !== '') this.#addBind(mounts, target, source, mayCreate, image)
       else item.reject('expected the type volume, tmpfs, or bind with a source')
     }
@@ -88,7 +81,7 @@ export class MountCompiler {
     return mounts
   }
 
-  #addVolume (mounts: Mounts, target: Target, source: string, service: string): void {
+  #addVolume (mounts: Mounts, target: Target, source: string, service: string, image: string): void {
     if (source === '') {
       const name = volumeNameOf(service, target.path)
       target.item.note(`this is the volume ${name}, so the replicas stay on one node, and stop for an update`)
@@ -103,6 +96,12 @@ export class MountCompiler {
     }
     const driver = definition.get('driver')
     if ((driver.text() ?? 'local') !== 'local') driver.reject('a volume is a disk on a node; expected local')
+    const options = definition.get('driver_opts')
+    if (options.entries().length > 0) {
+      const device = boundPathOf(options)
+      if (device !== undefined) addHostPath(mounts, target, resolve(this.#surroundings.directory, device), image)
+      return
+    }
     const size = definition.get('x-hivemind').get('size')
     const schema = serviceDraft.shape.volumes.unwrap().element.pick({ sizeMiB: true })
     addVolume(mounts, target, source, size.checked(schema, { sizeMiB: size.mebibytes() })?.sizeMiB)
@@ -139,6 +138,15 @@ export class MountCompiler {
       addPacked(mounts, target, from)
     }
   }
+}
+
+/** Docker passes these options to mount(2), and with `o: bind` the type does not matter. */
+function boundPathOf (options: Value): string | undefined {
+  const [flags = '', device = ''] = ['o', 'device', 'type'].map(key => options.get(key).text())
+  const [bind, ...others] = flags.split(',').filter(flag => flag !== 'rw')
+  if (!/^r?bind$/.test(bind ?? '') || others.length > 0)
+    return options.reject('only "o: bind" is possible; mount other file systems on the nodes, and name that path')
+  return /^[^~]/.test(device) ? device : options.reject('expected a path of the nodes under "device"')
 }
 
 /** Files of a home folder, such as keys, are never copied to the cluster. */

@@ -8,7 +8,6 @@ type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 const NO_LABELS = 'not used: nothing reads labels here'
 const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
 const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
-const PROCESSES = 'not applied: every container may have 16,384 processes and threads'
 const ROLLOUT = 'not used: new replicas start before the old ones stop, and a release that fails is rolled back'
 
 const NOTED: Table = {
@@ -16,11 +15,7 @@ const NOTED: Table = {
   'services.*': {
     'labels label_file annotations': NO_LABELS,
     'logging attach': 'not used: "hivemind app logs" shows what a service prints',
-    'tty stdin_open': 'not used: every container has a terminal',
     'develop': 'not used: it is for "docker compose watch"',
-    'init': 'not used: the program is process 1, and is killed after 5 seconds if it does not handle its stop signal',
-    'ulimits': 'not applied: a program may open 1,024 files, and can raise that to the limit of its node',
-    'pids_limit': PROCESSES,
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,
     'domainname dns_search dns_opt': 'not used: services find each other by their short names',
@@ -32,7 +27,7 @@ const NOTED: Table = {
     'tags provenance sbom': 'not used: the image goes to the cluster, and to no registry',
     'isolation': 'not used: it is for Windows'
   },
-  'services.*.healthcheck': { start_interval: 'not used: the check runs every second until it has passed' },
+  'services.*.healthcheck': { start_interval: 'not used: a starting service is checked as soon as its port is open' },
   'services.*.ports': { 'name mode app_protocol': 'not used: a published port is a route of the balancers' },
   'services.*.volumes': { consistency: 'not used: it is for Docker Desktop' },
   'services.*.volumes.bind': { 'selinux propagation recursive': 'not used: this is a plain mount' },
@@ -43,7 +38,6 @@ const NOTED: Table = {
     'labels': NO_LABELS, 'update_config rollback_config': ROLLOUT,
     'endpoint_mode': 'not used: the name of a service has the addresses of its replicas'
   },
-  'services.*.deploy.resources.limits': { pids: PROCESSES },
   'services.*.deploy.resources.reservations': { 'cpus memory': NO_SHARES },
   'services.*.deploy.restart_policy': {
     'delay max_attempts window': 'not used: restarts go on, with pauses of 1 to 60 seconds'
@@ -68,9 +62,7 @@ const REFUSED: Table = {
     'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has namespaces and a control group of its own',
     'volumes_from': 'name the same volume under "volumes" of both services',
     'external_links': 'services reach only those of their application by name; use a route or a published port',
-    'dns': 'containers use the name servers of their node; for single names there is "extra_hosts"',
     'mac_address': 'each replica gets addresses of its own',
-    'group_add': 'a container has the groups of its user in the image; write "user: USER:GROUP"',
     'runtime': 'containers run with runc',
     'gpus': NO_GPUS,
     'device_cgroup_rules': 'name each device under "devices"',
@@ -91,7 +83,6 @@ const REFUSED: Table = {
     'interface_name driver_opts': 'the cluster chooses the devices of a container'
   },
   'services.*.deploy.resources.reservations': { 'devices generic_resources': NO_GPUS },
-  'volumes.*': { driver_opts: 'a volume is a disk on a node; an admin can mount a path of the nodes instead' },
   'secrets.*': { 'driver driver_opts template_driver': 'give it a "file" or an "environment"' },
   'configs.*': { template_driver: 'give it a "file" or a "content"' }
 }

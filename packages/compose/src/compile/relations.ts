@@ -1,6 +1,7 @@
 /** How the services of a project stand to each other: which wait for which, their networks, and their names there. */
 import { containerSpec, type ServiceDraft } from '@hivemind/contracts'
 import { type Definitions, labelsOf } from './definitions.ts'
+import type { NetworkOptions } from './runtime.ts'
 import type { Value } from './value.ts'
 
 const CONDITIONS = {
@@ -13,12 +14,19 @@ function membershipsOf (service: Value): ReadonlyArray<readonly [string, Value]>
   return named.length > 0 ? named : [['default', service.get('networks')]]
 }
 
+const DNS_LABEL_MAX = 63
+
+const networkOwnerOf = (service: Value): string | undefined =>
+  /^service:(.*)/.exec(service.get('network_mode').text() ?? '')?.[1]
+
 export class Relations {
   /** The names in the cluster of the services that run. */
   readonly labels: ReadonlyMap<string, string>
   readonly #all: ReadonlySet<string>
   readonly #dependencies = new Map<string, ServiceDraft['dependsOn']>()
   readonly #awaited = new Set<string>()
+  /** The services whose network namespace another one uses. */
+  readonly #networkOwners = new Set<string>()
   readonly #linkNames = new Map<string, Array<readonly [string, Value]>>()
   readonly #networks: Definitions
   readonly #networkLabels: ReadonlyMap<string, string>
@@ -39,6 +47,11 @@ export class Relations {
 
   #readDependencies (service: Value): ServiceDraft['dependsOn'] {
     const conditions = new Map<string, Omit<ServiceDraft['dependsOn'][number], 'service'>>()
+    const owner = networkOwnerOf(service)
+    if (owner !== undefined && this.#runs(owner, service.get('network_mode'), true)) {
+      conditions.set(owner, { condition: 'started' })
+      this.#networkOwners.add(owner)
+    }
     for (const link of service.get('links').items()) {
       const [name = '', alias] = link.text()?.split(':') ?? []
       if (!this.#runs(name, link, true)) continue
@@ -66,13 +79,19 @@ export class Relations {
     return false
   }
 
+  namespaceOf (name: string, service: Value): NetworkOptions {
+    if (service.get('network_mode').text() === 'host') return { hostNetwork: true }
+    const owner = networkOwnerOf(service) ?? (this.#networkOwners.has(name) ? name : undefined)
+    return owner === undefined ? {} : { networkOf: this.labels.get(owner) }
+  }
+
   networksOf (service: Value): ServiceDraft['networks'] {
     const mode = service.get('network_mode')
     if (mode.isGiven && service.get('networks').entries().length > 0) mode.reject('expected it or "networks"')
-    else if (mode.text() === 'none') return []
+    else if (/^(none$|host$|service:)/.test(mode.text() ?? '')) return []
     else if (/^(bridge|default)$/.test(mode.text() ?? ''))
       mode.note('not used: it is in the network of the application')
-    else if (mode.isGiven) mode.reject('every container has addresses of its own; publish its ports under "ports"')
+    else if (mode.isGiven) mode.reject('expected bridge, none, host or service:NAME')
     return membershipsOf(service).map(([name, value]) => {
       const definition = name === 'default' && !this.#networks.has(name) ? undefined : this.#networks.use(name, value)
       const driver = definition?.get('driver')
@@ -87,7 +106,8 @@ export class Relations {
     const listed = service.get('networks').entries().flatMap(([, network]) => network.get('aliases').items())
     const named = [service.get('container_name'), service.get('hostname'), ...listed]
       .map(value => [value.text() ?? '', value] as const)
-    const aliases = [[name, service] as const, ...named, ...this.#linkNames.get(name) ?? []].flatMap(([alias, value]) =>
+    const own = name.length > DNS_LABEL_MAX ? '' : name // No resolver could ask for it.
+    const aliases = [[own, service] as const, ...named, ...this.#linkNames.get(name) ?? []].flatMap(([alias, value]) =>
       alias === '' ? [] : value.checked(containerSpec.shape.aliases, [alias.toLowerCase()]) ?? [])
     return [...new Set(aliases)].filter(alias => alias !== this.labels.get(name)).sort()
   }

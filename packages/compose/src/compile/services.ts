@@ -12,6 +12,7 @@ import { MountCompiler } from './mounts.ts'
 import { remarkOnUnread } from './other-keys.ts'
 import { compileEnvironment, compileSecrets } from './private-part.ts'
 import { Relations } from './relations.ts'
+import { compileRuntime } from './runtime.ts'
 import { firstGiven, present, type Value } from './value.ts'
 
 /** The names of its images are added to a spec later. */
@@ -22,7 +23,8 @@ type Field = ServiceProblem['field']
 /** The keys that each field of a spec may come from. */
 const KEYS: Partial<Record<Field, readonly string[]>> = {
   dependsOn: ['depends_on', 'links'], ports: ['ports'], routes: ['x-hivemind', 'ports'], networks: ['networks'],
-  volumes: ['volumes'], files: ['volumes', 'configs'], secrets: ['secrets', 'configs'], replicas: ['deploy', 'scale']
+  volumes: ['volumes'], files: ['volumes', 'configs'], secrets: ['secrets', 'configs'], replicas: ['deploy', 'scale'],
+  runtime: ['network_mode']
 }
 
 const originOf = (service: Value, field: Field): Value =>
@@ -53,8 +55,6 @@ export function compileServices (
   for (const { service, field, message } of [...applicationProblems(services), ...otherProblems(services)])
     originOf(values.get(service) ?? section, field).reject(message)
   given.sources.stopIfRejected()
-  if (services.some(({ spec }) => spec.container.memoryMiB === undefined))
-    section.note('a service without "mem_limit" may use 512 MiB of memory')
   return withSharedBuilds(services)
 }
 
@@ -77,10 +77,12 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const { volumes, files, pack, hostPaths, tmpfs } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
+  const runtime = compileRuntime(service, relations.namespaceOf(name, service))
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,
-    secrets, ...compileExposure(service), ...Object.keys(rights).length > 0 && { rights }
+    secrets, ...compileExposure(service, runtime.hostNetwork === true),
+    ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
   const environment = compileEnvironment(service, surroundings)
   const hidden = service.get('environment').checked(privatePart, { environment, secrets: contents })
@@ -112,7 +114,7 @@ function * otherProblems (services: readonly ProjectService[]): Generator<Servic
     if (spec.pool !== undefined && spec.volumes.length > 0)
       yield problem('routes', 'a service with volumes stays on their node, so it cannot have a pool')
     if (spec.ports.length + spec.routes.length > 0 && (spec.job || spec.networks.length === 0))
-      yield problem('routes', 'a job, or a service without a network, cannot have ports or routes')
+      yield problem('routes', 'a job, or a service without a network of its own, cannot have ports or routes')
     for (const { service, condition } of spec.dependsOn) {
       if (condition === 'healthy' && checks.get(service)?.command?.length === 0)
         yield problem('dependsOn', `${service} has no health check`)

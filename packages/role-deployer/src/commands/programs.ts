@@ -3,9 +3,9 @@ import { applicationName, execOptions, execRequestOf, GUEST_KINDS, type PlacedRe
 import { type Ask, type CommandInput, defineAsk, notFound, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
 import { readApplications } from '../applications.ts'
-import { someOf } from '../releases/changes.ts'
 import type { OrderContext } from '../releases/order.ts'
 import { findApplication, findService } from '../releases/orders.ts'
+import { someOf } from '../releases/plan/changes.ts'
 import { progressOf } from '../rollout/index.ts'
 import { appInput } from './queries.ts'
 

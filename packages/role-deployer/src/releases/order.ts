@@ -5,8 +5,8 @@ import type { AskContext, RoleFact, RoleState, WriteOptions } from '@hivemind/ro
 import type { Application } from '../applications.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import { inBatches, writeAll } from './batches.ts'
-import type { Draft, PrivateParts } from './draft.ts'
 import { pastAfter } from './history.ts'
+import type { Draft, PrivateParts } from './plan/draft.ts'
 import { SecretNames } from './private-parts.ts'
 
 export type OrderContext = AskContext<unknown, RoleState>

@@ -13,12 +13,12 @@ import type * as z from 'zod'
 import { type Application, type ReleasedService, scaleMaxOf, servicesOf } from '../applications.ts'
 import type { App, Release } from '../kinds.ts'
 import { clashesOf, TAGS } from '../rollout/index.ts'
-import { someOf } from './changes.ts'
-import { hashesOf, imageRefusals, scaleRefusals } from './checks.ts'
-import type { WantedService } from './draft.ts'
 import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from './history.ts'
 import { type Inventory, inventoryOf } from './inventory.ts'
 import { changeApp, type OrderContext } from './order.ts'
+import { someOf } from './plan/changes.ts'
+import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
+import type { WantedService } from './plan/draft.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { carryOut, orderRelease, stateRefusals, withReplicas } from './release-order.ts'
 import { adminReasons } from './rights.ts'
@@ -143,6 +143,8 @@ export async function scale (
 }
 
 function sharingRefusal ({ name, spec }: ReleasedService, replicas: number, { app, releases }: Application): string[] {
+  if (replicas > 1 && spec.runtime?.networkOf !== undefined)
+    return [`${name} shares a network namespace with another service, so it has one replica`]
   return replicas > scaleMaxOf({ spec, replicas: releases.get(currentOf(app))?.services[name]?.replicas ?? 0 })
     ? [`the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`]
     : []

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { DEPLOYER, type PrivatePart, privatePart } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { inBatches } from './batches.ts'
-import type { PrivateParts } from './draft.ts'
+import type { PrivateParts } from './plan/draft.ts'
 
 /** It needs no secret. */
 const EMPTY: PrivatePart = { environment: {}, secrets: {} }

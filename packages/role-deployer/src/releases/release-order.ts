@@ -4,15 +4,16 @@ import { exposuresOf, type Plan, type ServiceChange, startOrder } from '@hivemin
 import { type Application, ownValue, servicesOf } from '../applications.ts'
 import { APP, type App, type Release } from '../kinds.ts'
 import { clashesOf, withDependencies } from '../rollout/index.ts'
-import { someOf } from './changes.ts'
-import {
-  exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
-} from './checks.ts'
-import { type Draft, draftOf, type PrivateParts, type WantedService } from './draft.ts'
 import { currentOf, isUnderway, stateOf } from './history.ts'
 import type { Inventory } from './inventory.ts'
-import { imageVolumeNotes, notesOf, shadowNotes } from './notes.ts'
 import { changeApp, type OrderContext, orderOf, overtaken, type Terms, writeOrder } from './order.ts'
+import { someOf } from './plan/changes.ts'
+import {
+  exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
+} from './plan/checks.ts'
+import { type Draft, draftOf, type PrivateParts, type WantedService } from './plan/draft.ts'
+import { imageVolumeRefusals, lossesOf, withImageVolumes } from './plan/image-volumes.ts'
+import { imageVolumeNotes, notesOf, shadowNotes } from './plan/notes.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { adminReasons } from './rights.ts'
 
@@ -42,12 +43,13 @@ export async function orderRelease (
   inventory: Inventory,
   context: OrderContext
 ): Promise<Plan> {
-  const { services, version, canaryPercent, shadow, ...head } = request
+  const { services: filed, version, canaryPercent, shadow, ...head } = request
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
   const present = servicesIn(application, app => [currentOf(app), app.serving])
+  const services = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
-  const draft = draftFor(request, application, parts)
+  const draft = draftFor({ ...request, services }, application, parts)
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
   const order = orderOf({ ...head, number, author: context.caller.author }, draft, parts, request)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
@@ -61,8 +63,9 @@ export async function orderRelease (
     ...draft.changed ? [...draftRefusals(head.app, draft, inventory, context), ...sizeRefusals(order, inventory)] : [],
     ...draft.changed && shadow !== undefined ? shadowRefusals(shadow, draft, application, context.view) : []
   ]
+  const losses = lossesOf(draft, servicesIn(application, app => [app.serving]), inventory).slice(0, REFUSALS_MAX)
   return await carryOut({
-    app: head.app, version: app?.version ?? 0, release: number, changed, refusals,
+    app: head.app, version: app?.version ?? 0, release: number, changed, refusals, ...losses.length > 0 && { losses },
     services: changesIn(draft, head.origin === 'apply' ? jobsOf(draft, application) : new Set()),
     exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
     notes: [
@@ -99,6 +102,7 @@ export function stateRefusals (name: string, { applications, rows }: Inventory):
 
 const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),
+  ...imageVolumeRefusals(draft),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
   ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))

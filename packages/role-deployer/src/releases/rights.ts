@@ -4,15 +4,15 @@
  * The rule is about a whole application: its services share volumes and names, so a user who changes one of them can
  * feed another.
  */
-import { needsAdmin, type ServiceSpec } from '@hivemind/contracts'
+import { adminOptionsOf, needsAdmin, type ServiceSpec } from '@hivemind/contracts'
 import { type Application, servicesOf } from '../applications.ts'
-import { someOf } from './changes.ts'
+import { someOf } from './plan/changes.ts'
 
 interface Service { readonly name: string, readonly spec: ServiceSpec }
 
 const REASONS_MAX = 20
 
-function reasonOf ({ name, spec: { rights = {}, volumes } }: Service): string {
+function reasonOf ({ name, spec: { rights = {}, volumes, runtime } }: Service): string {
   const { privileged = false, capAdd = [], devices = [], hostPaths = [] } = rights
   const listed = (title: string, items: readonly string[]): string[] =>
     items.length === 0 ? [] : [`${title} (${someOf(items)})`]
@@ -20,7 +20,8 @@ function reasonOf ({ name, spec: { rights = {}, volumes } }: Service): string {
     ...privileged ? ['all privileges'] : [], ...listed('more capabilities', capAdd),
     ...listed('devices', devices.map(({ source }) => source)),
     ...listed('paths of its node', hostPaths.map(({ source }) => source)),
-    ...listed('external volumes', volumes.flatMap(one => one.external ? [one.name] : []))
+    ...listed('external volumes', volumes.flatMap(one => one.external ? [one.name] : [])),
+    ...adminOptionsOf(runtime)
   ].join(' and ')}`
 }
 

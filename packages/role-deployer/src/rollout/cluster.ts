@@ -1,7 +1,23 @@
 /** The log and the facts of the nodes, indexed for one step. Pure. */
 import {
-  GUEST_KINDS, GUEST_TOPICS, HYPERVISOR_OFFERS, isLeaving, MACHINE, type ObservedReplica, POOL, pickFields, ROUTE,
-  ROUTE_GROUPS, ROUTES, type RouteStanding, readFacts, readRows, replicaStatus, routeStanding, SHADOW,
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  HYPERVISOR_OFFERS,
+  isLeaving,
+  MACHINE,
+  type ObservedReplica,
+  POOL,
+  pickFields,
+  type ReplicaFields,
+  ROUTE,
+  ROUTE_GROUPS,
+  ROUTES,
+  type RouteStanding,
+  readFacts,
+  readRows,
+  replicaStatus,
+  routeStanding,
+  SHADOW,
   SHADOW_TALLIES
 } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
@@ -23,7 +39,7 @@ export interface Replica extends ObservedReplica {
   readonly revision: string
   readonly release: number
   readonly isJob: boolean
-  /** Whether it has volumes, so that it cannot be replaced on another node. */
+  /** Whether it has volumes or shares a service's network, so that it cannot be replaced on another node. */
   readonly isPinned: boolean
   /** Whether it was told to run, and whether it ever was. */
   readonly isStarted: boolean
@@ -128,14 +144,15 @@ export class Cluster {
   #replica (row: ResourceRow): Replica {
     const { tags, definition, parent } = row
     const node = this.#members.get(parent)
+    const fields = definition['replica'] as Partial<ReplicaFields> | null
     // A hypervisor without guests has no facts about them.
     const isReporting = node?.reachable === true && this.#offers.has(parent)
     return {
       ...replicaStatus(row, isReporting ? this.#guests.get(parent) ?? {} : undefined),
       row, node, service: tags[TAGS.service] ?? '', revision: tags[TAGS.revision] ?? '',
       release: Number(tags[TAGS.release]),
-      isJob: (definition['replica'] as { job?: unknown } | null)?.job === true,
-      isPinned: listOf(definition['volumes']).length > 0,
+      isJob: fields?.job === true,
+      isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined,
       isStarted: definition['wanted'] === 'running', hasRun: Number(definition['run']) > 0,
       isLive: definition['ready'] === true
     }

@@ -21,7 +21,7 @@ export const TAGS = {
 const LABEL_MAX = 63
 const COPY_NAME_MAX = 40
 
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
+export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
 
 const withDigest = (name: string, of: string): string =>
   `${name.slice(0, LABEL_MAX - 9).replace(/[.-]+$/, '')}-${sha256(of).slice(0, 8)}`

@@ -1,6 +1,6 @@
 /** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
 
-import { DEPLOYER, GUEST_NETWORKS } from '@hivemind/contracts'
+import { DEPLOYER, GUEST_NETWORKS, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
@@ -34,7 +34,7 @@ export const role = defineRole({
   about: 'Runs virtual machines and containers. They go on when the agent or the role stops.',
   holders: 'every',
   degraded: 'continue',
-  performs: [FILE_MOVES],
+  performs: [FILE_MOVES, RUNTIME_OPTIONS],
   watches: {
     members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND],
     feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]

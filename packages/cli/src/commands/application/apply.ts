@@ -8,7 +8,7 @@ import { followOptions, followRollout } from './follow.ts'
 import { BUILDERS, chooseBuilder } from './images/builder.ts'
 import { findImages, pullOption } from './images/project-images.ts'
 import { enableRoles } from './needed-roles.ts'
-import { canaryOption, percentOf, projectNotes, sendOrder, throwIfRefused, tryOrder } from './order.ts'
+import { canaryOption, confirmLosses, percentOf, projectNotes, sendOrder, throwIfRefused, tryOrder } from './order.ts'
 import { shadowOf, shadowOptions } from './shadow-options.ts'
 
 export const apply = defineCommand({
@@ -33,7 +33,7 @@ export const apply = defineCommand({
       kind: 'text', value: 'PROGRAM', choices: BUILDERS,
       about: 'Program that builds images. The default is the first of podman, buildah and docker that is installed.'
     },
-    yes: { kind: 'flag', short: 'y', about: 'Enable the roles that an application needs, and prune, without asking.' },
+    yes: { kind: 'flag', short: 'y', about: 'Ask nothing: enable roles, delete data outside volumes, and prune.' },
     'agree-terms': { kind: 'flag', about: 'Enable certificates for HTTPS, and accept the terms of Let\'s Encrypt.' },
     ...followOptions, prune: pruneOption, reason: reasonOption
   },
@@ -54,6 +54,7 @@ export const apply = defineCommand({
     throwIfRefused(tried)
     await images.bring(context, options.builder)
     const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
+    await confirmLosses(context, request, options.yes)
     const plan = await sendOrder(context, request, options.reason)
     const notes = [...await projectNotes(project), ...images.notes, ...plan.notes]
     const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)

@@ -3,8 +3,10 @@ import { HivemindError } from '@hivemind/base'
 import type { Project } from '@hivemind/compose'
 import type { ApplyRequest, Plan } from '@hivemind/contracts'
 import { errorOf } from '../../errors.ts'
+import { canAsk, confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
+import { printable } from '../../output/terminal.ts'
 import { askDeployer } from './deployer.ts'
 import { NOT_ORDERED, withRetries } from './retry.ts'
 
@@ -32,6 +34,13 @@ export const tryOrder = async (context: Context, request: ApplyRequest): Promise
 /** @throws {HivemindError} HIVE_CLI_REFUSED */
 export function throwIfRefused ({ refusals }: Plan): void {
   if (refusals.length > 0) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', refusals.join('; ')))
+}
+
+/** On a terminal, ask before an order deletes data. A script gets the warning of the plan. */
+export async function confirmLosses (context: Context, request: ApplyRequest, yes: boolean): Promise<void> {
+  if (yes || !canAsk(context)) return
+  const { app, losses = [] } = await tryOrder(context, request)
+  if (losses.length > 0) await confirm(context, false, app, `delete ${printable(losses.join('; and '))}`)
 }
 
 /** With its `version`, a request that is sent twice takes effect once. */

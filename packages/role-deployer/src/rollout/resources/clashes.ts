@@ -1,7 +1,7 @@
 /** Why the cluster cannot have the services of a release, as far as that is known before a rollout. Pure. */
 import {
-  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, POOL, REPLICAS_FEATURE, ROUTE, readFacts, routeClaimProblem,
-  type ServiceSpec
+  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, POOL, REPLICAS_FEATURE, ROUTE, RUNTIME_OPTIONS, readFacts,
+  routeClaimProblem, type ServiceSpec
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { View } from '../../view.ts'
@@ -19,7 +19,7 @@ export function clashesOf (view: View, app: string, services: readonly Named[]):
     ...foreignOf(service, app, cluster).map(row => describeOwner(row, app)),
     ...entrancesOf(app, service).map(entrance => routeProblem(entrance, view)),
     ...missingVolumes(service, app, cluster),
-    sizeProblem(service, app), poolProblem(service, app, cluster),
+    runtimeProblem(service, view), sizeProblem(service, app), poolProblem(service, app, cluster),
     service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service
       ? `the pool ${service.spec.pool} can follow only one service`
       : null
@@ -34,6 +34,11 @@ function upgradeProblems ({ feeds }: View): readonly string[] {
     ? []
     : ['no hypervisor can run replicas yet; after an upgrade, run: hivemind upgrade finish']
 }
+
+const runtimeProblem = ({ spec }: Named, { capabilities }: View): string | null =>
+  spec.runtime === undefined || capabilities?.includes(RUNTIME_OPTIONS) === true
+    ? null
+    : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
 
 /** Resources of others with the names that it needs. */
 function foreignOf (service: Named, app: string, cluster: Cluster): readonly ResourceRow[] {

@@ -44,18 +44,24 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
   }
 }
 
+/** A volume without a size grows by itself, once a revision with runtime options uses it. */
 export function stepVolumes (at: Situation): void {
-  const mounts = [...at.target.values()].flatMap(({ spec }) => spec.volumes.filter(({ external }) => !external))
+  const mounts = [...at.target.values()].flatMap(({ spec: { volumes, runtime } }) =>
+    volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: runtime !== undefined })))
   for (const [name, uses] of Map.groupBy(mounts, volume => volumeResource(at.name, volume))) {
     const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
     const row = at.cluster.find(GUEST_KINDS.guest, name)
     const [disk] = listOf<{ readonly sizeMiB: number }>(row?.definition['disks'])
+    const { grows: grew = false, ...present } = row?.definition ?? {}
+    const grows = sizeMiB === 0 && (grew === true || uses.some(({ mayGrow }) => mayGrow))
     if (row === undefined) {
-      const fields = { definition: volumeDefinition(sizeMiB || undefined), tags: { [TAGS.app]: at.name } }
+      const definition = { ...volumeDefinition(sizeMiB || undefined), ...grows && { grows } }
+      const fields = { definition, tags: { [TAGS.app]: at.name } }
       at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')
-    } else if (row.tags[TAGS.app] === at.name && disk !== undefined && disk.sizeMiB < sizeMiB) {
-      const definition = { ...row.definition, disks: [{ ...disk, sizeMiB }] }
-      at.write({ type: 'change', row, fields: { definition } }, 'it grows')
+    } else if (row.tags[TAGS.app] === at.name && disk !== undefined && (disk.sizeMiB < sizeMiB || grows !== grew)) {
+      const disks = [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }]
+      const why = grows ? 'it may grow' : disk.sizeMiB < sizeMiB ? 'it grows' : 'it has a size now'
+      at.write({ type: 'change', row, fields: { definition: { ...present, disks, ...grows && { grows } } } }, why)
     }
   }
 }

@@ -6,7 +6,7 @@ import type { Failure } from '../state.ts'
 import { LIMITS_MS } from '../timers.ts'
 import { isAtWork, type JobResult, retireJobs, stepJob } from './job.ts'
 import { type ServiceResult, stepService } from './service.ts'
-import { type Writers, writersOf, writesVolumes } from './volumes.ts'
+import { stopsFirst, type Writers, writersOf } from './volumes.ts'
 
 /** The service that another one waits for. It is idle if no limit of its own ends the wait. */
 interface Obstacle { readonly service: string, readonly isIdle: boolean }
@@ -42,7 +42,7 @@ export function withDependencies<Named extends Pick<Version, 'name' | 'spec'>> (
 
 /** Whether two revisions of a service can share the requests of a route. */
 const canShare = (target: Version, fallback: Version | undefined): boolean => [target, fallback].every(one =>
-  one !== undefined && one.spec.routes.length > 0 && one.replicas > 0 && !one.spec.job && !writesVolumes(one))
+  one !== undefined && one.spec.routes.length > 0 && one.replicas > 0 && !one.spec.job && !stopsFirst(one))
 
 class Walk {
   readonly outcomes = new Map<string, Outcome>()

@@ -13,7 +13,7 @@ import { LIMITS_MS } from '../timers.ts'
 import { type Gate, gateOf } from './gates.ts'
 import { maintain, type ReplicaSet } from './replica-set.ts'
 import { admit, isDown, isSilent, needsStart, type Remains, retire, start } from './replicas.ts'
-import { isPrepared, passVolumes, type Writers, writesVolumes } from './volumes.ts'
+import { isPrepared, passVolumes, stopsFirst, type Writers } from './volumes.ts'
 
 export interface Service {
   readonly name: string
@@ -72,7 +72,7 @@ interface Succession {
 function successionOf (service: Service, at: Situation): Succession {
   const { target, fallback, replicas, mayBegin } = service
   const live = liveVersionOf(service, at)
-  const isExclusive = [target, fallback, live].some(writesVolumes)
+  const isExclusive = [target, fallback, live].some(stopsFirst)
   const isRunning = replicas.some(({ revision, isStarted }) => revision === target?.revision && isStarted)
   const hasBegun = target !== undefined && (mayBegin || live === target || isRunning)
   const next = hasBegun ? maintain(target, replicas, !isExclusive, at) : undefined

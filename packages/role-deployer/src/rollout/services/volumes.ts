@@ -4,6 +4,7 @@
  * Two revisions of a service never do at the same time. Two services do only if a release has both on that volume: a
  * database whose service is renamed is another service, and would destroy its files if it ran beside the old one.
  */
+import { sharesNetwork } from '../../applications.ts'
 import type { Replica } from '../cluster.ts'
 import { volumeResource } from '../names.ts'
 import type { Situation, Version } from '../situation.ts'
@@ -16,8 +17,9 @@ export type Writers = ReadonlyMap<string, readonly Replica[]>
 const writtenBy = (version: Version | undefined, at: Situation): readonly string[] =>
   version?.spec.volumes.filter(({ readOnly }) => !readOnly).map(volume => volumeResource(at.name, volume)) ?? []
 
-export const writesVolumes = (version: Version | undefined): boolean =>
-  version?.spec.volumes.some(({ readOnly }) => !readOnly) === true
+/** Whether its replicas cannot run beside those of another revision. */
+export const stopsFirst = (version: Version | undefined): boolean =>
+  version !== undefined && (version.spec.volumes.some(({ readOnly }) => !readOnly) || sharesNetwork(version.spec))
 
 export function writersOf (replicas: readonly Replica[], at: Situation): Writers {
   const uses = replicas.filter(({ isPinned, isJob }) => isPinned && !isJob)

@@ -7,6 +7,7 @@ import { type AppStatus, type CompiledApplication, imageNameOf, needsAdmin, UNKN
 import { errorOf } from '../../../errors.ts'
 import type { Context } from '../../../framework/context.ts'
 import { temporaryDirectory } from '../../../framework/temporary-directory.ts'
+import { fitToCluster } from '../compat.ts'
 import { statusOf } from '../deployer.ts'
 import { NOT_ORDERED, withRetries } from '../retry.ts'
 import { buildImage, chooseBuilder } from './builder.ts'
@@ -138,8 +139,10 @@ async function inWorkDirectory<Result> (beside: string, use: (work: string) => P
 
 /** @param pull - whether tags are looked up again */
 export async function findImages (context: Context, project: Project, pull: boolean): Promise<ProjectImages> {
-  const [present, status] = await withRetries(context, NOT_ORDERED, async () =>
-    await Promise.all([listImages(context), pull ? null : statusOf(context, project.name)]))
+  const [fitted, present, status] = await withRetries(context, NOT_ORDERED, async () =>
+    await Promise.all([
+      fitToCluster(context, project), listImages(context), pull ? null : statusOf(context, project.name)
+    ]))
   // The image of a first release that has failed may have been repaired under its tag.
-  return new ProjectImages(project, present, status === null || status.state === 'failed' ? [] : status.services)
+  return new ProjectImages(fitted, present, status === null || status.state === 'failed' ? [] : status.services)
 }

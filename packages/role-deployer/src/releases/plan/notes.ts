@@ -1,14 +1,14 @@
 /** What a plan tells besides its changes: consequences that its reader may not expect. Pure. */
-import { posix } from 'node:path'
 import {
-  GUEST_TOPICS, mountPathsOf, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
+  GUEST_TOPICS, publishersOf, ROUTES, type ServiceSpec, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
-import { type Application, servicesOf } from '../applications.ts'
+import { type Application, type ReleasedService, servicesOf, sharesNetwork } from '../../applications.ts'
+import { currentOf, isUnderway } from '../history.ts'
+import type { Inventory } from '../inventory.ts'
 import { someOf } from './changes.ts'
 import type { Draft, DraftedService } from './draft.ts'
-import { currentOf, isUnderway } from './history.ts'
-import type { Inventory } from './inventory.ts'
+import { unmountedPaths } from './image-volumes.ts'
 
 const listed = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${someOf(names)}`]
@@ -19,7 +19,9 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
   'these keep the replicas of "app scale" until the file has another number': ({ change, replicas }) =>
     change.replicas !== replicas,
   'these have a volume, so they stop before they start again': ({ change, spec }) =>
-    change.action === 'change' && spec.volumes.length > 0 && !spec.job
+    change.action === 'change' && spec.volumes.length > 0 && !spec.job,
+  'these share a network namespace, so they stop before they start again': ({ change, spec }) =>
+    change.action === 'change' && sharesNetwork(spec) && !spec.job
 }
 
 const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
@@ -36,21 +38,26 @@ function addressNotes (services: readonly DraftedService[]): string[] {
   return listed(text, staying.map(({ name }) => name))
 }
 
-/** Docker gives each `VOLUME` of an image a volume without a name. Here it ends with its replica. */
-export const imageVolumeNotes = ({ services }: Draft, { images }: Inventory): string[] =>
-  listed('these images keep data where their service has no volume, so an update or restart deletes it',
-    services.flatMap(({ name, spec }) => {
-      const paths = (images.get(spec.image)?.definition['volumes'] ?? []) as readonly string[]
-      return paths.map(path => posix.join('/', path, '.'))
-        .filter(path => !spec.job && !mountPathsOf(spec).some(mount => `${path}/`.startsWith(`${mount}/`)))
-        .map(path => `${name} (${path})`)
-    }))
+export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
+  ...listed('these get a volume for a VOLUME of their image', services.flatMap(({ name, spec, change }) =>
+    spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`))),
+  ...listed('these images keep data where their service has no volume, so an update or restart deletes it',
+    services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`)))
+]
+
+function earlierRevisionNotes (services: readonly DraftedService[], present: readonly ReleasedService[]): string[] {
+  const earlier = new Map(present.filter(({ spec }) => spec.runtime === undefined).map(one => [one.name, one.number]))
+  const kept = services.filter(({ name, spec, keeps = 0 }) => spec.runtime !== undefined && earlier.get(name) === keeps)
+  const text = 'these keep the limits of release 0.1.2, and ignore the keys that it ignored, until they change otherwise'
+  return listed(text, kept.map(({ name }) => name))
+}
 
 export function notesOf (
   { services, changed }: Draft, application: Application | undefined, members: readonly MemberRow[], isCanary: boolean
 ): string[] {
   const { app } = application ?? {}
-  const before = volumesOf(application === undefined ? [] : servicesOf(application, currentOf(application.app)))
+  const present = application === undefined ? [] : servicesOf(application, currentOf(application.app))
+  const before = volumesOf(present)
   const mounted = volumesOf(services)
   const isExposed = services.some(({ spec }) => spec.routes.length + spec.ports.length > 0)
   const apart = publishersOf(ROUTES, members).filter(({ publishes }) => !publishes?.includes(GUEST_TOPICS.hypervisors))
@@ -60,6 +67,7 @@ export function notesOf (
     ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
     ...addressNotes(services),
+    ...earlierRevisionNotes(services, present),
     ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),
     ...listed('these balancers are no hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
   ]
@@ -69,6 +77,7 @@ const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
   'the clone has no published ports, and gets no copies of their connections': ({ ports }) => ports.length > 0,
   'in the clone these have no privileges, capabilities or devices': ({ rights = {} }) =>
     rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
+  'in the clone these have no network, instead of that of their node': ({ runtime }) => runtime?.hostNetwork === true,
   'in the clone these see the paths of their node as they change, and what they write there stays their own':
     ({ rights }) => (rights?.hostPaths?.length ?? 0) > 0
 }

@@ -1,7 +1,7 @@
 /** How two versions of a service differ, in names that every operator may read. Pure. */
 import { isDeepStrictEqual } from 'node:util'
-import { type PrivatePart, type ServiceSpec, UNKNOWN_IMAGE } from '@hivemind/contracts'
-import { ownValue } from '../applications.ts'
+import { formerlyRefused, type PrivatePart, type ServiceSpec, UNKNOWN_IMAGE } from '@hivemind/contracts'
+import { ownValue } from '../../applications.ts'
 
 /** What a replica is made from. */
 export interface Content {
@@ -22,11 +22,25 @@ const differing = (one: Readonly<Record<string, unknown>>, other: Readonly<Recor
     .filter(name => !isDeepStrictEqual(ownValue(one, name), ownValue(other, name)))
     .sort()
 
-/** Without images, and without what makes no difference to a replica. */
+/** Without images and runtime options, and without what makes no difference to a replica. */
 function settingsOf (spec: ServiceSpec): Readonly<Record<string, unknown>> {
-  const { container, image: _image, filesImage: _files, imageSource: _source, replicas: _replicas, ...fields } = spec
+  const {
+    container,
+    image: _image,
+    filesImage: _files,
+    imageSource: _source,
+    replicas: _replicas,
+    runtime: _runtime,
+    ...fields
+  } = spec
   return { ...fields, ...container }
 }
+
+/** A spec of release 0.1.2 does not tell whether its file had the keys that were ignored then. */
+const runtimeChanges = ({ runtime: before }: ServiceSpec, { runtime: after }: ServiceSpec): string[] =>
+  before === undefined || after === undefined
+    ? differing(formerlyRefused(before), formerlyRefused(after))
+    : differing(before, after)
 
 function imageDiffers (before: Content, after: Content, field: 'image' | 'filesImage'): boolean {
   const [old = '', name = ''] = [before.spec[field], after.spec[field]]
@@ -46,5 +60,6 @@ export const changesOf = (before: Content, after: Content): string[] => [...new 
   ...imageDiffers(before, after, 'image') ? ['image'] : [],
   ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
   ...differing(settingsOf(before.spec), settingsOf(after.spec)),
+  ...runtimeChanges(before.spec, after.spec),
   ...privateChanges(before.private, after.private)
 ])]

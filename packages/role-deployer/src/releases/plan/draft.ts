@@ -1,9 +1,9 @@
 /** Works out the next release of an application: which services keep their revision, and which get a new one. Pure. */
 import { type PrivatePart, type ServiceChange, startOrder } from '@hivemind/contracts'
-import { type Application, ownValue, type ReleasedService, scaleMaxOf, servicesOf } from '../applications.ts'
-import type { App } from '../kinds.ts'
+import { type Application, ownValue, type ReleasedService, scaleMaxOf, servicesOf } from '../../applications.ts'
+import type { App } from '../../kinds.ts'
+import { currentOf } from '../history.ts'
 import { type Content, changesOf } from './changes.ts'
-import { currentOf } from './history.ts'
 
 export interface WantedService extends Content {
   readonly name: string

@@ -2,16 +2,16 @@
 import {
   appOfImage, type Exposure, NOTHING_TO_SHADOW, type ServiceSpec, SHADOW, SHADOWS_MAX, type ShadowOrder, UNKNOWN_IMAGE
 } from '@hivemind/contracts'
-import { type Application, ownValue, readRow } from '../applications.ts'
-import { APP, type App, RELEASE, REVISION } from '../kinds.ts'
-import { routesToShadow } from '../rollout/index.ts'
-import type { View } from '../view.ts'
-import { BUDGET, Usage } from './budget.ts'
+import { type Application, ownValue, readRow } from '../../applications.ts'
+import { APP, type App, RELEASE, REVISION } from '../../kinds.ts'
+import { routesToShadow } from '../../rollout/index.ts'
+import type { View } from '../../view.ts'
+import { BUDGET, Usage } from '../budget.ts'
+import { isUnderway, stateOf } from '../history.ts'
+import type { Inventory } from '../inventory.ts'
+import type { Order } from '../order.ts'
 import { type Content, someOf } from './changes.ts'
 import type { Draft } from './draft.ts'
-import { isUnderway, stateOf } from './history.ts'
-import type { Inventory } from './inventory.ts'
-import type { Order } from './order.ts'
 
 export const APPLICATIONS_MAX = 256
 /** Of all services of an application. */

@@ -1,0 +1,77 @@
+/** What the kernel gives the program of a service: its streams, groups, limits and settings. */
+import {
+  adminOptionsOf,
+  isSafeSysctl,
+  type RuntimeOptions,
+  runtimeOptions,
+  ULIMITS,
+  UNLIMITED
+} from '@hivemind/contracts'
+import { firstGiven, present, type Value } from './value.ts'
+
+const { shape } = runtimeOptions
+
+export type NetworkOptions = Pick<RuntimeOptions, 'hostNetwork' | 'networkOf'>
+
+export function compileRuntime (service: Value, network: NetworkOptions): RuntimeOptions {
+  const limits = service.get('deploy').get('resources').get('limits')
+  const flag = (key: string): true | undefined => service.get(key).flag() || undefined
+  const [dns, groups] = [service.get('dns'), service.get('group_add')]
+  const options: RuntimeOptions = present({
+    tty: flag('tty'),
+    stdinOpen: flag('stdin_open'),
+    init: flag('init'),
+    noNewPrivileges: forbidsNewPrivileges(service.get('security_opt')) || undefined,
+    cpuLimit: fractionOf(firstGiven(limits.get('cpus'), service.get('cpus'))),
+    ulimits: ulimitsOf(service.get('ulimits')),
+    pidsLimit: pidsLimitOf(firstGiven(limits.get('pids'), service.get('pids_limit'))),
+    sysctls: sysctlsOf(service.get('sysctls'), network),
+    dns: dns.checked(shape.dns, dns.oneOrMore().flatMap(one => one.text() || [])),
+    groupAdd: groups.checked(shape.groupAdd, [...new Set(groups.texts())]),
+    ...network
+  })
+  for (const option of adminOptionsOf(options)) service.note(`it has ${option}, which only an admin may apply`)
+  return options
+}
+
+/** The kernel has no smaller quota than a hundredth. */
+function fractionOf (cpus: Value): number | undefined {
+  const count = cpus.number() ?? 0
+  return count % 1 > 0 ? cpus.checked(shape.cpuLimit, Math.max(count, 0.01)) : undefined
+}
+
+const pidsLimitOf = (value: Value): number | undefined =>
+  value.checked(shape.pidsLimit, Math.max(value.number() ?? 0, UNLIMITED) || undefined)
+
+const merged = (parts: ReadonlyArray<object | undefined>): object | undefined =>
+  parts.length === 0 ? undefined : Object.assign({}, ...parts)
+
+function ulimitsOf (ulimits: Value): object | undefined {
+  return merged(ulimits.entries().map(([name, value]) => {
+    if (!ULIMITS.some(known => known === name)) return value.reject(`expected one of ${ULIMITS.join(', ')}`)
+    const [soft, hard] = ['soft', 'hard'].map(key => (value.kind === 'mapping' ? value.get(key) : value).number())
+    if (soft === undefined || hard === undefined) return value.reject('expected a number, or "soft" and "hard"')
+    return value.checked(shape.ulimits, { [name]: { soft, hard } })
+  }))
+}
+
+function sysctlsOf (sysctls: Value, { hostNetwork }: NetworkOptions): object | undefined {
+  return merged(sysctls.entries().map(([name, value]) => {
+    if (!isSafeSysctl(name))
+      return value.reject('this is not among the settings that concern only the container; set it on the nodes')
+    if (hostNetwork && name.startsWith('net.'))
+      return value.reject('with "network_mode: host" this would change the node; set it there')
+    return value.checked(shape.sysctls, { [name]: value.text() ?? '' })
+  }))
+}
+
+function forbidsNewPrivileges (options: Value): boolean {
+  let isForbidden = false
+  for (const option of options.items()) {
+    const text = option.text() ?? ''
+    if (/^no-new-privileges([:=](true|false))?$/.test(text)) isForbidden = !text.endsWith('false')
+    else if (/^(label[:=]disable|apparmor[:=]unconfined)$/.test(text)) option.note('not needed: there is no profile')
+    else option.reject('every container has the same filter of system calls, unless it is privileged')
+  }
+  return isForbidden
+}

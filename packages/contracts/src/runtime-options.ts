@@ -1,0 +1,88 @@
+/**
+ * The options of a service that runs as under Docker. A revision or replica without them, such as one of release 0.1.2,
+ * keeps the behaviour of `vm define` and fixed default sizes, so that an upgrade changes nothing that runs. Pure.
+ */
+import { NAMES } from '@hivemind/base'
+import * as z from 'zod'
+
+/** The capability of hypervisors that know these options. The log lists it once `upgrade finish` has run. */
+export const RUNTIME_OPTIONS = 'hypervisor.runtime-options/1'
+
+/** Processes and threads of a container without `pidsLimit`. */
+export const PIDS_DEFAULT = 16_384
+export const UNLIMITED = -1
+
+export const ULIMITS = [
+  'core', 'cpu', 'data', 'fsize', 'locks', 'memlock', 'msgqueue', 'nice', 'nofile', 'nproc', 'rss', 'rtprio', 'rttime',
+  'sigpending', 'stack'
+] as const
+/** They take processor time or memory from the node's other programs. */
+const ADMIN_ULIMITS = ['memlock', 'nice', 'rtprio'] as const
+
+/** Settings of a container's own network and IPC namespaces, which change nothing for its node. */
+const SAFE_SYSCTLS: readonly RegExp[] = [
+  /^kernel\.(shm(all|max|mni|_rmid_forced)|msg(max|mnb|mni)|sem)$/,
+  /^fs\.mqueue\.(msg_max|msgsize_max|queues_max)$/,
+  /^net\.core\.somaxconn$/,
+  /^net\.ipv4\.(ip_(forward|local_port_range|local_reserved_ports|unprivileged_port_start)|ping_group_range)$/,
+  /^net\.ipv4\.tcp_(syncookies|keepalive_(time|intvl|probes)|fin_timeout|tw_reuse|max_syn_backlog|retries2|[rw]mem)$/,
+  /^net\.ipv4\.conf\.(all|default|lo)\.(src_valid_mark|rp_filter|forwarding)$/,
+  /^net\.ipv6\.conf\.(all|default|lo)\.(disable_ipv6|forwarding)$/
+]
+export const isSafeSysctl = (name: string): boolean => SAFE_SYSCTLS.some(pattern => pattern.test(name))
+
+const flag = z.literal(true).optional()
+const limit = z.int().min(UNLIMITED)
+const ulimit = z.strictObject({ soft: limit, hard: limit }).refine(
+  ({ soft, hard }) => hard === UNLIMITED || (soft !== UNLIMITED && soft <= hard),
+  'expected a soft limit that is at most the hard one'
+)
+
+export const runtimeOptions = z.strictObject({
+  tty: flag,
+  stdinOpen: flag,
+  /** Whether process 1 is a small program that passes on signals and reaps orphans. */
+  init: flag,
+  noNewPrivileges: flag,
+  /** A limit that is no whole number of CPUs. The field `cpus` has it rounded up. */
+  cpuLimit: z.number().min(0.01).max(1_024).optional(),
+  ulimits: z.partialRecord(z.enum(ULIMITS), ulimit).optional(),
+  pidsLimit: limit.max(4_194_304).refine(count => count !== 0, 'expected at least 1').optional(),
+  sysctls: z.record(
+    z.string().refine(isSafeSysctl, 'expected a setting that concerns only the container'),
+    z.string().regex(/^[\d\t ,-]{1,128}$/, 'expected numbers')
+  ).optional(),
+  /** Name servers for all names but those of the application. */
+  dns: z.array(z.union([z.ipv4(), z.ipv6()], 'expected an IP address')).max(8).optional(),
+  /** Names in the image's /etc/group, or numbers. */
+  groupAdd: z.array(z.string().regex(/^[\w.$@-]{1,64}$/, 'expected the name or number of a group')).max(32).optional(),
+  /** Whether it uses the network namespace of its node. */
+  hostNetwork: flag,
+  /**
+   * The service whose network namespace it uses. That service names itself. All services that name the same one have
+   * one replica each, run on one node, and stop before they start again.
+   */
+  networkOf: z.string().regex(NAMES.label.pattern).optional()
+}).refine(
+  ({ hostNetwork, sysctls = {} }) => !hostNetwork || !Object.keys(sysctls).some(name => name.startsWith('net.')),
+  'in the network of its node, sysctls of net would change the node'
+)
+export type RuntimeOptions = z.output<typeof runtimeOptions>
+
+/** The options that only an admin may apply. Each text follows "the service has". */
+export const adminOptionsOf = ({ hostNetwork, pidsLimit = 0, ulimits = {} }: RuntimeOptions = {}): string[] => [
+  ...hostNetwork ? ['the network of its node'] : [],
+  ...pidsLimit === UNLIMITED || pidsLimit > PIDS_DEFAULT ? [`more than ${PIDS_DEFAULT} processes`] : [],
+  ...ADMIN_ULIMITS.filter(name => name in ulimits).map(name => `the ulimit ${name}`)
+]
+
+const FORMERLY_IGNORED_SYSCTL = /\.(somaxconn|ip_unprivileged_port_start|ping_group_range)$/
+
+/** The options whose keys release 0.1.2 refused. It ignored the others, so an unchanged file may have them. */
+export function formerlyRefused (
+  { dns, groupAdd, hostNetwork, networkOf, sysctls = {} }: RuntimeOptions = {}
+): RuntimeOptions {
+  const hasNewSysctl = Object.keys(sysctls).some(name => !FORMERLY_IGNORED_SYSCTL.test(name))
+  const options = { dns, groupAdd, hostNetwork, networkOf, ...hasNewSysctl && { sysctls } }
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
+}
