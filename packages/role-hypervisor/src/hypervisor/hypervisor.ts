@@ -9,6 +9,7 @@ import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProbl
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
+import { readVm, type Vm } from '../shared/vm.ts'
 import { Archives } from './archives/archives.ts'
 import type { Config } from './config.ts'
 import { RuncProgram } from './drivers/container/runc/program.ts'
@@ -19,6 +20,7 @@ import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './kept/kept-guests.ts'
 import { GuestLookup } from './lookup.ts'
+import { SharedMemory } from './memory/shared-memory.ts'
 import { guestMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
 import { saveSettings } from './power/settings.ts'
@@ -41,6 +43,8 @@ const OFFERED_IMAGES_MAX = 80
 
 const runsReplicas = ({ here }: View): boolean =>
   [...here.values()].some(({ definition }) => 'replica' in definition && definition['wanted'] === 'running')
+
+const offeredMiB = ({ reservedMiB }: Config): number => Math.max(0, Math.floor(totalmem() / MIB) - reservedMiB)
 
 export class Hypervisor {
   readonly #drivers = new Drivers()
@@ -86,6 +90,10 @@ export class Hypervisor {
   readonly #copies = new VolumeCopies({
     view: () => this.#now.view, volume: name => this.#services().volume(name), changed: () => this.#tell()
   })
+  readonly #memory = new SharedMemory({
+    directory: () => join(this.#directory, 'guests'), offeredMiB: () => offeredMiB(this.#now.config),
+    vms: () => this.#vms, workers: () => this.#guests?.all ?? []
+  })
   readonly #storageWatch = new StorageWatch()
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
@@ -104,6 +112,8 @@ export class Hypervisor {
     const isNew = this.#signal !== context.signal
     const guests = this.#guests === null || isNew ? await this.#begin(view, context) : this.#guests
     this.#serveFiles(context)
+    // First, so that a guest with a limit finds its memory free.
+    if (isNew || view.here !== context.before?.here) await this.#memory.adjust()
     guests.update(view, context.before)
     const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
     if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publishOffer(context)
@@ -163,7 +173,7 @@ export class Hypervisor {
     const replicas = this.#now.view.net.isUpgraded ? [REPLICAS_FEATURE] : []
     const offer: HypervisorFact = {
       cpus: availableParallelism(),
-      memoryMiB: Math.max(0, Math.floor(totalmem() / MIB) - config.reservedMiB),
+      memoryMiB: offeredMiB(config),
       storages,
       drivers: [...this.#drivers.working],
       features: [LAYERS_FEATURE, RUN_OPTIONS, ...replicas, ...this.#drivers.features, ...this.#networks.features],
@@ -180,15 +190,17 @@ export class Hypervisor {
 
   /** The guests of this node, and why storages cannot be used. */
   problems ({ self }: HypervisorContext): readonly Problem[] {
+    const vms = new Map(this.#vms.map(vm => [vm.id, vm]))
     const guests = [...this.#guests?.all ?? []].map(({ id, report: { name, failure } }) =>
-      ({ name, failure, shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
+      ({ name, failure, vm: vms.get(id), shouldRun: this.#now.view.vms.get(id)?.definition['wanted'] === 'running' }))
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     return [
-      ...hypervisorProblems(guests, this.#storageProblems, self.name),
+      ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
     ]
   }
 
+  async adjustMemory (): Promise<void> { if (this.#guests !== null) await this.#memory.adjust() }
   measure (): void { this.#guests?.measure() }
   metrics (): readonly Metric[] { return guestMetrics(this.#guests?.usage() ?? []) }
 
@@ -222,6 +234,11 @@ export class Hypervisor {
     return this.#directories.main
   }
 
+  /** The guests that are on this node, or move to it. */
+  get #vms (): readonly Vm[] {
+    return [...this.#context?.view.here.values() ?? []].map(readVm).filter(vm => typeof vm !== 'string')
+  }
+
   get #storageNames (): readonly string[] { return ['local', ...Object.keys(this.#now.config.storages)] }
 
   #storage (name: string): Storage {
@@ -250,7 +267,8 @@ export class Hypervisor {
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
-      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && pace.mayStart(vm, performance.now()),
+      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) &&
+        pace.mayStart(vm, performance.now()),
       isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),
       unknownGuests: () => this.#now.config.unknownGuests,

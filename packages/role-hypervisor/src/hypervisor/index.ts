@@ -20,6 +20,7 @@ import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/uploads.ts'
+import { ADJUST_MS } from './memory/shared-memory.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
 import { MEASURE_MS } from './usage-meter.ts'
@@ -68,6 +69,7 @@ export const role = defineRole({
   commands: imageCommands,
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
+    memory: { ms: ADJUST_MS, run: async () => await hypervisor.adjustMemory() },
     archives: { ms: 60_000, run: async () => await hypervisor.archives.tend() },
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }

@@ -1,9 +1,13 @@
 /** Guests that fail on this node, and storages that it cannot use or that are nearly full. Pure. */
 import type { Problem } from '@hivemind/role'
-import { NEARLY_FULL_PERCENT } from './storages.ts'
+import { formatSize } from '@hivemind/system'
+import type { Vm } from '../shared/vm.ts'
+import { MIB, NEARLY_FULL_PERCENT } from './storages.ts'
 
 export interface GuestSituation {
   readonly name: string
+  /** Undefined if the log does not put it on this node. */
+  readonly vm: Vm | undefined
   readonly shouldRun: boolean
   /** Why it is not as it was ordered; empty if it is, or if it only takes time. */
   readonly failure: string
@@ -15,6 +19,30 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
   remedy: 'Remove snapshots, images or kept disks that you do not need, move a guest away, or make the storage larger.'
 }))
 
+/** @param sharedMiB - what the node's replicas without a limit have together */
+export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: string, sharedMiB: number): Problem {
+  const { service, application, sharesMemory = false } = replica ?? {}
+  const bound = sharesMemory
+    ? `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`
+    : `its limit is ${formatSize(memoryMiB * MIB)}`
+  return {
+    type: 'out-of-memory', object: `vm/${name}`, severity: 'warning',
+    cause: `a process of the service ${service} of ${application} was killed for lack of memory on ${node} in the ` +
+      `last hour; ${bound}`,
+    remedy: sharesMemory
+      ? `Give ${service} a mem_limit in the Compose file, which reserves that much for it, and run hivemind apply. ` +
+        'If no node has that much, add memory or a node.'
+      : `Give ${service} a higher mem_limit in the Compose file, and run hivemind apply.`
+  }
+}
+
+/** `vm define` refuses to change a replica. */
+function remedyFor (name: string, vm: Vm | undefined): string {
+  if (vm?.replica !== undefined)
+    return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and run hivemind apply.`
+  return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
+}
+
 /** @param storages - why each one that cannot be used cannot, by name */
 export const hypervisorProblems = (
   guests: readonly GuestSituation[], storages: ReadonlyMap<string, string>, node: string
@@ -22,13 +50,12 @@ export const hypervisorProblems = (
   ...guests
     .filter(({ failure }) => failure !== '')
     .map(
-      ({ name, shouldRun, failure }): Problem => ({
+      ({ name, vm, shouldRun, failure }): Problem => ({
         type: 'guest-fails',
         object: `vm/${name}`,
         severity: shouldRun ? 'critical' : 'warning',
         cause: `guest ${name} on ${node}: ${failure}`,
-        remedy: `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it. ` +
-          `For details: hivemind vm show ${name}`
+        remedy: `${remedyFor(name, vm)} For details: hivemind vm show ${name}`
       })
     ),
   ...[...storages].map(

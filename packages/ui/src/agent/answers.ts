@@ -27,6 +27,8 @@ export interface Guest extends GuestRow {
   readonly image: string
   readonly cpus: number
   readonly memoryMiB: number
+  /** Present if it has no limit, and `memoryMiB` is only an estimate. */
+  readonly memoryLimit?: string
   readonly volumes?: readonly string[]
   readonly tags: Readonly<Record<string, string>>
   readonly usage?: { readonly cpuPercent?: number, readonly memoryMiB: number }

@@ -56,9 +56,14 @@ export function GuestPage ({ name }: { readonly name: string }): JSX.Element {
   </Page>
 }
 
+function memoryOf ({ usage, memoryMiB, memoryLimit }: Guest): JSX.Element | string {
+  const [used, limit] = [usage && bytesText(usage.memoryMiB * MIB), bytesText(memoryMiB * MIB)]
+  if (memoryLimit !== undefined) return used ? `${used} used · no limit of its own` : 'No limit of its own'
+  return usage ? <Meter share={usage.memoryMiB / memoryMiB} text={`${used} of ${limit}`} /> : limit
+}
+
 function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
-  const { usage, memoryMiB, exit, volumes = [], tags } = guest
-  const memory = bytesText(memoryMiB * MIB)
+  const { usage, exit, volumes = [], tags } = guest
   const ownTags = tagTexts(tags).filter(tag => !tag.startsWith('hivemind-'))
   return <Card title={guest.driver === 'container' ? 'Container' : 'Virtual machine'}>
     <Facts facts={{
@@ -68,9 +73,7 @@ function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
       'Address': guest.address,
       'Image': guest.image,
       'Processors': `${guest.cpus}${usage?.cpuPercent === undefined ? '' : ` · ${numberText(usage.cpuPercent)}% used`}`,
-      'Memory': usage
-        ? <Meter share={usage.memoryMiB / memoryMiB} text={`${bytesText(usage.memoryMiB * MIB)} of ${memory}`} />
-        : memory,
+      'Memory': memoryOf(guest),
       'Volumes': volumes.join(', '),
       'Health': guest.health,
       'Last exit': exit && `${exit.outcome}, code ${exit.code}`,

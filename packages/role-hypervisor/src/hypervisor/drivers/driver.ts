@@ -96,6 +96,9 @@ export class MoveRefusedError extends Error {}
 /** The disks of a guest are copied or replaced now. */
 export class DisksBusyError extends Error {}
 
+/** The guest needs another one, which does not run yet. */
+export class WaitingError extends Error {}
+
 export type Machine = Readonly<Record<string, number>>
 
 export interface LiveMigration {

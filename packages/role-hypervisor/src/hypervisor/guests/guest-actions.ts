@@ -66,7 +66,9 @@ export class GuestActions {
         unlessFull(() => this.file.write(vm, { asked: local.run }))
         await driver.stop(place)
         break
-      case 'reboot': return await this.#shutDown(vm, local, driver, true)
+      case 'reboot':
+        this.restarts.reset()
+        return await this.#shutDown(vm, local, driver, true)
       case 'shutdown': return await this.#shutDown(vm, local, driver, vm.wanted === 'running')
       case 'refuse': this.mover.refused = vm.move; break
       case 'accept': this.file.write(vm, { install: vm.install }); break

@@ -10,8 +10,9 @@ import { backoffMs } from '@hivemind/system'
 import PQueue from 'p-queue'
 import type { GuestFact } from '../../shared/facts.ts'
 import { isChangedSince, restoreVm, type Vm } from '../../shared/vm.ts'
-import { DisksBusyError, type Driver, type GuestPlace, type Process } from '../drivers/driver.ts'
+import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../drivers/driver.ts'
 import { Keeper } from '../kept/keeper.ts'
+import { noticeKills } from '../memory/kills.ts'
 import { GuestActions } from './guest-actions.ts'
 import { GuestReport } from './guest-report.ts'
 import { endedJob } from './jobs.ts'
@@ -144,6 +145,7 @@ export class GuestWorker {
   async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#actions.file.present
     const found = record === null ? NO_PROCESS : await driver.status(place)
+    noticeKills(place)
     const job = endedJob(place.vm, this.#actions.file, found)
     const process = job ?? found
     this.#nextLookMs = Math.max(SOON_MS, Math.min(POLL_MS, driver.nextLookMs?.(place) ?? POLL_MS))
@@ -164,12 +166,12 @@ export class GuestWorker {
   #fail (error: Error, vm: Vm | null): number {
     this.#failures++
     this.#failed = vm === null ? null : { vm, problem: error.message }
-    this.#report.complainUnknown(error.message, error instanceof DisksBusyError)
+    this.#report.complainUnknown(error.message, error instanceof DisksBusyError || error instanceof WaitingError)
     if (vm !== null && vm.moveTo !== '') {
       this.#actions.mover.noteFailure(vm, error)
       this.#report.refuse(this.#actions.mover.refused)
     }
-    return backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
+    return error instanceof WaitingError ? POLL_MS : backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.most)
   }
 
   /** During a move it stays: `placement` has yet to read why that was refused. */

@@ -15,6 +15,9 @@ export class Restarts {
     this.#last = { run, atMs, restarts: isAgain ? this.#last.restarts + 1 : 0 }
   }
 
+  /** Its node restarts it on purpose, which is no crash. */
+  reset (): void { this.#last = { run: 0, atMs: 0, restarts: 0 } }
+
   /** Empty if it does not keep ending, or somebody has ordered something else since. */
   problemOf ({ run, wanted, moveTo }: Pick<Vm, 'run' | 'wanted' | 'moveTo'>, nowMs: number): string {
     const { run: last, atMs, restarts } = this.#last

@@ -13,6 +13,8 @@ import { unlessFull } from '../full-disk.ts'
 import { Directories } from '../guests/directories.ts'
 import { GuestFile } from '../guests/record.ts'
 import { ShutdownRequests } from '../guests/shutdown.ts'
+import { sharedCgroupOf } from '../memory/cgroup-paths.ts'
+import { removeGroup } from '../memory/controller.ts'
 import { readSettings } from './settings.ts'
 
 const LOOK_MS = 100
@@ -49,6 +51,7 @@ export async function shutDownGuests (): Promise<readonly Outcome[]> {
       return problem === null ? [] : [{ name, problem }]
     } catch (error) { return [{ name, problem: (error as Error).message }] }
   }))
+  removeGroup(sharedCgroupOf(guests))
   return outcomes.flat()
 }
 

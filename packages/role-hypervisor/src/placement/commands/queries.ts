@@ -71,7 +71,9 @@ export const queryAsks: Asks = {
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
         ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
-        changed: fact?.changed === true, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint,
+        changed: fact?.changed === true, driver, image, cpus, memoryMiB,
+        ...vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' },
+        disks, networks, storage, tags, nodeTags, hint,
         volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment,
         processor: vm.processor, firmware: vm.firmware, aliases: vm.aliases, services: vm.services, ports: vm.ports,
         ...runFieldsOf(vm), nodeId: vm.parent, health, usage, exit: exit && { code: exit.code, outcome: exit.outcome }
