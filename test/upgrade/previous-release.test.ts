@@ -19,13 +19,14 @@ const upgrade = await import('./upgrade-steps.ts')
 const { cluster, hivemind, json, step } = upgrade
 const FILE = cluster.path('notes/compose.yaml')
 
-/** Each start of the service adds a line to a file in its volume, which it serves. */
+/** Each start of the service adds a line to a file in its volume, which it serves. Release 0.1.2 ignores `ulimits`. */
 const composeOf = (version: string): string => `name: notes
 services:
   web:
     image: box
     command: [/bin/busybox, sh, -c, "echo start ${version} >> /data/index.html; exec /bin/busybox httpd -f -h /data"]
     mem_limit: 32M
+    ulimits: { nofile: 777 }
     stop_signal: SIGKILL
     storage_opt: { size: 64M }
     volumes: ["data:/data"]
@@ -85,6 +86,7 @@ step('a node with a volume is drained from the old release to the new one, and t
   t.equal(await until('its answer', async () => /^200 .*/s.exec(await notes())?.[0]), MOVED)
   await upgrade.addClient('the application', notes, new RegExp(`^${MOVED}$`))
   await upgrade.clientsGoOn(t, 'the drains')
+  t.match(await apply('new', 'one'), { changed: false }, 'the new command applies a file to the mixed cluster')
   lastNode = await nodeOfVolume()
 })
 
@@ -127,6 +129,8 @@ step('the unchanged file of the application changes nothing', async t => {
 step('the next release of the application finds the data in its volume', async t => {
   t.match(await apply('new', 'two'), { outcome: 'serving', release: 2 })
   t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
+  const limits = await hivemind('new', 'a', ['hive:app', 'exec', 'notes', 'web', '--', '/bin/busybox', 'cat', '/proc/1/limits'])
+  t.match(limits, /open files +777 /, 'it runs as under Docker')
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)

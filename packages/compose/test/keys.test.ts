@@ -72,6 +72,10 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
   ['dns: 192.0.2.1\ngroup_add: [video, 44]', { runtime: { dns: ['192.0.2.1'], groupAdd: ['video', '44'] } }],
   ['security_opt: ["no-new-privileges:true"]\npids_limit: 9', { runtime: { noNewPrivileges: true, pidsLimit: 9 } }],
   ['sysctls: [net.core.somaxconn=511]', { runtime: { sysctls: { 'net.core.somaxconn': '511' } } }],
+  ['extra_hosts: ["node:host-gateway"]\nsecurity_opt: ["seccomp=unconfined"]',
+    { runtime: { gatewayHosts: ['node'], unconfined: true } }],
+  ['tmpfs: /a:exec,size=1m,uid=7,dev\nvolumes: [{ type: tmpfs, target: /b, tmpfs: { mode: 0750 } }]',
+    { runtime: { tmpfsOptions: { '/a': ['exec', 'uid=7'], '/b': ['mode=750'] } } }],
   ['network_mode: none\nscale: 0', { networks: [], replicas: 0 }],
   ['x-hivemind: { job: true }', { job: true }]
 ]

@@ -31,6 +31,8 @@ const SAFE_SYSCTLS: readonly RegExp[] = [
 ]
 export const isSafeSysctl = (name: string): boolean => SAFE_SYSCTLS.some(pattern => pattern.test(name))
 
+export const TMPFS_OPTION = /^(ro|(no)?(exec|suid)|nodev|noatime|mode=[0-7]{1,5}|[ug]id=\d{1,9})$/
+
 const flag = z.literal(true).optional()
 const limit = z.int().min(UNLIMITED)
 const ulimit = z.strictObject({ soft: limit, hard: limit }).refine(
@@ -44,6 +46,8 @@ export const runtimeOptions = z.strictObject({
   /** Whether process 1 is a small program that passes on signals and reaps orphans. */
   init: flag,
   noNewPrivileges: flag,
+  /** Whether it runs without the filter of system calls. */
+  unconfined: flag,
   /** A limit that is no whole number of CPUs. The field `cpus` has it rounded up. */
   cpuLimit: z.number().min(0.01).max(1_024).optional(),
   ulimits: z.partialRecord(z.enum(ULIMITS), ulimit).optional(),
@@ -54,6 +58,10 @@ export const runtimeOptions = z.strictObject({
   ).optional(),
   /** Name servers for all names but those of the application. */
   dns: z.array(z.union([z.ipv4(), z.ipv6()], 'expected an IP address')).max(8).optional(),
+  /** Names that /etc/hosts gives the address of its node. */
+  gatewayHosts: z.array(z.string().regex(/^[\w.-]{1,253}$/, 'expected a host name')).max(8).optional(),
+  /** By the path of a tmpfs, its mount options besides the size. */
+  tmpfsOptions: z.record(z.string().max(255), z.array(z.string().regex(TMPFS_OPTION)).max(16)).optional(),
   /** Names in the image's /etc/group, or numbers. */
   groupAdd: z.array(z.string().regex(/^[\w.$@-]{1,64}$/, 'expected the name or number of a group')).max(32).optional(),
   /** Whether it uses the network namespace of its node. */
@@ -70,7 +78,10 @@ export const runtimeOptions = z.strictObject({
 export type RuntimeOptions = z.output<typeof runtimeOptions>
 
 /** The options that only an admin may apply. Each text follows "the service has". */
-export const adminOptionsOf = ({ hostNetwork, pidsLimit = 0, ulimits = {} }: RuntimeOptions = {}): string[] => [
+export const adminOptionsOf = (
+  { hostNetwork, unconfined, pidsLimit = 0, ulimits = {} }: RuntimeOptions = {}
+): string[] => [
+  ...unconfined ? ['no filter of system calls'] : [],
   ...hostNetwork ? ['the network of its node'] : [],
   ...pidsLimit === UNLIMITED || pidsLimit > PIDS_DEFAULT ? [`more than ${PIDS_DEFAULT} processes`] : [],
   ...ADMIN_ULIMITS.filter(name => name in ulimits).map(name => `the ulimit ${name}`)
@@ -80,9 +91,9 @@ const FORMERLY_IGNORED_SYSCTL = /\.(somaxconn|ip_unprivileged_port_start|ping_gr
 
 /** The options whose keys release 0.1.2 refused. It ignored the others, so an unchanged file may have them. */
 export function formerlyRefused (
-  { dns, groupAdd, hostNetwork, networkOf, sysctls = {} }: RuntimeOptions = {}
+  { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} }: RuntimeOptions = {}
 ): RuntimeOptions {
   const hasNewSysctl = Object.keys(sysctls).some(name => !FORMERLY_IGNORED_SYSCTL.test(name))
-  const options = { dns, groupAdd, hostNetwork, networkOf, ...hasNewSysctl && { sysctls } }
+  const options = { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, ...hasNewSysctl && { sysctls } }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
 }

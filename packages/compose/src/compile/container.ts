@@ -135,7 +135,7 @@ function constraintsOf (list: Value): string | undefined {
 function extraHostsOf (hosts: Value): unknown {
   return hosts.checked(shape.extraHosts, hosts.entries().flatMap(([name, value]) => value.oneOrMore().flatMap(one => {
     const address = one.text()?.replace(/^\[(.*)\]$/, '$1')
-    if (address === 'host-gateway') return one.reject('a replica may run on any node; give an address instead') ?? []
+    if (address === 'host-gateway') return [] // It is among the runtime options.
     return one.checked(shape.extraHosts, [{ name, address }]) ?? []
   })))
 }

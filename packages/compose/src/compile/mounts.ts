@@ -2,7 +2,7 @@
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
-  type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, volumeNameAt
+  type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, TMPFS_OPTION, volumeNameAt
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/quantities.ts'
@@ -16,6 +16,7 @@ export interface Mounts {
   readonly pack: PackedPath[]
   readonly hostPaths: object[]
   readonly tmpfs: Map<string, NonNullable<ContainerSpec['tmpfs']>[number]>
+  readonly tmpfsOptions: Map<string, readonly string[]>
 }
 
 interface Target { readonly item: Value, readonly path: string, readonly readOnly: boolean }
@@ -58,7 +59,7 @@ export class MountCompiler {
   }
 
   compile (name: string, service: Value, configs: SecretFiles['plainFiles']): Mounts {
-    const mounts: Mounts = { volumes: [], files: [], pack: [], hostPaths: [], tmpfs: new Map() }
+    const mounts: Mounts = { volumes: [], files: [], pack: [], hostPaths: [], tmpfs: new Map(), tmpfsOptions: new Map() }
     const image = service.get('image').text() ?? ''
     for (const target of targetsOf(service.get('volumes'))) {
       const { item } = target
@@ -67,7 +68,7 @@ export class MountCompiler {
       const mayCreate = item.get('bind').get('create_host_path').flag() ?? true
       // Its keys get their remarks one by one.
       item.get('volume')
-      if (type === 'tmpfs') addTmpfs(mounts, target, sizeMiB)
+      if (type === 'tmpfs') addTmpfs(mounts, target, sizeMiB, longTmpfsOptions(target))
       else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
       else if (type === 'bind' && source !== '') this.#addBind(mounts, target, source, mayCreate, image)
       else item.reject('expected the type volume, tmpfs, or bind with a source')
@@ -213,7 +214,19 @@ function addPacked ({ files, pack }: Mounts, { item, path, readOnly }: Target, f
   pack.push({ from: realpathSync.native(from), source })
 }
 
-function addTmpfs ({ tmpfs }: Mounts, { item, path }: Omit<Target, 'readOnly'>, sizeMiB: number | undefined): void {
+/** As in YAML, a mode is octal only with a leading zero. */
+function longTmpfsOptions ({ item, readOnly }: Target): readonly string[] {
+  const mode = item.get('tmpfs').get('mode').text()?.replace(/^0(?=\d)/, '0o')
+  return [...readOnly ? ['ro'] : [], ...mode === undefined ? [] : [`mode=${Number(mode).toString(8)}`]]
+}
+
+function addTmpfs (
+  { tmpfs, tmpfsOptions }: Mounts, { item, path }: Omit<Target, 'readOnly'>, sizeMiB: number | undefined,
+  options: readonly string[]
+): void {
+  const { known, unknown } = Object.groupBy(options, option => TMPFS_OPTION.test(option) ? 'known' : 'unknown')
+  if (unknown !== undefined) item.note(`these options are not used: ${unknown.join(', ').slice(0, 80)}`)
+  if (known !== undefined) tmpfsOptions.set(path, known)
   const checked = path === '/dev/shm'
     ? item.reject('every container has this; "shm_size" sets its size')
     : item.checked(containerSpec.shape.tmpfs, [present({ path, sizeMiB: sizeMiB || undefined })])
@@ -225,7 +238,7 @@ function addShortTmpfs (mounts: Mounts, item: Value): void {
   const [text = '', list = ''] = item.text()?.split(':') ?? []
   const options = list.split(',').filter(option => option !== '' && option !== 'rw')
   const size = options.find(option => option.startsWith('size='))
-  if (options.some(option => option !== size)) item.note('of its options, only the size is used')
   const sizeMiB = size === undefined ? undefined : item.attempt(() => parseMiB(size.slice('size='.length)))
-  addTmpfs(mounts, { item, path: text.startsWith('/') ? posix.resolve(text) : text }, sizeMiB)
+  const path = text.startsWith('/') ? posix.resolve(text) : text
+  addTmpfs(mounts, { item, path }, sizeMiB, options.filter(option => option !== size))
 }

@@ -18,6 +18,7 @@ const NOTED: Table = {
     'develop': 'not used: it is for "docker compose watch"',
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,
+    'cpuset': 'not used: nodes differ in their CPUs; limit the processor time with "cpus"',
     'domainname dns_search dns_opt': 'not used: services find each other by their short names',
     'pull_refresh_after': 'not used: "hivemind apply --pull" asks the registry again',
     'isolation': 'not used: it is for Windows'
@@ -32,7 +33,7 @@ const NOTED: Table = {
   'services.*.volumes': { consistency: 'not used: it is for Docker Desktop' },
   'services.*.volumes.bind': { 'selinux propagation recursive': 'not used: this is a plain mount' },
   'services.*.volumes.volume': { labels: NO_LABELS, nocopy: 'not used: an empty volume gets the files of the image' },
-  'services.*.volumes.tmpfs': { mode: 'not used: all users of the container may write there' },
+  'services.*.volumes.tmpfs': { mode: 'not used: it is for the type tmpfs' },
   'services.*.networks.*': { 'priority gw_priority': 'not used: networks count in the order of their names' },
   'services.*.deploy': {
     'labels': NO_LABELS, 'update_config rollback_config': ROLLOUT,
@@ -66,7 +67,7 @@ const REFUSED: Table = {
     'runtime': 'containers run with runc',
     'gpus': NO_GPUS,
     'device_cgroup_rules': 'name each device under "devices"',
-    'cpuset cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit the processor time with "cpus"',
+    'cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit the processor time with "cpus"',
     'oom_kill_disable': 'a program that needs more memory than its limit is killed',
     'pre_start post_start pre_stop': 'there are no hooks; use a job, or the entry point',
     'provider models': NO_MODELS,

@@ -21,12 +21,13 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
     tty: flag('tty'),
     stdinOpen: flag('stdin_open'),
     init: flag('init'),
-    noNewPrivileges: forbidsNewPrivileges(service.get('security_opt')) || undefined,
+    ...securityOptionsOf(service.get('security_opt')),
     cpuLimit: fractionOf(firstGiven(limits.get('cpus'), service.get('cpus'))),
     ulimits: ulimitsOf(service.get('ulimits')),
     pidsLimit: pidsLimitOf(firstGiven(limits.get('pids'), service.get('pids_limit'))),
     sysctls: sysctlsOf(service.get('sysctls'), network),
     dns: dns.checked(shape.dns, dns.oneOrMore().flatMap(one => one.text() || [])),
+    gatewayHosts: gatewayHostsOf(service.get('extra_hosts')),
     groupAdd: groups.checked(shape.groupAdd, [...new Set(groups.texts())]),
     ...network
   })
@@ -65,13 +66,20 @@ function sysctlsOf (sysctls: Value, { hostNetwork }: NetworkOptions): object | u
   }))
 }
 
-function forbidsNewPrivileges (options: Value): boolean {
-  let isForbidden = false
-  for (const option of options.items()) {
-    const text = option.text() ?? ''
-    if (/^no-new-privileges([:=](true|false))?$/.test(text)) isForbidden = !text.endsWith('false')
-    else if (/^(label[:=]disable|apparmor[:=]unconfined)$/.test(text)) option.note('not needed: there is no profile')
-    else option.reject('every container has the same filter of system calls, unless it is privileged')
+function gatewayHostsOf (hosts: Value): readonly string[] | undefined {
+  const found = hosts.entries().filter(([, value]) => value.oneOrMore().some(one => one.text() === 'host-gateway'))
+  for (const [, value] of found) value.note('this is the node of each replica, which may be any hypervisor')
+  return hosts.checked(shape.gatewayHosts, found.map(([name]) => name))
+}
+
+function securityOptionsOf (list: Value): RuntimeOptions {
+  const options: RuntimeOptions = {}
+  for (const item of list.items()) {
+    const text = item.text()?.replace('=', ':') ?? ''
+    if (/^no-new-privileges(:true|:false)?$/.test(text)) options.noNewPrivileges = !text.endsWith('false') || undefined
+    else if (text === 'seccomp:unconfined') options.unconfined = true
+    else if (text === 'label:disable' || text === 'apparmor:unconfined') item.note('not needed: there is no profile')
+    else item.reject('no profiles are loaded; expected no-new-privileges or seccomp:unconfined')
   }
-  return isForbidden
+  return options
 }

@@ -74,10 +74,13 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const image = compileImage(service, surroundings)
   const { job, replicas } = countOf(service, relations.isAwaited(name))
   const { secrets, contents, plainFiles } = compileSecrets(service, surroundings)
-  const { volumes, files, pack, hostPaths, tmpfs } = mounts.compile(label, service, plainFiles)
+  const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
-  const runtime = compileRuntime(service, relations.namespaceOf(name, service))
+  const runtime = {
+    ...compileRuntime(service, relations.namespaceOf(name, service)),
+    ...tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }
+  }
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,

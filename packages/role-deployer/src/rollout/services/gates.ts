@@ -25,7 +25,8 @@ const withProblem = (note: string, { problem }: Replica): string => problem === 
 export const instanceName = ({ row }: Replica): string => row.id.toLowerCase()
 
 export function describeExit (exit: ProgramExit | undefined): string {
-  if (exit?.outcome === 'out-of-memory') return 'it was killed, because it needed more memory than it may use'
+  if (exit?.outcome === 'out-of-memory')
+    return 'it was killed, because it needed more memory than its "mem_limit" or its node allows'
   if (exit === undefined || exit.outcome === 'interrupted')
     return 'it was interrupted, and may have done a part of its work'
   return `it has ended with exit code ${exit.code}`

@@ -52,11 +52,12 @@ function order (
     (original.parent === '' || Boolean(original.definition['moveTo'])))?.original
   if (unsettled !== undefined) return waiting(`the volume ${nameOf(unsettled)} moves, or has lost its node`)
   for (const { name, mounts, original } of lacking) {
-    const { disks, storage = 'local', installed } = original?.definition ?? {}
+    const { disks, storage = 'local', installed, grows } = original?.definition ?? {}
     const sizeMiB = Math.max(...[...mounts, ...listOf<{ sizeMiB?: number }>(disks)].map(one => one.sizeMiB ?? 0))
     const from = installed === true ? original : undefined
     const definition = {
       ...volumeDefinition(sizeMiB || undefined, String(storage)), ...from && { installed: true, install: 1, placed: 1 },
+      ...grows === true && { grows },
       copy: { set, count: originals.size, freezeSeconds, ...from && { of: nameOf(from) } } satisfies VolumeCopy
     }
     const fields = { definition, tags: { [TAGS.app]: set }, parent: from?.parent ?? '' }

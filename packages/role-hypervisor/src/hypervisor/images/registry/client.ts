@@ -121,9 +121,10 @@ export class RegistryClient {
         (this.#hasCredentials ? '' : `, or put an account with a higher limit into ${secret}`))
     }
     if (statusCode !== 401 && statusCode !== 403) return new Error(`cannot pull ${image}: ${answer}`)
-    return new Error(`${answer}: ${image} does not exist, or ` + (this.#hasCredentials
+    const cause = this.#hasCredentials
       ? `the account in ${secret} is wrong or may not read it`
-      : `needs an account in ${secret}, or a credential helper that this node has`))
+      : `needs an account in ${secret}, or a credential helper that this node has`
+    return new Error(`${answer}: ${image} does not exist, or ${cause}`)
   }
 }
 

@@ -1,0 +1,34 @@
+/** What the runtime options of a service mean for its rollout, in the model of a cluster. */
+import t from 'tap'
+import { ROUTE, revisionsOf, rollOut, serving, version } from './shop.ts'
+
+t.test('the defaults of Docker come with the next revision, and a size ends the growth of a volume', async t => {
+  const data = { name: 'data', path: '/data' }
+  const model = await serving({ db: { volumes: [data] } })
+  const definitionOf = (name: string): unknown => model.log.find('vm', name)?.definition
+  t.match(definitionOf('shop.db.1.1'), { memoryMiB: 512, grows: undefined, replica: { sharesMemory: undefined } })
+  t.match(definitionOf('volume.shop_data'), { grows: undefined })
+  await rollOut(model, { db: { volumes: [data], runtime: {}, ...version(2) } })
+  t.match(definitionOf('shop.db.2.1'), { memoryMiB: 128, grows: true, replica: { sharesMemory: true } })
+  t.match(definitionOf('volume.shop_data'), { grows: true })
+  await rollOut(model, { db: { volumes: [{ ...data, sizeMiB: 16 }], runtime: {} } })
+  t.match(definitionOf('volume.shop_data'), { grows: undefined, disks: [{ sizeMiB: 2_048 }] })
+})
+
+t.test('a service in the network of its node stops before it starts again', async t => {
+  const web = { networks: [], runtime: { hostNetwork: true as const } }
+  const model = await serving({ web }, 0)
+  await rollOut(model, { web: { ...web, ...version(2) } })
+  t.match(model.events, [/^(stop|end).* shop\.web\.1/, /^start shop\.web\.2/])
+})
+
+t.test('services that share a network namespace are updated together', async t => {
+  const runtime = { networkOf: 'vpn' }
+  const services = (number: number) => ({
+    vpn: { runtime, routes: [ROUTE], ...version(number) },
+    web: { runtime, networks: [], dependsOn: [{ service: 'vpn', condition: 'started' as const }], ...version(number) }
+  })
+  const model = await serving(services(1), 0)
+  await rollOut(model, services(2))
+  t.same(revisionsOf(model), ['shop.vpn.2', 'shop.web.2'])
+})
