@@ -1,13 +1,14 @@
 /** What runc is told: names, users and variables that others have chosen stay what they are. */
 import t from 'tap'
 import { NO_CONFIG } from '../src/hypervisor/drivers/container/images/image-config.ts'
-import { networkFiles, runtimeConfig } from '../src/hypervisor/drivers/container/runtime-config.ts'
+import { networkFiles } from '../src/hypervisor/drivers/container/network/etc-files.ts'
+import { runtimeConfig } from '../src/hypervisor/drivers/container/runtime-config.ts'
 import { findIds } from '../src/hypervisor/drivers/container/users.ts'
 
 const vm = { name: 'web', cpus: 2, memoryMiB: 64, command: [], environment: {} }
 const input = {
   vm, image: NO_CONFIG, ids: { uid: 0, gid: 0, additionalGids: [] }, init: '/bin/sh', files: '/files', etc: '/etc',
-  cgroup: '/hivemind/x', filesMax: 512, seccomp: 'x64'
+  cgroup: '/hivemind/x', filesMax: 512, seccomp: 'x64', hostname: 'web', network: { type: 'own' } as const
 }
 
 t.test('the guest replaces the command of the image, and adds to its environment', async t => {

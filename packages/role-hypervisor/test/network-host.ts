@@ -7,21 +7,24 @@ import { createSocket } from 'node:dgram'
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { NetworkState, NodeNetworks } from '../src/hypervisor/networks/node-networks.ts'
-import type { NameRecord } from '../src/hypervisor/networks/resolver/scopes.ts'
+import type { ChosenServers, NameRecord } from '../src/hypervisor/networks/resolver/scopes.ts'
 import type { Vm } from '../src/shared/vm.ts'
 
 const PORT = 7_000
 
 /** As it can be sent to this process. */
 export type HostState = Pick<NetworkState, 'cluster' | 'self' | 'networks' | 'networkNodes'> &
-  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards'>> & { readonly names?: readonly NameRecord[] }
+  Partial<Pick<NetworkState, 'hasResolvers' | 'forwards'>> &
+  { readonly names?: readonly NameRecord[], readonly dns?: ChosenServers }
 
 let state: HostState = { cluster: 'C', self: '', networks: [], networkNodes: [] }
 let present: NodeNetworks | null = null
 /** Only nodes need it, and to load it takes most of their start. */
 async function networks (): Promise<NodeNetworks> {
   const { NodeNetworks } = await import('../src/hypervisor/networks/node-networks.ts')
-  present ??= new NodeNetworks(() => ({ hasResolvers: false, forwards: [], ...state, names: () => state.names ?? [] }))
+  present ??= new NodeNetworks(() => ({
+    hasResolvers: false, forwards: [], ...state, names: () => state.names ?? [], dns: () => state.dns ?? {}
+  }))
   return present
 }
 const socket = createSocket('udp4')

@@ -4,6 +4,7 @@
  */
 import { commandLineOf, sendSignal, statOf } from '@hivemind/system'
 import t from 'tap'
+import { DOCKER_RESOLVER, redirectResolver } from '../src/hypervisor/drivers/container/network/links.ts'
 import { networkDevices } from '../src/hypervisor/networks/names.ts'
 import type { NameRecord } from '../src/hypervisor/networks/resolver/scopes.ts'
 import type { Host } from './hosts.ts'
@@ -76,6 +77,22 @@ t.test('a network without a gateway resolves nothing outside', async t => {
 
 t.test('the name servers of a network replace those of the node', async t => {
   t.equal(await look(own, 'example.test'), '192.0.2.1')
+})
+
+t.test('a replica finds its resolver at 127.0.0.11, which asks the name servers that it has chosen', async t => {
+  await site.update({ dns: { '10.21.0.31': ['10.22.0.12', OUTSIDE], '10.23.0.13': [OUTSIDE] } })
+  const guest = await site.boot(a, 'replica', { lan: '10.21.0.31' })
+  await redirectResolver(guest.host.pid, guest.links)
+  const replica = { ...guest, links: guest.links.map(link => ({ ...link, nameServers: [DOCKER_RESOLVER] })) }
+  for (const transport of ['+notcp', '+tcp']) {
+    t.equal(await look(replica, 'web', transport), '10.21.0.10')
+    t.equal(await look(replica, 'example.test', transport), '192.0.2.1')
+  }
+  t.equal(await look(web, 'example.test'), '192.0.2.2', 'its neighbours keep those of the node')
+  t.equal(await look(lonely, 'example.test'), 'NXDOMAIN', 'the choice opens no way out')
+  t.notMatch(processesOf(a, 'dnsmasq').flatMap(commandLineOf).join(), '10.22.0.12', 'nor one into another network')
+  await a.call('detach', guest.vm)
+  await site.update({ dns: {} })
 })
 
 t.test('a guest that has stopped is no longer answered', async t => {

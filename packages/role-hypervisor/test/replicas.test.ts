@@ -6,11 +6,13 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync
 } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -48,7 +50,10 @@ function addImage (entries: readonly TarEntry[]): { readonly sha256: string } {
 }
 
 const image = addImage([
-  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'bin/sh', text: 'busybox' }
+  { type: 'file', name: 'bin/busybox', text: readFileSync(BUSYBOX) }, { type: 'link', name: 'bin/sh', text: 'busybox' },
+  { type: 'file', name: 'store/passwd', text: 'root:x:0:0::/:/bin/sh\napp:x:70:70::/:/bin/sh\n' },
+  { type: 'link', name: 'etc/passwd', text: '/store/passwd' }, { type: 'file', name: 'etc/group', text: 'audio:x:29:' },
+  { type: 'file', name: 'setuid/su', text: readFileSync(BUSYBOX), mode: 0o4755 }
 ])
 const filesImage = addImage([
   { type: 'file', name: 'site/index.html', text: 'hello' }, { type: 'file', name: 'app.conf', text: 'conf' },
@@ -259,4 +264,89 @@ t.test('a clone writes neither to a volume nor to its node, and its copy goes wi
   drop('copy')
   await until(() => !existsSync('disks/copy') && !existsSync('disks/clone'))
   t.equal(await inside('db', 'cat /data/rows /traces/rows'), 'first\nfirst')
+})
+
+const output = (id: string): string => readFileSync(`guests/${id}/container/output.log`, 'utf8')
+/** As under Docker, a signal that comes before its handler is lost, and the container is killed after this time. */
+const BRIEF = { stopSeconds: 1 }
+
+t.test('as under Docker, a replica has pipes and an empty input, unless it asks for more', async t => {
+  const script = 'su app -c "echo term=$TERM > /dev/stdout"; readlink /proc/1/fd/0; readlink /proc/1/fd/1 >&2'
+  const cases = { plain: {}, open: { stdinOpen: true }, terminal: { tty: true } }
+  for (const [id, runtime] of Object.entries(cases)) {
+    define(id, `${id === 'terminal' ? 'echo term=$TERM; tty' : script}; exit`, { job: true, runtime })
+    change(id, startedReplica)
+  }
+  await until(() => Object.keys(cases).every(hasEnded))
+  for (const line of [/stdout F term=\n/, /stdout F \/dev\/null/, /stderr F pipe:/]) t.match(output('plain'), line)
+  t.match(output('open'), /stdout F pipe:/)
+  t.match(output('terminal'), /term=xterm.*\/dev\/pts\/0/s)
+})
+
+t.test('a replica has the first process, groups and limits of its runtime options', async t => {
+  const runtime = {
+    init: true, groupAdd: ['audio', '500'], pidsLimit: 99, cpuLimit: 0.75, sysctls: { 'net.core.somaxconn': '777' },
+    ulimits: { nofile: { soft: 300, hard: 400 }, fsize: { soft: -1, hard: -1 } }
+  }
+  await start('set', { runtime, container: { ...BRIEF, runAs: 'app', cpus: 1 } })
+  const SHOW = 'echo $(cat /proc/1/comm /proc/sys/net/core/somaxconn; id -G; ulimit -n; ulimit -Hn; ulimit -f)'
+  t.equal(await inside('set', SHOW), 'docker-init 777 70 29 500 300 400 unlimited')
+  t.match(await inside('set', 'cd /sys/fs/cgroup; cat pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us'),
+    /^99$.*^75000\b/ms)
+})
+
+t.test('setuid works in a replica unless it forbids that, and only root of the node reaches such files', async t => {
+  const container = { ...BRIEF, runAs: 'app' }
+  await start('free', { runtime: {}, container })
+  await start('bound', { runtime: { noNewPrivileges: true }, container })
+  const SU = '/setuid/su -c true < /dev/null'
+  t.match(await inside('free', SU), /password/i)
+  t.match(await inside('bound', SU), /must be suid/)
+  const unpacked = readdirSync('unpacked-images').map(name => `unpacked-images/${name}`)
+  for (const path of ['guests/free', 'disks/free', ...unpacked]) t.equal(statSync(path).mode & 0o077, 0, path)
+})
+
+t.test('a temporary server does not make a replica healthy, and a worker needs no open port', async t => {
+  const order = { services: [{ name: 'db', port: 5_432 }] }
+  const specOf = (check: string, intervalSeconds: number) => ({
+    runtime: {}, rights: TRACED,
+    container: { ...BRIEF, healthCheck: { command: ['/bin/sh', '-c', check], intervalSeconds, retries: 100 } }
+  })
+  const entry = 'httpd -p 127.0.0.1:5433; touch /up; until [ -e /done ]; do sleep 0.05; done; exec httpd -f -p 5432'
+  define('slow', entry, specOf('test -e /up && echo >> /traces/passes', 1), order)
+  define('worker', WAIT, specOf('true', 1), order)
+  define('early', WAIT, specOf('echo >> /traces/early', 3_600), order)
+  for (const id of ['slow', 'worker', 'early']) change(id, startedReplica)
+  await reaches('early', 'running')
+  await until(() => status('worker').health === 'healthy' && trace('passes').length >= 2)
+  t.same([status('slow').health, status('early').health, trace('early')], ['starting', 'starting', ''])
+  await inside('slow', 'touch /done')
+  await inside('early', 'httpd -p 5432')
+  await until(() => ['slow', 'early'].every(id => status(id).health === 'healthy'))
+})
+
+const NETWORK = 'readlink /proc/1/ns/net; hostname; cat /etc/resolv.conf'
+
+t.test('a replica can use the network of its node, but its clone cannot', async t => {
+  const spec = { runtime: { hostNetwork: true }, container: BRIEF }
+  await start('host', spec)
+  await start('apart', spec, { isClone: true })
+  const namespace = readlinkSync('/proc/self/ns/net')
+  t.equal(await inside('host', NETWORK), `${namespace}\n${hostname()}\n${readFileSync('/etc/resolv.conf')}`.trim())
+  t.notMatch(await inside('apart', NETWORK), namespace)
+})
+
+t.test('a replica waits for the service whose network it uses, and follows it without a crash', async t => {
+  const spec = { runtime: { networkOf: 'vpn' }, container: BRIEF }
+  define('member', `trap exit TERM; hostname > /traces/joined; ${WAIT}`, { ...spec, rights: TRACED })
+  change('member', startedReplica)
+  await until(() => /waits for the service vpn/.test(status('member').problem))
+  for (const id of ['first', 'second', 'third']) {
+    await start(id, spec, { service: 'vpn' })
+    await until(() => trace('joined') === `${id}\n`)
+    await reaches('member', 'running')
+    t.equal(await inside('member', NETWORK), await inside(id, NETWORK))
+    t.has(status('member'), { restarts: 0, problem: '' })
+    drop(id)
+  }
 })

@@ -1,6 +1,6 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
-import { afterCheck, checkOf, STARTING } from '../src/hypervisor/drivers/container/running/health-rules.ts'
+import { afterCheck, checkOf, postponed, STARTING, servedPorts } from '../src/hypervisor/drivers/container/running/health-rules.ts'
 import { UsageMeter } from '../src/hypervisor/usage-meter.ts'
 import { factName } from '../src/shared/facts.ts'
 import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../src/shared/run-options.ts'
@@ -89,6 +89,18 @@ t.test('failed checks count as in Docker, although a container that starts is ch
   const image = { command: ['x'], intervalMs: 1e-6, timeoutMs: 1e30, startMs: 0, retries: 9 }
   t.same(checkOf({ retries: 1 }, image), { ...image, intervalMs: 1_000, timeoutMs: 86_400_000, retries: 1 })
   t.equal(checkOf({ command: [] }, image), undefined)
+})
+
+t.test('a check waits for an open port or for its interval, and passes in vain during initialization', async t => {
+  const check = { command: ['true'], intervalMs: 10_000, timeoutMs: 1_000, retries: 1, startMs: 0 }
+  t.equal(postponed(STARTING, check, 0, 'serving'), null)
+  t.match(postponed(STARTING, check, 9_900, 'unknown'), { nextMs: 10_000 })
+  t.equal(postponed(STARTING, check, 10_000, 'unknown'), null)
+  const waiting = afterCheck(STARTING, check, '', 20_000, true)
+  t.equal(waiting.state, 'starting')
+  t.equal(afterCheck(waiting, check, 'failed', 21_000).state, 'starting', 'the real server may refuse at first')
+  t.equal(afterCheck(waiting, check, '', 300_000, true).state, 'healthy', 'the wait has an end')
+  t.same(servedPorts(['80/tcp', '81', '53/udp', 'x', '0'], { services: [{ name: 'web', port: 82 }] }), [80, 81, 82])
 })
 
 t.test('usage changes seldom, and not at all while it is about the same', async t => {

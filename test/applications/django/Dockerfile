@@ -7,6 +7,7 @@ FROM scratch AS postgres
 COPY packages/postgres /
 COPY start-postgres.sh /
 ENV PGDATA=/var/lib/postgresql/data/pgdata PGUSER=postgres
+EXPOSE 5432
 STOPSIGNAL SIGINT
 CMD ["sh", "/start-postgres.sh"]
 

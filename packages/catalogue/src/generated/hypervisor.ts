@@ -6,7 +6,7 @@ export const hypervisor: ShippedRole = {
   about: "Runs virtual machines and containers. They go on when the agent or the role stops.",
   module: "@hivemind/role-hypervisor",
   holders: "every",
-  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools"],
+  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools","tini"],
   topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services"],
   secrets: ["placement.transfer","registry-credentials","hivemind-deployer.*"],
   settings: [

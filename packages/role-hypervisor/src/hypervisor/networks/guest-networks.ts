@@ -15,7 +15,7 @@ import { type NetworkState, NodeNetworks } from './node-networks.ts'
 import { closedPorts, type Forwards, planForwards } from './ports/forwards.ts'
 import { offeredPorts, readNodePorts } from './ports/node-ports.ts'
 import { type KnownGuest, namedGuests, type PresentGuest, presentGuests, serviceFacts } from './presence.ts'
-import { nameRecords } from './resolver/records.ts'
+import { chosenServers, nameRecords } from './resolver/records.ts'
 
 export interface NetworkSources {
   readonly context: () => Context<Config, View>
@@ -43,7 +43,7 @@ export class GuestNetworks {
       cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
       self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
-      names: () => nameRecords(view, self)
+      names: () => nameRecords(view, self), dns: () => chosenServers(view)
     }
   }
 

@@ -8,19 +8,21 @@ import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { endPause } from '../../archives/pause.ts'
 import { unlessFull } from '../../full-disk.ts'
+import { cgroupOf } from '../../memory/cgroup-paths.ts'
 import { exists, ownEntries } from '../../own-paths.ts'
 import { fullDisk, ROOT_FILE, rootOf } from '../../volumes/container-mounts.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../driver.ts'
-import { cgroupOf, readSupervision, writeBundle } from './bundle.ts'
+import { readSupervision, writeBundle } from './bundle.ts'
 import { ContainerConsole } from './console.ts'
 import { createDisk, lowerOf, mayBeMounted, originOf, unmount, usedImages } from './files.ts'
 import { UnpackedImages } from './images/unpack.ts'
-import { attachLinks } from './links.ts'
+import { attachLinks, redirectResolver } from './network/links.ts'
+import { findNamespace, hasLostOwner } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
 import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { prepareReplica } from './replicas/project-files.ts'
 import { exitFactOf, isFinished, planRestart } from './restart.ts'
-import { forgetExit, forgetRun, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
+import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
 import { execute } from './running/exec.ts'
 import { HealthChecks } from './running/health.ts'
 import { endLine, keepOutput, limitOutput, outputFiles } from './running/output.ts'
@@ -71,7 +73,7 @@ export const container: Driver = {
 }
 
 async function start (guest: Guest): Promise<void> {
-  const { vm: { name, run }, links } = guest
+  const { name, run } = guest.vm
   const [last, exit] = [readRun(guest), readExit(guest)]
   const { failures, atMs, problem } = planRestart(run, last, exit)
   if (Date.now() < atMs) throw new Error(problem)
@@ -87,9 +89,20 @@ async function start (guest: Guest): Promise<void> {
   const pid = await createContainer(guest)
   keepOutput(guest)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
-  await attachLinks(pid, links)
+  await connect(guest, pid, record)
   await startContainer(guest)
   writeRun(guest, { ...record, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
+}
+
+async function connect (guest: Guest, pid: number, record: RunRecord): Promise<void> {
+  // runc has found the namespace by the number of a process, which another process may have got meanwhile.
+  if (hasLostOwner(record)) {
+    await stop(guest)
+    throw new Error('the service whose network it uses has just ended')
+  }
+  if (record.networkOwner !== undefined || findNamespace(guest).type !== 'own') return
+  await attachLinks(pid, guest.links)
+  if (guest.vm.replica?.runtime !== undefined) await redirectResolver(pid, guest.links)
 }
 
 async function stop (place: GuestPlace): Promise<void> {
@@ -111,7 +124,7 @@ async function shutdown (place: GuestPlace): Promise<void> {
   if (last.isSignalled === true) return
   const signal = signalNumber(last.stopSignal) ?? constants.signals.SIGTERM
   // The kernel drops signals that the first process of a container does not handle. It may still be about to do that.
-  const isHandled = handlesSignal(last.pid, signal)
+  const isHandled = last.hasFullGrace === true || handlesSignal(last.pid, signal)
   await signalContainer(place, last.isAsked && !isHandled && !last.isSystem ? constants.signals.SIGKILL : signal)
   if (isHandled && !last.isSystem) unlessFull(() => writeRun(place, { ...last, isAsked: true, isSignalled: true }))
 }
@@ -129,17 +142,12 @@ async function findProcess (place: GuestPlace): Promise<Process> {
   const last = readRun(place)
   if (last === null) return NONE
   keepOutput(place)
-  if (last.pid > 0 && statOf(last.pid)?.start === last.ticks) return runningStatus(place, last)
+  if (isAlive(last)) return runningStatus(place, last)
   healthChecks.forget(place)
   const running: Process = { ...NONE, process: 'running', run: last.run, program: { young: true } }
   const isMonitored = hasMonitor(place) // First: conmon writes the exit code just before it ends.
   const exit = readExit(place)
-  if (exit !== null)
-    return {
-      ...NONE,
-      ended: isFinished(last, exit) ? last.run : 0,
-      program: { exit: exitFactOf(last, exit), ...restartsOf(last) }
-    }
+  if (exit !== null) return endedStatus(place, last, exit)
   if (last.pid > 0) return isMonitored ? running : NONE // Its exit code is about to be written.
   // We were interrupted while it was started.
   const { status: found, pid = 0 } = await findContainer(place) ?? {}
@@ -150,8 +158,18 @@ async function findProcess (place: GuestPlace): Promise<Process> {
 
 const restartsOf = ({ failures }: RunRecord) => failures === 0 ? {} : { restarts: failures }
 
+function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process {
+  const ended = isFinished(found, exit) ? found.run : 0
+  // A program that fails when its network goes away has not crashed.
+  const last = ended === 0 && !found.isAsked && hasLostOwner(found) ? { ...found, isAsked: true } : found
+  if (last !== found) unlessFull(() => writeRun(place, last))
+  return { ...NONE, ended, program: { exit: exitFactOf(last, exit), ...restartsOf(last) } }
+}
+
 function runningStatus (place: GuestPlace, last: RunRecord): Process {
-  const { run, startedAt, exit } = last
+  const { startedAt, exit } = last
+  // Without its network it runs for no start that was ordered, so its node restarts it. A job has only one start.
+  const run = hasLostOwner(last) && place.vm.replica?.job !== true ? 0 : last.run
   const { program: health, ...problem } = healthChecks.look(place, last)
   const young = Math.abs(Date.now() - startedAt) < YOUNG_MS
   const program = { ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last) }

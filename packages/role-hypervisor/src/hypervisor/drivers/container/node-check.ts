@@ -39,6 +39,13 @@ function isWritable (path: string): boolean {
   } catch { return false }
 }
 
+/** The first process for `init: true`. It runs among the files of any image, so it must be linked statically. */
+export function findTini (): string {
+  const path = findProgram('tini-static')
+  if (path === undefined) throw new Error('this node lacks tini-static, which "init: true" needs: apt-get install tini')
+  return path
+}
+
 /** Whether runc can limit system calls. */
 export const hasSeccomp = async (): Promise<boolean> => (await run('runc', ['--version'])).stdout.includes('libseccomp')
 

@@ -4,7 +4,7 @@ import { basename, dirname, join, sep } from 'node:path'
 import type { GuestPlace } from '../driver.ts'
 
 const TEXT_MAX = 4_194_304
-const LINKS_MAX = 40
+export const LINKS_MAX = 40
 
 /** What belongs to its run: the bundle of runc, where conmon also puts its sockets. */
 export const bundleOf = ({ directory }: Pick<GuestPlace, 'directory'>): string => join(directory, 'container')

@@ -2,12 +2,22 @@
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { replaceFileSync } from '@hivemind/system'
+import { replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
 import { check } from './running/health-rules.ts'
+
+const processId = z.object({
+  /** The main process of a container; 0 while it has not begun. */
+  pid: z.int().default(0),
+  /** When that process began, in ticks since the boot of the node: another one can have the same number later. */
+  ticks: z.string().default('')
+})
+export type ProcessId = z.output<typeof processId>
+
+export const isAlive = ({ pid, ticks }: ProcessId): boolean => pid > 0 && statOf(pid)?.start === ticks
 
 /** How a container is looked after, as its guest and its image said at its start. */
 export const supervision = z.object({
@@ -17,6 +27,14 @@ export const supervision = z.object({
   stopSignal: z.string().default(''),
   restart: z.enum(RESTART_POLICIES).optional(),
   check: check.optional(),
+  /** The TCP ports on which it may serve. If absent, the first check that passes makes it healthy. */
+  ports: z.array(z.int()).readonly().optional(),
+  /** Whether it has all its time to end, even if it does not seem to handle its stop signal. */
+  hasFullGrace: z.boolean().optional(),
+  /** The name under which other replicas find its network namespace. */
+  networkGroup: z.string().optional(),
+  /** The replica whose network namespace it has joined. */
+  networkOwner: processId.optional(),
   /** Directory of the control group that its systemd manages. */
   systemdGroup: z.string().optional()
 })
@@ -27,10 +45,7 @@ const record = supervision.extend({
   run: z.int(),
   /** In milliseconds since 1970. */
   startedAt: z.number(),
-  /** Main process; 0 while it has not begun. */
-  pid: z.int().default(0),
-  /** When that process began, in ticks since the boot of the node: another one can have the same number later. */
-  ticks: z.string().default(''),
+  ...processId.shape,
   /** How often it has failed since it was ordered, without a longer time in which it ran. */
   failures: z.int().default(0),
   /** Whether somebody has asked it to end. */

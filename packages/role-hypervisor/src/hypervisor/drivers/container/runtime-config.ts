@@ -5,19 +5,19 @@
  * If neither the guest nor its image names a command, the container runs `/sbin/init` or `/bin/sh`. One with systemd
  * gets CAP_SYS_BOOT only if its system calls are filtered.
  */
-import type { ReplicaFields } from '@hivemind/contracts'
+import { PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
 import type { RunFields } from '../../../shared/run-options.ts'
 import type { Vm } from '../../../shared/vm.ts'
 import type { BindMount } from '../../volumes/container-mounts.ts'
-import type { GuestLink } from '../driver.ts'
 import type { ImageConfig } from './images/image-config.ts'
+import type { Namespace } from './network/namespace.ts'
 import { NO_RIGHTS, type Rights } from './replicas/rights.ts'
 import { seccompProfile } from './system-calls.ts'
 import { isInit, LIMIT_FILES, SYSTEMD_MOUNTS, systemdGroupMount } from './systemd.ts'
 import type { Ids } from './users.ts'
 
 export interface ContainerInput {
-  readonly vm: Pick<Vm, 'name' | 'cpus' | 'memoryMiB' | 'command' | 'environment' | 'replica'> & RunFields
+  readonly vm: Pick<Vm, 'cpus' | 'memoryMiB' | 'command' | 'environment' | 'replica'> & RunFields
   readonly image: ImageConfig
   readonly ids: Ids
   /** What runs if neither the guest nor the image says it. */
@@ -26,6 +26,10 @@ export interface ContainerInput {
   readonly files: string
   /** Directory with the files of `networkFiles`. */
   readonly etc: string
+  readonly hostname: string
+  readonly network: Namespace
+  /** Path of tini on the node, if that is to be the first process. */
+  readonly tini?: string | undefined
   /** Whether its changes may only take so much of the disk. */
   readonly hasDiskLimit?: boolean
   /** Its volumes, and the files of its project and its secret. */
@@ -41,13 +45,17 @@ export interface ContainerInput {
   readonly seccomp: string | null
 }
 
-const ENVIRONMENT = ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'TERM=xterm']
+const PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+export const TERM = 'TERM=xterm'
+const DOCKER_INIT = '/sbin/docker-init'
 const CAPABILITIES = [
   'CHOWN', 'DAC_OVERRIDE', 'FSETID', 'FOWNER', 'MKNOD', 'NET_RAW', 'SETGID', 'SETUID', 'SETFCAP', 'SETPCAP',
   'NET_BIND_SERVICE', 'SYS_CHROOT', 'KILL', 'AUDIT_WRITE'
 ]
-/** Processes and threads. One container must not take all of the node. */
-const PROCESSES_MAX = 16_384
+/** Programs that do not run as root may use all ports, and ping. */
+const NETWORK_SYSCTLS = { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' }
+const DOCKER_OPEN_FILES = 1_048_576
+const RLIM_INFINITY = 2n ** 64n - 1n
 const CPU_PERIOD_US = 100_000
 const SHM_MIB = 64
 
@@ -58,11 +66,18 @@ export function commandOf ({ vm, image, init }: Pick<ContainerInput, 'vm' | 'ima
   return command.length > 0 ? command : [init]
 }
 
+export const hasTerminal = ({ replica }: Pick<Vm, 'replica'>): boolean =>
+  replica?.runtime === undefined || replica.runtime.tty === true
+
+/** The JSON of a configuration, or of a part. JavaScript rounds RLIM_INFINITY up to a number that runc refuses. */
+export const configText = (config: object): string =>
+  JSON.stringify(config).replace(new RegExp(`(?<="(?:soft|hard)":)${Number(RLIM_INFINITY)}`, 'g'), `${RLIM_INFINITY}`)
+
 export const runtimeConfig = (input: ContainerInput): object => ({
   ociVersion: '1.0.2',
   process: processOf(input),
   root: { path: input.files, ...input.vm.replica?.readOnly === true && { readonly: true } },
-  hostname: input.vm.replica?.hostname ?? hostNameOf(input.vm.name),
+  hostname: input.hostname,
   // A later one hides what is below it: a volume can be in /run, and no link of an image puts one over /proc.
   mounts: [...input.systemdGroup === undefined ? [] : SYSTEMD_MOUNTS, ...chosenMounts(input), ...mountsOf(input)],
   linux: linuxOf(input)
@@ -75,21 +90,27 @@ const MASKED = [
 ]
 const READ_ONLY = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger']
 
-function linuxOf ({ vm, cgroup, seccomp, systemdGroup, rights = NO_RIGHTS }: ContainerInput): object {
+function networkNamespaces (network: Namespace): readonly object[] {
+  if (network.type === 'joined') return [{ type: 'network', path: `/proc/${network.owner.pid}/ns/net` }]
+  return network.type === 'own' ? [{ type: 'network' }] : []
+}
+
+function linuxOf ({ vm, cgroup, network, seccomp, systemdGroup, rights = NO_RIGHTS }: ContainerInput): object {
   const { isPrivileged, added, devices } = rights
+  const { cpuLimit = vm.cpus, pidsLimit = PIDS_DEFAULT, sysctls } = vm.replica?.runtime ?? {}
+  const cpu = { quota: Math.round(cpuLimit * CPU_PERIOD_US), period: CPU_PERIOD_US }
   const allowed = devices.map(({ type, major, minor }) => ({ allow: true, type, major, minor, access: 'rwm' }))
   return {
     cgroupsPath: cgroup,
-    namespaces: ['pid', 'network', 'ipc', 'uts', 'mount', 'cgroup'].map(type => ({ type })),
+    namespaces: [...['pid', 'ipc', 'uts', 'mount', 'cgroup'].map(type => ({ type })), ...networkNamespaces(network)],
     ...devices.length > 0 && { devices },
     resources: {
       devices: [{ allow: isPrivileged, access: 'rwm' }, ...isPrivileged ? [] : allowed],
-      memory: { limit: vm.memoryMiB * 1_048_576 },
-      ...vm.replica?.hasCpuLimit !== false && { cpu: { quota: vm.cpus * CPU_PERIOD_US, period: CPU_PERIOD_US } },
-      pids: { limit: PROCESSES_MAX }
+      ...vm.replica?.sharesMemory !== true && { memory: { limit: vm.memoryMiB * 1_048_576 } },
+      ...vm.replica?.hasCpuLimit !== false && { cpu },
+      pids: { limit: pidsLimit }
     },
-    // Programs that do not run as root may use all ports, and ping.
-    sysctl: { 'net.ipv4.ip_unprivileged_port_start': '0', 'net.ipv4.ping_group_range': '0 2147483647' },
+    sysctl: { ...network.type === 'own' && NETWORK_SYSCTLS, ...sysctls },
     ...seccomp === null || added.includes('SYS_ADMIN') ? {} : { seccomp: seccompProfile(seccomp, added) },
     maskedPaths: isPrivileged ? [] : MASKED,
     readonlyPaths: isPrivileged ? [] : [...READ_ONLY, ...systemdGroup === undefined ? [] : LIMIT_FILES]
@@ -105,18 +126,35 @@ function capabilitiesOf ({ vm, seccomp, rights: { added } = NO_RIGHTS }: Contain
 }
 
 function processOf (input: ContainerInput): object {
-  const { vm, image, ids, filesMax } = input
+  const { vm, image, ids, hostname, tini } = input
+  const runtime = vm.replica?.runtime
+  const terminal = hasTerminal(vm)
   const args = commandOf(input)
   const granted = capabilitiesOf(input, args[0])
   const system = input.systemdGroup === undefined ? [] : ['container=hivemind']
+  const defaults = [PATH, ...runtime === undefined ? [] : [`HOSTNAME=${hostname}`], ...terminal ? [TERM] : []]
   const effective = ids.uid === 0 ? granted : []
   return {
-    terminal: true, consoleSize: { height: 24, width: 80 },
-    user: ids, args, cwd: vm.workdir ?? (image.directory || '/'), noNewPrivileges: true, oomScoreAdj: 0,
-    env: mergeEnvironment([...ENVIRONMENT, ...system, ...image.environment], vm.environment),
+    terminal, ...terminal && { consoleSize: { height: 24, width: 80 } },
+    args: tini === undefined ? args : [DOCKER_INIT, '--', ...args],
+    user: ids, cwd: vm.workdir ?? (image.directory || '/'), oomScoreAdj: 0,
+    noNewPrivileges: runtime === undefined || runtime.noNewPrivileges === true,
+    env: mergeEnvironment([...defaults, ...system, ...image.environment], vm.environment),
     capabilities: { bounding: granted, permitted: effective, effective, inheritable: [], ambient: [] },
-    rlimits: [{ type: 'RLIMIT_NOFILE', soft: Math.min(1_024, filesMax), hard: filesMax }]
+    rlimits: rlimitsOf(input)
   }
+}
+
+function rlimitsOf ({ vm: { replica }, filesMax }: ContainerInput): readonly object[] {
+  const files = Math.min(DOCKER_OPEN_FILES, filesMax)
+  const limits = replica?.runtime === undefined
+    ? { nofile: { soft: Math.min(1_024, filesMax), hard: filesMax } }
+    : { nofile: { soft: files, hard: files }, ...replica.runtime.ulimits }
+  return Object.entries(limits).map(([name, limit]) => {
+    const most = name === 'nofile' ? filesMax : Number(RLIM_INFINITY) // Linux always limits open files.
+    const [soft, hard] = [limit.soft, limit.hard].map(value => value === UNLIMITED ? most : value)
+    return { type: `RLIMIT_${name.toUpperCase()}`, soft, hard }
+  })
 }
 
 /** Each name once: programs would use the first one. */
@@ -134,21 +172,23 @@ const chosenMounts = ({ vm, binds = [], rights = NO_RIGHTS }: ContainerInput): r
   [
     ...binds.map(bind => bindOf(bind, ['bind', 'rprivate', 'nodev'])),
     ...rights.hostPaths.map(bind => bindOf(bind, ['rbind', 'rprivate'])),
-    ...(vm.replica?.tmpfs ?? []).map(({ path, sizeMiB = vm.memoryMiB }) => ({
+    ...(vm.replica?.tmpfs ?? []).map(({ path, sizeMiB = vm.replica?.sharesMemory ? undefined : vm.memoryMiB }) => ({
       destination: path,
       type: 'tmpfs',
       source: 'tmpfs',
-      options: ['nosuid', 'nodev', 'mode=1777', `size=${sizeMiB}m`]
+      options: ['nosuid', 'nodev', 'mode=1777', ...sizeMiB === undefined ? [] : [`size=${sizeMiB}m`]]
     }))
   ].sort((one, other) => one.destination.length - other.destination.length)
 
-function mountsOf ({ vm, etc, systemdGroup, hasDiskLimit, rights }: ContainerInput): readonly object[] {
+function mountsOf ({ vm, etc, tini, systemdGroup, hasDiskLimit, rights }: ContainerInput): readonly object[] {
   const access = rights?.isPrivileged === true ? 'rw' : 'ro'
   const shmSize = `size=${vm.shmMiB ?? SHM_MIB}m`
   const safe = ['nosuid', 'noexec', 'nodev']
-  // These files are on the disk of the node, where no limit counts them.
-  const etcOptions = ['bind', 'rprivate', hasDiskLimit === true ? 'ro' : 'rw']
+  // Without `runtime`, these files are on the disk of the node, where no limit counts them.
+  const isEtcReadOnly = vm.replica?.runtime === undefined ? hasDiskLimit : vm.replica.readOnly
+  const etcOptions = ['bind', 'rprivate', isEtcReadOnly === true ? 'ro' : 'rw']
   return [
+    ...tini === undefined ? [] : [bindOf({ source: tini, path: DOCKER_INIT, readOnly: true }, ['bind', 'rprivate'])],
     { destination: '/proc', type: 'proc', source: 'proc', options: safe },
     { destination: '/dev', type: 'tmpfs', source: 'tmpfs', options: ['nosuid', 'strictatime', 'mode=755', 'size=64m'] },
     {
@@ -165,24 +205,4 @@ function mountsOf ({ vm, etc, systemdGroup, hasDiskLimit, rights }: ContainerInp
       { destination: `/etc/${name}`, type: 'bind', source: `${etc}/${name}`, options: etcOptions }
     ))
   ]
-}
-
-/** Names of guests may contain what host names cannot. */
-export const hostNameOf = (name: string): string =>
-  name.replace(/[^A-Za-z0-9-]+/g, '-').replace(/^-+/, '').slice(0, 63).replace(/-+$/, '') || 'container'
-
-/** Files in /etc that depend on the network. */
-export function networkFiles (
-  name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'nameServers'>>,
-  { hostname, extraHosts = [] }: Pick<ReplicaFields, 'hostname' | 'extraHosts'> = {}
-): Readonly<Record<string, string>> {
-  const host = hostname ?? hostNameOf(name)
-  const extra = extraHosts.map(({ name, address }) => `${address} ${name}`)
-  const local = ['127.0.0.1 localhost', '::1 localhost ip6-localhost ip6-loopback']
-  const servers = new Set(links.flatMap(({ nameServers }) => nameServers))
-  return {
-    hostname: `${host}\n`,
-    hosts: [...local, ...links.map(({ address }) => `${address} ${host}`), ...extra, ''].join('\n'),
-    'resolv.conf': [...servers].map(server => `nameserver ${server}\n`).join('')
-  }
 }

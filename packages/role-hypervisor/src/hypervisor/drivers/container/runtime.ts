@@ -1,10 +1,10 @@
 /**
- * Runs containers with runc. A process of conmon for each one keeps its terminal, writes down what it prints, and how
+ * Runs containers with runc. A process of conmon for each one keeps its streams, writes down what it prints, and how
  * it ends, so that it depends on no process of ours.
  */
 
 import { spawn } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { chmodSync, closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -14,6 +14,7 @@ import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/sy
 import * as z from 'zod'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
+import { hasTerminal } from './runtime-config.ts'
 
 /** runc has a directory for each guest, so that all can have the same name. */
 const NAME = 'guest'
@@ -45,7 +46,7 @@ function lastComplaint (text: string): string {
 const created = z.object({ data: z.int(), message: z.string().optional() })
 
 /** Make the container, whose program waits for `startContainer`. @returns its main process */
-export async function createContainer (place: Place): Promise<number> {
+export async function createContainer (place: GuestPlace): Promise<number> {
   const inBundle = (name: string): string => join(bundleOf(place), name)
   mkdirSync(inBundle('exits'), { recursive: true })
   const complaints = openSync(inBundle('conmon.log'), 'w', 0o600)
@@ -57,7 +58,9 @@ export async function createContainer (place: Place): Promise<number> {
   }
   const child = spawn('nice', [
     // Roles run at a low priority, and what they start would do the same.
-    '-n', String(-getPriority()), 'conmon', '--terminal', '--full-attach',
+    '-n', String(-getPriority()), 'conmon', '--full-attach',
+    ...hasTerminal(place.vm) ? ['--terminal'] : [],
+    ...place.vm.replica?.runtime?.stdinOpen ? ['--stdin', '--leave-stdin-open'] : [],
     ...runcOptions(place).map(option => `--runtime-arg=${option}`),
     ...Object.entries(options).map(([name, value]) => `--${name}=${value}`)
   ], {
@@ -69,8 +72,10 @@ export async function createContainer (place: Place): Promise<number> {
   const answer = await Promise.race([problem, firstLine(child.stdio[3] as Readable)])
   const { data = -1, message = readFileSync(inBundle('conmon.log'), 'utf8') } =
     created.safeParse(parse(answer)).data ?? {}
-  if (data > 0) return data
-  throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}`)
+  if (data <= 0) throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}`)
+  // runc gives the pipes to the first user. A server that changes its user may still log to /dev/stdout.
+  if (!hasTerminal(place.vm)) for (const output of [1, 2]) chmodSync(`/proc/${data}/fd/${output}`, 0o666)
+  return data
 }
 
 /** It stays open as long as conmon runs. */

@@ -7,17 +7,17 @@ const BLOCKED = [
   'acct', 'add_key', 'bpf', 'clock_adjtime', 'clock_settime', 'create_module', 'delete_module', 'finit_module',
   'fsconfig', 'fsmount', 'fsopen', 'fspick', 'get_kernel_syms', 'get_mempolicy', 'init_module', 'io_uring_enter',
   'io_uring_register', 'io_uring_setup', 'ioperm', 'iopl', 'kcmp', 'kexec_file_load', 'kexec_load', 'keyctl',
-  'lookup_dcookie', 'mbind', 'mount', 'mount_setattr', 'move_mount', 'move_pages', 'name_to_handle_at', 'nfsservctl',
-  'open_by_handle_at', 'open_tree', 'perf_event_open', 'pivot_root', 'process_vm_readv', 'process_vm_writev',
+  'lookup_dcookie', 'mbind', 'mount', 'mount_setattr', 'move_mount', 'move_pages', 'nfsservctl',
+  'open_by_handle_at', 'open_tree', 'perf_event_open', 'pivot_root',
   'query_module', 'quotactl', 'request_key', 'set_mempolicy', 'setns', 'settimeofday', 'stime', 'swapoff', 'swapon',
   'sysfs', 'umount', 'umount2', 'uselib', 'userfaultfd', 'ustat', 'vm86', 'vm86old'
 ]
 
 /** Those of them that a capability is for. CAP_SYS_ADMIN is for nearly all, so it has no filter. */
 const BY_CAPABILITY: Readonly<Record<string, readonly string[]>> = {
-  BPF: ['bpf'], DAC_READ_SEARCH: ['name_to_handle_at', 'open_by_handle_at'], PERFMON: ['perf_event_open'],
+  BPF: ['bpf'], DAC_READ_SEARCH: ['open_by_handle_at'], PERFMON: ['perf_event_open'],
   SYS_MODULE: ['delete_module', 'finit_module', 'init_module'], SYS_NICE: ['get_mempolicy', 'mbind', 'set_mempolicy'],
-  SYS_PACCT: ['acct'], SYS_PTRACE: ['kcmp', 'process_vm_readv', 'process_vm_writev'], SYS_RAWIO: ['ioperm', 'iopl'],
+  SYS_PACCT: ['acct'], SYS_PTRACE: ['kcmp'], SYS_RAWIO: ['ioperm', 'iopl'],
   SYS_TIME: ['clock_adjtime', 'clock_settime', 'settimeofday', 'stime']
 }
 

@@ -15,10 +15,7 @@ export function findIds (user: string, passwd: string, group: string): Ids {
   const account = accounts.find(([known]) => known === name) ?? accounts.find(([, , uid]) => uid === name)
   const uid = numberOf(account?.[2] ?? name)
   if (uid === null) throw new Error(`the image has no user "${name}"`)
-  const gid = groupName === ''
-    ? numberOf(account?.[3] ?? '0')
-    : numberOf(groups.find(([known]) => known === groupName)?.[2] ?? groupName)
-  if (gid === null) throw new Error(`the image has no group "${groupName}"`)
+  const gid = groupName === '' ? findGid(account?.[3] ?? '0', []) : findGid(groupName, groups)
   const additionalGids = groupName !== '' || account === undefined
     ? []
     : groups
@@ -28,7 +25,21 @@ export function findIds (user: string, passwd: string, group: string): Ids {
   return { uid, gid, additionalGids }
 }
 
-const rowsOf = (text: string): ReadonlyArray<readonly string[]> => text.split('\n').map(line => line.split(':'))
+/** Like Docker, it also lists the primary group, so that a setgid program cannot shed that (CVE-2022-36109). */
+export function withGroups (ids: Ids, added: readonly string[], group: string): Ids {
+  const gids = added.map(name => findGid(name, rowsOf(group)))
+  return { ...ids, additionalGids: [...new Set([ids.gid, ...ids.additionalGids, ...gids])] }
+}
+
+type Rows = ReadonlyArray<readonly string[]>
+
+function findGid (name: string, groups: Rows): number {
+  const gid = numberOf(groups.find(([known]) => known === name)?.[2] ?? name)
+  if (gid === null) throw new Error(`the image has no group "${name}"`)
+  return gid
+}
+
+const rowsOf = (text: string): Rows => text.split('\n').map(line => line.split(':'))
 
 function numberOf (text: string): number | null {
   return /^\d{1,10}$/.test(text) && Number(text) < 4_294_967_295 ? Number(text) : null

@@ -4,9 +4,20 @@ import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
 import { readVm, type Vm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
-import type { NameRecord } from './scopes.ts'
+import type { ChosenServers, NameRecord } from './scopes.ts'
 
 export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
+
+/** Docker also answers a container's host name, the name that Compose gives it, and each name with its network. */
+function replicaNames ({ replica, networks }: Vm): readonly string[] {
+  if (replica?.runtime === undefined) return replica?.names ?? []
+  const { application, service, hostname, names } = replica
+  const plain = [...names, `${application}-${service}-1`, ...hostname === undefined ? [] : [hostname]]
+  // The network `shop.default` is `shop_default` under Compose.
+  const domains = networks.map(({ network }) => network.replace('.', '_').replace(/\.internal$/, ''))
+  return plain.flatMap(name => [name, ...domains.map(domain => `${name}.${domain}`)])
+    .filter(name => /^[\w.-]+$/.test(name))
+}
 
 /**
  * The log says which guests should run, where, and with which names, so no node can claim others. Their nodes say
@@ -24,7 +35,7 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
     const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
-    return [...namesOf(vm), ...vm.replica?.names ?? []].flatMap(name =>
+    return [...namesOf(vm), ...replicaNames(vm)].flatMap(name =>
       addresses.map((address): NameRecord => ({ type: 'guest', name, address, isConfirmed })))
   })
   const services = [...instancesByService({ members: net.members, feeds: net.services, self })]
@@ -33,3 +44,8 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
       .map((address): NameRecord => ({ type: 'service', name, address, isConfirmed: true })))
   return [...guests, ...services]
 }
+
+/** Where the replicas of this node want all other names to be looked up. */
+export const chosenServers = ({ here }: Pick<View, 'here'>): ChosenServers =>
+  Object.fromEntries([...here.values()].map(readVm).flatMap(vm =>
+    typeof vm === 'string' ? [] : vm.networks.map(({ address }) => [address, vm.replica?.runtime?.dns ?? []])))

@@ -1,7 +1,7 @@
 /**
  * Which names a guest may look up: those of its networks. A client believes the first server that does not know a name,
  * so guests with several networks need one resolver for all of them. Each set of networks is a scope with its own.
- * Pure.
+ * Replicas that name their own name servers have a separate scope. Pure.
  */
 import { contains, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
 import type { GuestPort } from '../filter.ts'
@@ -17,6 +17,8 @@ export interface Scope {
   readonly networks: readonly [Network, ...Network[]]
   /** Addresses of the guests on this node that have exactly these networks. */
   readonly clients: readonly string[]
+  /** The name servers that these guests have chosen for other names. */
+  readonly dns?: readonly string[]
 }
 
 /** A name with an address. One that is not confirmed is answered only while the name has no other. */
@@ -27,16 +29,31 @@ export interface NameRecord {
   readonly isConfirmed: boolean
 }
 
+/** The key `dns` of replicas, by their addresses. */
+export type ChosenServers = Readonly<Record<string, readonly string[]>>
+
+/** The resolver asks from the node, so it must skip the servers that the guest could not reach. Guests have no IPv6. */
+function isReachable (server: string, scope: Scope, all: readonly Network[]): boolean {
+  if (scope.networks.some(network => contains(network, server))) return true
+  return hasWayOut(scope) && !/^0\.|:/.test(server) && !all.some(network => contains(network, server))
+}
+
 /** @param networks - those that this node is in */
-export function scopesOf (self: string, ports: readonly GuestPort[], networks: readonly Network[]): readonly Scope[] {
+export function scopesOf (
+  self: string, ports: readonly GuestPort[], networks: readonly Network[], chosen: ChosenServers = {}
+): readonly Scope[] {
   const own = ports.filter(({ port }) => port.startsWith(nodePrefix(self)))
   const scopes = new Map<string, Scope>()
   for (const cards of Map.groupBy(own, ({ port }) => guestPart(port)).values()) {
     const [first, ...rest] = networks.filter(network => cards.some(({ address }) => contains(network, address)))
     if (first === undefined) continue
-    const key = [first, ...rest].map(({ id }) => id).join()
-    const clients = [...scopes.get(key)?.clients ?? [], ...cards.map(({ address }) => address)]
-    scopes.set(key, { networks: [first, ...rest], clients })
+    const scope: Scope = { networks: [first, ...rest], clients: cards.map(({ address }) => address) }
+    const [address = ''] = scope.clients
+    const dns = (chosen[address] ?? [])
+      .map(server => server.startsWith('127.') ? address : server) // A guest means its own loopback.
+      .filter(server => isReachable(server, scope, networks))
+    const key = [...scope.networks.map(({ id }) => id), ...dns].join()
+    scopes.set(key, { ...scope, dns, clients: [...scopes.get(key)?.clients ?? [], ...scope.clients] })
   }
   return [...scopes.values()]
 }
@@ -63,18 +80,19 @@ export function hostsFile (scope: Scope, records: readonly NameRecord[], all: re
 
 /** The options of dnsmasq(8) that follow from a scope. */
 export function resolverOptions (scope: Scope): readonly string[] {
-  const { networks } = scope
+  const { networks, dns = [] } = scope
   // Without a way out, even the names that a guest asks for must not leave.
-  const servers = networks.flatMap(network =>
+  const servers = dns.length > 0 ? [] : networks.flatMap(network =>
     network.nameServers.filter(server => network.gateway !== '' || contains(network, server)))
-  const usesNode = servers.length === 0 && hasWayOut(scope)
+  const usesNode = servers.length + dns.length === 0 && hasWayOut(scope)
   return [
     '--conf-file=/dev/null', '--no-hosts', '--bind-interfaces',
     `--listen-address=${resolverAddress(networks[0])}`, '--cache-size=1000', `--local=/${GUEST_ZONE}/`,
     ...usesNode ? [] : ['--no-resolv'],
+    ...dns.length > 0 ? ['--strict-order', ...dns.map(server => `--server=${server}`)] : [],
     // Servers that an admin has named may know more about these names, as the role `dns` does.
     ...servers.length > 0 ? [...new Set(servers)].map(server => `--server=${server}`) : [
-      usesNode ? '--domain-needed' : '--local=/#/', `--local=/service.${ZONE}/`,
+      usesNode || dns.length > 0 ? '--domain-needed' : '--local=/#/', `--local=/service.${ZONE}/`,
       ...networks.map(network => `--rev-server=${subnetText(network)}`)
     ]
   ]

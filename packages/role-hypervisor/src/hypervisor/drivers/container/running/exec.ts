@@ -7,6 +7,7 @@ import { run, sendSignal } from '@hivemind/system'
 import type { GuestPlace, Program, ProgramRequest, TerminalSize } from '../../driver.ts'
 import { bundleOf } from '../paths.ts'
 import { runcOptions } from '../runtime.ts'
+import { configText, TERM } from '../runtime-config.ts'
 import { childrenOf, OutputEnd } from './output-end.ts'
 
 /** Time between SIGHUP and SIGKILL. */
@@ -76,11 +77,15 @@ function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
 
 function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
   const { process: first } = JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8')) as {
-    readonly process: { readonly capabilities: { readonly bounding: readonly string[] } }
+    readonly process: {
+      readonly env: readonly string[]
+      readonly capabilities: { readonly bounding: readonly string[] }
+    }
   }
   const effective = user?.uid === 0 ? first.capabilities.bounding : []
-  return JSON.stringify({
-    ...first, args: command, terminal: terminal !== undefined,
+  const lacksTerm = terminal !== undefined && !first.env.some(line => line.startsWith('TERM='))
+  return configText({
+    ...first, args: command, env: lacksTerm ? [...first.env, TERM] : first.env, terminal: terminal !== undefined,
     consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
     ...user !== undefined && { user, capabilities: { ...first.capabilities, permitted: effective, effective } }
   })

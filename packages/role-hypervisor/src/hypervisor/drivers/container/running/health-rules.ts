@@ -1,10 +1,12 @@
 /**
  * When a health check runs, and what its results mean. Defaults and counting are those of Docker. Pure.
  *
- * A container that is starting is checked every second, but only one failure in each interval counts.
+ * Docker checks once in each interval. A starting container whose port is open is also checked twice a second, but only
+ * one failure in each interval counts.
  */
 import * as z from 'zod'
 import type { HealthCheck } from '../../../../shared/run-options.ts'
+import type { Vm } from '../../../../shared/vm.ts'
 
 export const check = z.object({
   command: z.array(z.string()).readonly(), intervalMs: z.number(),
@@ -14,6 +16,8 @@ export type Check = z.output<typeof check>
 
 /** While it starts: who waits for it should not wait for a whole interval. */
 const STARTING_MS = 500
+/** After the start period. A script that only ever serves on a Unix socket must become healthy, too. */
+const INITIALIZING_MS_MAX = 300_000
 const INTERVAL_MS_MIN = 1_000
 const DAY_MS = 86_400_000
 const DEFAULTS: Check = { command: [], intervalMs: 30_000, timeoutMs: 30_000, retries: 3, startMs: 0 }
@@ -30,6 +34,23 @@ export function checkOf (own: HealthCheck = {}, image: Check | null = null): Che
   }
 }
 
+/** The TCP ports that its image exposes, and those to which its routes and published ports lead. */
+export function servedPorts (exposed: readonly string[], vm: Pick<Vm, 'services' | 'ports'>): readonly number[] {
+  const published = (vm.ports ?? []).map(({ target, protocol }) => ({ port: target, protocol }))
+  return [
+    ...exposed.filter(text => /^[1-9]\d{0,4}(\/tcp)?$/.test(text)).map(text => Number.parseInt(text, 10)),
+    ...[...vm.services ?? [], ...published].filter(({ protocol }) => protocol !== 'udp').map(({ port }) => port)
+  ]
+}
+
+/**
+ * - `serving`: one of its ports accepts connections from other containers.
+ * - `initializing`: its entry point runs a server that only the container can reach. The images of PostgreSQL, MariaDB
+ *   and MongoDB do that for their init scripts, and the usual checks pass against that temporary server.
+ * - `unknown`: neither, as with a worker that never opens a port.
+ */
+export type Stage = 'serving' | 'initializing' | 'unknown'
+
 /** Times are milliseconds since the start of the container. */
 export interface Health {
   readonly state: 'starting' | 'healthy' | 'unhealthy'
@@ -38,25 +59,37 @@ export interface Health {
   /** Those in a row that count, and when the last one did. */
   readonly failures: number
   readonly countedMs: number
+  /** When the last check has ended. */
+  readonly checkedMs: number
   readonly nextMs: number
 }
 
-export const STARTING: Health = { state: 'starting', failure: '', failures: 0, countedMs: 0, nextMs: 0 }
+export const STARTING: Health = { state: 'starting', failure: '', failures: 0, countedMs: 0, checkedMs: 0, nextMs: 0 }
+
+/** @returns when to look again, if it is too early for a check; otherwise null */
+export function postponed (health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
+  const dueMs = health.checkedMs + intervalMs
+  if (health.state !== 'starting' || stage === 'serving' || atMs >= dueMs) return null
+  return { ...health, nextMs: Math.min(dueMs, atMs + STARTING_MS) }
+}
 
 /** @param failure - empty if the check has passed */
 export function afterCheck (
   health: Health,
   { intervalMs, retries, startMs }: Check,
   failure: string,
-  atMs: number
+  atMs: number,
+  isInitializing = false
 ): Health {
-  if (failure === '') return { ...STARTING, state: 'healthy', nextMs: atMs + intervalMs }
+  if (failure === '' && isInitializing && atMs < startMs + INITIALIZING_MS_MAX)
+    return { ...STARTING, countedMs: atMs, checkedMs: atMs, nextMs: atMs + STARTING_MS }
+  if (failure === '') return { ...STARTING, state: 'healthy', checkedMs: atMs, nextMs: atMs + intervalMs }
   // The additional checks of a start can only make it healthy sooner.
   const counts = health.state !== 'starting' || (atMs >= startMs && atMs - health.countedMs >= intervalMs)
   const failures = health.failures + (counts ? 1 : 0)
   const state = failures >= retries ? 'unhealthy' : health.state
   return {
-    state, failure, failures, countedMs: counts ? atMs : health.countedMs,
+    state, failure, failures, countedMs: counts ? atMs : health.countedMs, checkedMs: atMs,
     nextMs: atMs + (state === 'starting' ? STARTING_MS : intervalMs)
   }
 }

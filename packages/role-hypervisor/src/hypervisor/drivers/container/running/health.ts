@@ -2,7 +2,8 @@
 import type { GuestPlace, Process } from '../../driver.ts'
 import { type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { execute } from './exec.ts'
-import { afterCheck, type Check, type Health, STARTING } from './health-rules.ts'
+import { afterCheck, type Check, type Health, postponed, STARTING, type Stage } from './health-rules.ts'
+import { stageOf } from './stage.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -21,7 +22,8 @@ export class HealthChecks {
   readonly #watched = new Map<string, Watched>()
 
   /** Begin a check if one is due. @returns what is known so far about a container that runs */
-  look (place: Place, { check, startedAt, health: noted, isAsked }: RunRecord): Pick<Process, 'problem' | 'program'> {
+  look (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
+    const { check, startedAt, health: noted, isAsked } = run
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)
     if (watched?.startedAt !== startedAt) {
@@ -30,7 +32,7 @@ export class HealthChecks {
       this.#watched.set(place.directory, watched)
     }
     const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
-    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, check, watched)
+    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, check, watched)
     const problem = `its health check fails${failure && `: ${failure}`}`
     return { program: { health: state }, ...state === 'unhealthy' && { problem } }
   }
@@ -46,10 +48,20 @@ export class HealthChecks {
   /** It does not run any more. */
   forget ({ directory }: Place): void { this.#watched.delete(directory) }
 
-  async #check (place: Place, check: Check, watched: Watched): Promise<void> {
+  async #check (place: Place, { pid, ports }: RunRecord, check: Check, watched: Watched): Promise<void> {
+    const findStage = (): Stage =>
+      ports === undefined || watched.health.state === 'healthy' ? 'serving' : stageOf(pid, ports)
+    const stage = findStage()
+    const later = postponed(watched.health, check, performance.now() - watched.zeroMs, stage)
+    if (later !== null) {
+      watched.health = later
+      return
+    }
     watched.isChecking = true
     const failure = await runCheck(place, check).catch((error: Error) => error.message)
-    watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs)
+    // A temporary server may have begun or ended during the check.
+    const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
+    watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
     watched.isChecking = false
     // So that a restart of the role does not make a healthy container `starting`.
     const [record, { state }] = [readRun(place), watched.health]
