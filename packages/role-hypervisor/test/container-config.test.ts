@@ -64,6 +64,7 @@ t.test('users are found by the files of the image', async t => {
 t.test('a name becomes a host name, and nothing else', async t => {
   t.equal(networkFiles('a\n6.6.6.6 bank', [])['hostname'], 'a-6-6-6-6-bank\n')
   t.equal(networkFiles('***', [])['hostname'], 'container\n')
-  const link = { address: '10.0.0.2', nameServers: ['10.0.0.1'] }
+  const link = { address: '10.0.0.2', gateway: '10.0.0.1', nameServers: ['10.0.0.1'] }
   t.equal(networkFiles('web', [link])['resolv.conf'], 'nameserver 10.0.0.1\n')
+  t.match(networkFiles('web', [link], { runtime: { gatewayHosts: ['node'] } }).hosts, '\n10.0.0.1\tnode\n')
 })

@@ -286,9 +286,14 @@ t.test('as under Docker, a replica has pipes and an empty input, unless it asks 
 t.test('a replica has the first process, groups and limits of its runtime options', async t => {
   const runtime = {
     init: true, groupAdd: ['audio', '500'], pidsLimit: 99, cpuLimit: 0.75, sysctls: { 'net.core.somaxconn': '777' },
-    ulimits: { nofile: { soft: 300, hard: 400 }, fsize: { soft: -1, hard: -1 } }
+    ulimits: { nofile: { soft: 300, hard: 400 }, fsize: { soft: -1, hard: -1 } },
+    tmpfsOptions: { '/b': ['exec'] }
   }
-  await start('set', { runtime, container: { ...BRIEF, runAs: 'app', cpus: 1 } })
+  const tmpfs = [{ path: '/a' }, { path: '/b' }]
+  await start('set', { runtime, container: { ...BRIEF, runAs: 'app', cpus: 1, tmpfs } })
+  t.equal(await inside('set', 'grep " /[ab] .*noexec" /proc/mounts | cut -d " " -f 2'), '/a')
+  const place = { directory: join(home, 'guests/set'), vm: rows.get('set')?.definition }
+  t.match(await shell(place as never, '', { command: ['missing'] }), { code: 126, stderr: /not found/ })
   const SHOW = 'echo $(cat /proc/1/comm /proc/sys/net/core/somaxconn; id -G; ulimit -n; ulimit -Hn; ulimit -f)'
   t.equal(await inside('set', SHOW), 'docker-init 777 70 29 500 300 400 unlimited')
   t.match(await inside('set', 'cd /sys/fs/cgroup; cat pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us'),
@@ -327,13 +332,15 @@ t.test('a temporary server does not make a replica healthy, and a worker needs n
 
 const NETWORK = 'readlink /proc/1/ns/net; hostname; cat /etc/resolv.conf'
 
-t.test('a replica can use the network of its node, but its clone cannot', async t => {
-  const spec = { runtime: { hostNetwork: true }, container: BRIEF }
+t.test('a replica can use the network of its node and all system calls, but its clone cannot', async t => {
+  const spec = { runtime: { hostNetwork: true, unconfined: true }, container: BRIEF }
   await start('host', spec)
   await start('apart', spec, { isClone: true })
   const namespace = readlinkSync('/proc/self/ns/net')
   t.equal(await inside('host', NETWORK), `${namespace}\n${hostname()}\n${readFileSync('/etc/resolv.conf')}`.trim())
   t.notMatch(await inside('apart', NETWORK), namespace)
+  const filtersOf = async (id: string) => Number(await inside(id, 'grep Seccomp_filters /proc/1/status | cut -f 2'))
+  t.equal(await filtersOf('apart') - await filtersOf('host'), 1)
 })
 
 t.test('a replica waits for the service whose network it uses, and follows it without a crash', async t => {

@@ -40,13 +40,14 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const init = existsInside(files, SYSTEM_INIT) ? SYSTEM_INIT : '/bin/sh'
   const [program] = commandOf({ vm, image, init })
   const systemdGroup = findSystemdGroup(files, program, cgroupOf(guest))
+  const isConfined = runtime?.unconfined !== true || vm.replica?.isClone === true
   const config = runtimeConfig({
     vm: { ...vm, environment: { ...vm.environment, ...secret?.environment } }, image, files,
     ...await writeEtc(guest, network), network, tini, ids: idsOf(guest, mounted),
     init, systemdGroup, cgroup: cgroupOf(guest), filesMax: openFilesMax(),
     rights: vm.replica?.isClone === true ? await cloneRights(guest, mounted) : findRights(vm.replica),
     binds: [...await mountVolumes(guest, files), ...await mountProject(guest, mounted), ...secret?.binds ?? []],
-    hasDiskLimit: sizeOf(vm) > 0, seccomp: await hasSeccomp() ? process.arch : null
+    hasDiskLimit: sizeOf(vm) > 0, seccomp: isConfined && await hasSeccomp() ? process.arch : null
   })
   rmSync(join(bundle, CONFIG), { force: true })
   writeFileSync(join(secret?.directory ?? bundle, CONFIG), configText(config))

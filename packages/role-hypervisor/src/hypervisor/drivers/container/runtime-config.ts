@@ -41,7 +41,7 @@ export interface ContainerInput {
   readonly systemdGroup?: string | undefined
   /** Open files that the node allows. */
   readonly filesMax: number
-  /** Of this node, as in `process.arch`; null if runc was built without seccomp. */
+  /** Of this node, as in `process.arch`; null if its system calls are not filtered. */
   readonly seccomp: string | null
 }
 
@@ -167,17 +167,24 @@ function mergeEnvironment (lines: readonly string[], own: Vm['environment']): re
 const bindOf = ({ source, path, readOnly }: BindMount, options: readonly string[]) =>
   ({ destination: path, type: 'bind', source, options: [...options, readOnly ? 'ro' : 'rw'] })
 
-/** Those that its definition asks for, outer paths before inner ones. A tmpfs counts as its memory. */
+/** A tmpfs counts as its memory. Of two options that contradict each other, the later one holds. */
+function tmpfsMounts ({ replica, memoryMiB }: ContainerInput['vm']): ReadonlyArray<{ readonly destination: string }> {
+  const { tmpfs = [], runtime, sharesMemory } = replica ?? {}
+  return tmpfs.map(({ path, sizeMiB = sharesMemory ? undefined : memoryMiB }) => ({
+    destination: path, type: 'tmpfs', source: 'tmpfs',
+    options: [
+      'nosuid', 'nodev', 'mode=1777', ...sizeMiB === undefined ? [] : [`size=${sizeMiB}m`],
+      ...runtime === undefined ? [] : ['noexec', ...runtime.tmpfsOptions?.[path] ?? []]
+    ]
+  }))
+}
+
+/** Those that its definition asks for, outer paths before inner ones. */
 const chosenMounts = ({ vm, binds = [], rights = NO_RIGHTS }: ContainerInput): readonly object[] =>
   [
     ...binds.map(bind => bindOf(bind, ['bind', 'rprivate', 'nodev'])),
     ...rights.hostPaths.map(bind => bindOf(bind, ['rbind', 'rprivate'])),
-    ...(vm.replica?.tmpfs ?? []).map(({ path, sizeMiB = vm.replica?.sharesMemory ? undefined : vm.memoryMiB }) => ({
-      destination: path,
-      type: 'tmpfs',
-      source: 'tmpfs',
-      options: ['nosuid', 'nodev', 'mode=1777', ...sizeMiB === undefined ? [] : [`size=${sizeMiB}m`]]
-    }))
+    ...tmpfsMounts(vm)
   ].sort((one, other) => one.destination.length - other.destination.length)
 
 function mountsOf ({ vm, etc, tini, systemdGroup, hasDiskLimit, rights }: ContainerInput): readonly object[] {

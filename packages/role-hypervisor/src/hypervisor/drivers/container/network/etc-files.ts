@@ -32,11 +32,19 @@ const serverLines = (servers: readonly string[]): string =>
   [...new Set(servers)].map(server => `nameserver ${server}\n`).join('')
 const readText = (path: string): string => existsSync(path) ? readFileSync(path, 'utf8') : ''
 
+/** @param gateway - at which the container reaches its node, if it does */
+const addedHosts = ({ extraHosts = [], runtime }: Settings, gateway: string | undefined): readonly Host[] => [
+  ...extraHosts,
+  ...gateway === undefined ? [] : runtime?.gatewayHosts?.map(name => ({ address: gateway, name })) ?? []
+]
+
 /** The files of a container with a network namespace of its own. */
 export function networkFiles (
-  name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'nameServers' | 'searchDomain'>>,
-  { hostname = hostNameOf(name), extraHosts = [], runtime }: Settings = {}
+  name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
+  settings: Settings = {}
 ): EtcFiles {
+  const { hostname = hostNameOf(name), runtime } = settings
+  const extraHosts = addedHosts(settings, links.find(({ gateway }) => gateway !== '')?.gateway)
   const own = links.map(({ address }) => ({ address, name: hostname }))
   const { dns = [] } = runtime ?? {}
   return {
@@ -50,11 +58,12 @@ export function networkFiles (
   }
 }
 
-function nodeFiles ({ hostname = nodeName(), extraHosts = [], runtime: { dns = [] } = {} }: Settings = {}): EtcFiles {
+function nodeFiles (settings: Settings = {}): EtcFiles {
+  const { hostname = nodeName(), runtime: { dns = [] } = {} } = settings
   const resolver = readText('/etc/resolv.conf')
   return {
     hostname: `${hostname}\n`,
-    hosts: `${readText('/etc/hosts').trimEnd()}\n${hostLines(extraHosts)}`,
+    hosts: `${readText('/etc/hosts').trimEnd()}\n${hostLines(addedHosts(settings, '127.0.0.1'))}`,
     'resolv.conf': dns.length > 0 ? serverLines(dns) + resolver.replace(/^nameserver\s.*\n?/gm, '') : resolver
   }
 }

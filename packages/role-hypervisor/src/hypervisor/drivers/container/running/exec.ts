@@ -19,7 +19,10 @@ const HANG_UP_MS = 2_000
  */
 const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 guest 3<<END\n$RUNC_PROCESS\nEND\n'
 
-type Place = Pick<GuestPlace, 'directory'>
+/** How runc says that it cannot run a program, and the exit code that Docker has for that. */
+const NOT_RUN = { text: 'exec failed: ', runcCode: 255, dockerCode: 126 } as const
+
+type Place = Pick<GuestPlace, 'directory'> & Partial<Pick<GuestPlace, 'vm'>>
 
 /** With `isSilent`, what a program without a terminal prints does not reach this process. */
 export function execute (place: Place, request: ProgramRequest & { readonly isSilent?: boolean }): Program {
@@ -43,13 +46,21 @@ export function execute (place: Place, request: ProgramRequest & { readonly isSi
     return terminal === undefined ? own : childrenOf(own)
   }
   return {
-    stdin, stdout, stderr, exit,
+    stdin, stdout, stderr,
+    exit: place.vm?.replica?.runtime === undefined || terminal !== undefined ? exit : dockerCodeOf(child, exit),
     async resize (size) {
       for (const pid of terminal === undefined ? [] : findRunc())
         await run('stty', ['--file', `/proc/${pid}/fd/0`, ...sizeWords(size)]).catch(() => {}) // It has ended.
     },
     kill: () => hangUp(child, findRunc)
   }
+}
+
+async function dockerCodeOf ({ stderr }: ChildProcessWithoutNullStreams, exit: Promise<number>): Promise<number> {
+  let isRefused = false
+  stderr.once('data', (first: Buffer) => { isRefused = first.includes(NOT_RUN.text) })
+  const code = await exit
+  return isRefused && code === NOT_RUN.runcCode ? NOT_RUN.dockerCode : code
 }
 
 /** A terminal needs none of this: runc closes it when the program ends. */
