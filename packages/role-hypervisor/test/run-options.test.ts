@@ -1,6 +1,8 @@
 /** The options that containers share with `docker run`, their health, and what `placement` shows of them. */
 import t, { type Test } from 'tap'
-import { afterCheck, checkOf, postponed, STARTING, servedPorts } from '../src/hypervisor/drivers/container/running/health-rules.ts'
+import {
+  afterCheck, checkOf, postponed, STARTING, servedPorts
+} from '../src/hypervisor/drivers/container/running/health-rules.ts'
 import { UsageMeter } from '../src/hypervisor/usage-meter.ts'
 import { factName } from '../src/shared/facts.ts'
 import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../src/shared/run-options.ts'
