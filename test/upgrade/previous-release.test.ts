@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import t from 'tap'
 import { get } from '../support/clients.ts'
-import { until } from '../support/fleet.ts'
+import { run, until } from '../support/fleet.ts'
 import { type Guest, HOSTS } from '../support/vm-hosts.ts'
 import type { Release } from './installations.ts'
 import { requireRelease } from './require-release.ts'
@@ -129,8 +129,9 @@ step('the unchanged file of the application changes nothing', async t => {
 step('the next release of the application finds the data in its volume', async t => {
   t.match(await apply('new', 'two'), { outcome: 'serving', release: 2 })
   t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
-  const limits = await hivemind('new', 'a', ['hive:app', 'exec', 'notes', 'web', '--', '/bin/busybox', 'cat', '/proc/1/limits'])
-  t.match(limits, /open files +777 /, 'it runs as under Docker')
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
+  const limits = await run([...exec, '--', '/bin/busybox', 'cat', '/proc/1/limits'])
+  t.match(limits, { stdout: /open files +777 / }, 'it runs as under Docker')
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)
