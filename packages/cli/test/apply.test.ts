@@ -5,7 +5,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type ApplyRequest, type AppStatus, DEPLOYER, type Plan, serviceDraft } from '@hivemind/contracts'
+import {
+  type ApplyRequest, type AppStatus, DEPLOYER, type Plan, RUNTIME_OPTIONS, serviceDraft
+} from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { endingOf } from '../src/commands/application/follow.ts'
 import { enableLine, missingRoles } from '../src/commands/application/needed-roles.ts'
@@ -107,17 +109,18 @@ const ordersIn = (asked: readonly Asked[]): readonly ApplyRequest[] => asked
   .map(({ body }) => (body as Sent).input)
 
 async function apply (
-  t: Test, answers: Answers, words: readonly string[] = [], stop?: AbortSignal, keys = 'image: "nginx:1"'
+  t: Test, answers: Answers, words: readonly string[] = [], io: Parameters<typeof withAgent>[3] = {},
+  keys = 'image: "nginx:1"'
 ) {
   const file = join(t.testdir(), 'compose.yaml')
   writeFileSync(file, `name: shop\nservices:\n  web: { ${keys} }\n`)
   return await withAgent(t, {
-    'role-list': () => ({ items: ['hypervisor', DEPLOYER].map(name => role(name)) }),
+    'role-list': () => ({ items: [{ ...role('hypervisor'), performs: [RUNTIME_OPTIONS] }, role(DEPLOYER)] }),
     'resource-list': () => ({ items: [IMAGE] }),
     'role-look': () => answer(status()),
     'role-ask': ({ params: { ask } }) => answer(ask === 'app-apply' ? PLAN : { sha256: HASH }),
     ...answers
-  }, ['apply', '-f', file, ...words], stop === undefined ? {} : { stop })
+  }, ['apply', '-f', file, ...words], io)
 }
 
 t.test('an application keeps the image of a tag', async t => {
@@ -162,6 +165,23 @@ t.test('a release that waits as a canary is a success only with --canary', async
   t.match(await apply(t, waiting, ['--canary', '10%']), { exit: 0 })
 })
 
+t.test('before data is deleted, a person is asked, and a script is warned', async t => {
+  const answers = { 'role-ask': () => answer({ ...PLAN, losses: ['what web has written to /data'] }) }
+  const refused = await apply(t, answers, [], { typed: 'no\n' })
+  t.match(refused, { exit: 6, err: /This will delete what web has written/ })
+  t.same(ordersIn(refused.asked), [])
+  t.match(await apply(t, answers), { exit: 0, out: /warning: this deletes what web has written/ })
+})
+
+t.test('a cluster of 0.1.2 gets no runtime options', async t => {
+  const old = { 'role-list': () => ({ items: ['hypervisor', DEPLOYER].map(name => role(name)) }) }
+  const sent = async (answers: Answers): Promise<unknown> =>
+    ordersIn((await apply(t, answers, [], {}, 'image: "nginx:1", init: true')).asked)
+      .map(({ application }) => application.services[0]?.spec.runtime)
+  t.same([await sent({}), await sent(old)], [[{ init: true }], [undefined]])
+  t.match(await apply(t, old, [], {}, 'image: "nginx:1", dns: 192.0.2.1'), { exit: 6, err: /\(dns\).*upgrade finish/ })
+})
+
 t.test('an order whose answer was lost is followed, and not given twice', async t => {
   const answers = [answer({ ...PLAN, version: 1 }), LOST, answer({ ...PLAN, changed: false })]
   const { exit, out, asked } = await apply(t, { 'role-ask': () => answers.shift() ?? LOST })
@@ -181,7 +201,7 @@ t.test('Ctrl-C leaves the rollout to the cluster', async t => {
     if (++looks === 3) stop.abort()
     return answer(status({ state: 'rolling' }))
   }
-  t.match(await apply(t, { 'role-look': look }, [], stop.signal), { exit: 130, err: /The cluster goes on/ })
+  t.match(await apply(t, { 'role-look': look }, [], { stop: stop.signal }), { exit: 130, err: /The cluster goes on/ })
 })
 
 t.test('a refusal ends it before any image is brought', async t => {

@@ -28,7 +28,7 @@ const NOTED: Table = {
     'tags provenance sbom': 'not used: the image goes to the cluster, and to no registry',
     'isolation': 'not used: it is for Windows'
   },
-  'services.*.healthcheck': { start_interval: 'not used: a starting service is checked as soon as its port is open' },
+  'services.*.healthcheck': { start_interval: 'not used: the check runs twice a second once the port is open' },
   'services.*.ports': { 'name mode app_protocol': 'not used: a published port is a route of the balancers' },
   'services.*.volumes': { consistency: 'not used: it is for Docker Desktop' },
   'services.*.volumes.bind': { 'selinux propagation recursive': 'not used: this is a plain mount' },
