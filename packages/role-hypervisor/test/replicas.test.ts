@@ -311,6 +311,13 @@ t.test('setuid works in a replica unless it forbids that, and only root of the n
   for (const path of ['guests/free', 'disks/free', ...unpacked]) t.equal(statSync(path).mode & 0o077, 0, path)
 })
 
+t.test('a replica can make harmless devices among its files, and opens no others', async t => {
+  await start('jail', { runtime: {}, container: BRIEF })
+  t.equal(await inside('jail', 'mknod /null c 1 3 && echo > /null'), '')
+  t.match(await inside('jail', 'mknod /unused b 60 0 && cat /unused'), /can't open.*not permitted/)
+  t.match(await inside('jail', 'hostname'), /^[0-9a-f]{12}$/)
+})
+
 t.test('a temporary server does not make a replica healthy, and a worker needs no open port', async t => {
   const order = { services: [{ name: 'db', port: 5_432 }] }
   const specOf = (check: string, intervalSeconds: number) => ({
@@ -349,7 +356,7 @@ t.test('a replica waits for the service whose network it uses, and follows it wi
   change('member', startedReplica)
   await until(() => /waits for the service vpn/.test(status('member').problem))
   for (const id of ['first', 'second', 'third']) {
-    await start(id, spec, { service: 'vpn' })
+    await start(id, { ...spec, container: { ...BRIEF, hostname: id } }, { service: 'vpn' })
     await until(() => trace('joined') === `${id}\n`)
     await reaches('member', 'running')
     t.equal(await inside('member', NETWORK), await inside(id, NETWORK))

@@ -125,7 +125,9 @@ export async function mountOverlay (
     'redirect_dir=off,index=off,metacopy=off'
   // Since util-linux 2.39, mount prefers a system call that takes 256 bytes for an option: about 30 layers.
   const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' }
-  await run('mount', ['-t', 'overlay', '-o', `nodev,${options}`, 'overlay', path], { cwd: bundle, env })
+  // Under Docker, servers make /dev/null for their chroots. The control group decides which devices may be opened.
+  const devices = guest.vm.replica?.runtime !== undefined && path === join(bundle, 'files') ? 'dev' : 'nodev'
+  await run('mount', ['-t', 'overlay', '-o', `${devices},${options}`, 'overlay', path], { cwd: bundle, env })
   return path
 }
 

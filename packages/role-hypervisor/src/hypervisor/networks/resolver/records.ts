@@ -1,4 +1,5 @@
 /** The names of the cluster that guests may look up: other guests, and services. Pure. */
+import { createHash } from 'node:crypto'
 import type { NamedGuest } from '@hivemind/contracts'
 import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
@@ -8,11 +9,14 @@ import type { ChosenServers, NameRecord } from './scopes.ts'
 
 export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
 
+/** Twelve hexadecimal digits, like the ID by which Docker names a container. */
+export const dockerHostName = (guest: string): string => createHash('sha256').update(guest).digest('hex').slice(0, 12)
+
 /** Docker also answers a container's host name, the name that Compose gives it, and each name with its network. */
-function replicaNames ({ replica, networks }: Vm): readonly string[] {
+function replicaNames ({ name: guest, replica, networks }: Vm): readonly string[] {
   if (replica?.runtime === undefined) return replica?.names ?? []
-  const { application, service, hostname, names } = replica
-  const plain = [...names, `${application}-${service}-1`, ...hostname === undefined ? [] : [hostname]]
+  const { application, service, hostname = dockerHostName(guest), names } = replica
+  const plain = [...names, `${application}-${service}-1`, hostname]
   // The network `shop.default` is `shop_default` under Compose.
   const domains = networks.map(({ network }) => network.replace('.', '_').replace(/\.internal$/, ''))
   return plain.flatMap(name => [name, ...domains.map(domain => `${name}.${domain}`)])

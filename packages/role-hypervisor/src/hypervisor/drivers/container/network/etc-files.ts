@@ -4,6 +4,7 @@ import { hostname as nodeName } from 'node:os'
 import { join } from 'node:path'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
+import { dockerHostName } from '../../../networks/resolver/records.ts'
 import { mountsOf } from '../../../volumes/container-mounts.ts'
 import type { Guest, GuestLink } from '../../driver.ts'
 import { bundleOf } from '../paths.ts'
@@ -43,7 +44,7 @@ export function networkFiles (
   name: string, links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
   settings: Settings = {}
 ): EtcFiles {
-  const { hostname = hostNameOf(name), runtime } = settings
+  const { runtime, hostname = runtime === undefined ? hostNameOf(name) : dockerHostName(name) } = settings
   const extraHosts = addedHosts(settings, links.find(({ gateway }) => gateway !== '')?.gateway)
   const own = links.map(({ address }) => ({ address, name: hostname }))
   const { dns = [] } = runtime ?? {}
