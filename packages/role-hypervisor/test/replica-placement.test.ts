@@ -81,6 +81,31 @@ t.test('a drain moves a replica only with its volumes, and after their job', asy
   t.match(cluster.status('job'), { phase: 'ended', exit }, 'the log has its result')
 })
 
+t.test('replicas that share a network namespace get one node, and leave it together', async t => {
+  const cluster = new Replicas()
+  const member = (service: string, hint: string, application = 'shop') =>
+    ({ ...startedReplica(replicaOf({ runtime: { networkOf: 'vpn' } }, { service, application })), hint })
+  await cluster.add('vpn', member('vpn', 'a'))
+  await cluster.add('client', member('client', 'b'))
+  await cluster.add('stranger', member('vpn', 'c', 'other'))
+  const nodes = (): string => ['vpn', 'client', 'stranger'].map(name => cluster.vm(name).parent).join('')
+  t.equal(nodes(), 'aac')
+  await cluster.drain('a')
+  await cluster.settle()
+  t.equal(nodes(), 'bbc')
+})
+
+t.test('a volume that has grown counts with its real size', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', { ...volumeDefinition(16), grows: true })
+  await cluster.add('db', { ...startedReplica(replicaOf(STATEFUL)), hint: 'a' })
+  cluster.more['a'] = { 'volume.data': { state: 'stopped', install: 1, sizeMiB: 204_800 } }
+  await cluster.drain('a')
+  t.has(cluster.vm('db'), { parent: 'a', move: 0 }, 'no other node has the space')
+  t.match(await cluster.role.ask('volume-list', {}), [{ size: '200.0 GiB', grows: true }])
+  await t.rejects(cluster.role.ask('volume-define', { name: 'data', size: '5G' }), /has 200.0 GiB .* can only grow/)
+})
+
 t.test('a stopped replica does not hold up a drain', async t => {
   const cluster = new Replicas()
   await cluster.add('failed', { ...WEB, wanted: 'stopped', hint: 'a' })

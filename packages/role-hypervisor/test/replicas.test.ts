@@ -12,7 +12,7 @@ import {
   statSync,
   writeFileSync
 } from 'node:fs'
-import { hostname, tmpdir } from 'node:os'
+import { hostname, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -24,8 +24,9 @@ import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { role } from '../src/hypervisor/index.ts'
+import { hasRecentKill } from '../src/hypervisor/memory/kills.ts'
 import { shutDownGuests } from '../src/hypervisor/power/shut-down.ts'
-import { fileSystemProblem } from '../src/hypervisor/volumes/file-system.ts'
+import { canGrowMounted, fileSystemProblem } from '../src/hypervisor/volumes/file-system.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
 import { shell } from './container-node.ts'
 import { replicaOf } from './replica-order.ts'
@@ -91,7 +92,8 @@ const WAIT = 'while :; do sleep 0.05; done'
 function define (id: string, script: string, spec: { container?: object } & Record<string, unknown> = {},
   order: Partial<ReplicaOrder> = {}): void {
   const own = { command: ['/bin/sh', '-c', script], memoryMiB: 64, diskMiB: 16, ...spec.container }
-  put(id, replicaOf({ ...spec, container: own }, { images: { image, filesImage }, ...order }))
+  const given = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined))
+  put(id, replicaOf({ ...spec, container: given }, { images: { image, filesImage }, ...order }))
 }
 
 async function start (id: string, spec = {}, order = {}): Promise<void> {
@@ -233,6 +235,58 @@ t.test('the next replica is prepared meanwhile, and gets the volume when a remov
   t.equal(trace('found'), 'closed\n')
   t.notOk(existsSync('disks/old'), 'the old one has left no disk')
   await until(() => facts()['old'] === undefined)
+})
+
+const UNLIMITED = { runtime: {}, container: { memoryMiB: undefined } }
+const wasKilled = (id: string): boolean => hasRecentKill(join(home, 'guests', id))
+/** Start a replica whose limit leaves only that much beside the default reserve. */
+const leaveOnly = async (id: string, mib: number): Promise<void> =>
+  await start(id, { container: { memoryMiB: Math.floor(totalmem() / 1_048_576) - 1_024 - mib } })
+
+t.test('shared memory shrinks for a guest with a limit, and returns when that has gone', async t => {
+  await start('quiet', UNLIMITED)
+  // dd keeps its buffer while nobody reads the rest.
+  const hold = 'dd if=/dev/zero bs=300M count=1 | { head -c 1 > /dev/null; echo yes > /traces/held; sleep 3600; }'
+  define('large', `trap exit TERM; test -e /traces/held || ${hold} & ${WAIT}`, { ...UNLIMITED, rights: TRACED })
+  change('large', startedReplica)
+  await until(() => trace('held') !== '')
+  await leaveOnly('limited', 256)
+  await until(() => wasKilled('large'))
+  t.same(['quiet', 'limited'].filter(wasKilled), [])
+  const fits = async (): Promise<boolean> =>
+    /1\+0 records out/.test(await inside('quiet', 'dd if=/dev/zero of=/dev/null bs=300M count=1'))
+  t.notOk(await fits())
+  await until(() => wasKilled('quiet'))
+  t.equal(status('quiet').restarts, 0, 'only the child was killed')
+  drop('limited')
+  await until(() => facts()['limited'] === undefined)
+  await node.run('every.memory')
+  t.ok(await fits())
+})
+
+t.test('a program that exhausts the shared memory ends as out of memory', async t => {
+  await leaveOnly('most', 128)
+  define('greedy', 'exec dd if=/dev/zero of=/dev/null bs=200M count=1', { ...UNLIMITED, job: true })
+  change('greedy', startedReplica)
+  await until(() => hasEnded('greedy'))
+  t.match(status('greedy').exit, { code: 137, outcome: 'out-of-memory' })
+  t.ok(wasKilled('greedy'))
+})
+
+t.test('a shared volume grows for inodes, and the disk of a replica for bytes', async t => {
+  put('many', { ...volumeDefinition(16), grows: true, installed: true, install: 1 }, 'volume.many')
+  const spec = { volumes: [{ name: 'many', path: '/data' }], rights: TRACED }
+  await start('reader', spec)
+  // At first, each has 1,024 inodes and about 11 MiB.
+  define('writer', `trap exit TERM; echo -n x >> /traces/runs; cd /data
+    until touch $(seq 1500) 2> /dev/null; do sleep 0.2; done
+    until head -c 30000000 /dev/zero > /large; do sleep 0.2; done; echo yes > /traces/grown; ${WAIT}`, spec)
+  change('writer', one => startedReplica({ ...one, grows: true }))
+  await until(() => trace('grown') !== '' && status('reader').phase === 'running')
+  t.equal(await inside('reader', 'ls /data | wc -l'), '1500')
+  await until(() => ['many', 'writer'].every(id => Number((facts()[id] as GuestFact).sizeMiB) > 16))
+  t.match(trace('runs'), canGrowMounted() ? /^x$/ : /^xxx+$/, 'it is restarted only where the kernel needs that')
+  t.has(status('writer'), { restarts: 0, problem: '' })
 })
 
 t.test('a node that returns deletes the replicas that were removed meanwhile, and keeps nothing', async t => {

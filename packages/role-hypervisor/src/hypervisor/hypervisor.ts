@@ -31,6 +31,7 @@ import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { imageFacts, PORT_FACT, type View } from './view.ts'
 import { VolumeCopies } from './volumes/copies.ts'
+import { GrowthWatch } from './volumes/growth-watch.ts'
 import { areVolumesPrepared, findVolume } from './volumes/local-volumes.ts'
 
 export type HypervisorContext = Context<Config, View>
@@ -98,6 +99,7 @@ export class Hypervisor {
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #directories: Directories | null = null
   #guests: Guests | null = null
+  #growth: GrowthWatch | null = null
   /** Ends the work of `#guests`. */
   #signal: AbortSignal | null = null
   /** Whether the log was read since this process has begun. */
@@ -112,8 +114,10 @@ export class Hypervisor {
     const isNew = this.#signal !== context.signal
     const guests = this.#guests === null || isNew ? await this.#begin(view, context) : this.#guests
     this.#serveFiles(context)
-    // First, so that a guest with a limit finds its memory free.
-    if (isNew || view.here !== context.before?.here) await this.#memory.adjust()
+    if (isNew || view.here !== context.before?.here) {
+      this.#growth?.update(this.#vms)
+      await this.#memory.adjust() // Before a guest with a limit starts, so that it finds its memory free.
+    }
     guests.update(view, context.before)
     const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
     if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publishOffer(context)
@@ -133,6 +137,7 @@ export class Hypervisor {
     await this.#drivers.load(config.drivers)
     this.images.clean()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
+    this.#growth = new GrowthWatch(this.#services(), this.#guests, signal)
     this.#signal = signal
     this.publishOffer(context)
     signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
@@ -196,6 +201,7 @@ export class Hypervisor {
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     return [
       ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
+      ...this.#growth?.problems(self.name) ?? [],
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
     ]
   }
@@ -254,6 +260,7 @@ export class Hypervisor {
 
   #services (): NodeServices {
     const pace = new StartPace(this.#now.view.here.values(), availableParallelism())
+    const awaitsGrowth = (vm: Vm): boolean => this.#growth?.needsStopped(vm) === true
     return {
       self: this.#now.self.id,
       images: this.images, networks: this.#networks.node, transfer: this.#transfer,
@@ -267,7 +274,8 @@ export class Hypervisor {
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
-      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) &&
+      awaitsGrowth,
+      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !awaitsGrowth(vm) &&
         pace.mayStart(vm, performance.now()),
       isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),

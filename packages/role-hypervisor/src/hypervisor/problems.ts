@@ -2,6 +2,7 @@
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { Vm } from '../shared/vm.ts'
+import { isVolume } from '../shared/volume.ts'
 import { MIB, NEARLY_FULL_PERCENT } from './storages.ts'
 
 export interface GuestSituation {
@@ -38,6 +39,8 @@ export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: strin
 
 /** `vm define` refuses to change a replica. */
 function remedyFor (name: string, vm: Vm | undefined): string {
+  if (vm?.grows === true && isVolume(vm))
+    return `Make space on the node, or move the volume with its containers: hivemind vm migrate ${name} --to NODE.`
   if (vm?.replica !== undefined)
     return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and run hivemind apply.`
   return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`

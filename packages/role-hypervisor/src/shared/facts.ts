@@ -38,6 +38,8 @@ export const guestFact = z.object({
   problem: z.string().default(''),
   /** For a volume: how full it is. */
   usedPercent: z.int().optional(),
+  /** The real size of a volume, or of a disk that grows. Absent up to release 0.1.2. */
+  sizeMiB: z.int().min(0).optional(),
   copiedAt,
   ...programFacts.shape,
   usage: usageFact.optional(),

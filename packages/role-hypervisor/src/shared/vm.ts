@@ -85,6 +85,7 @@ const fields = z.object({
   secret: z.string().max(63).optional().describe('For a replica: the secret with its environment and secret files.'),
   ready: z.boolean().optional().describe('For a replica: whether the names of its service lead to it.'),
   exit: programExit.optional().describe('For a replica: how its program has ended for good.'),
+  grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),
   copy: volumeCopy.optional().describe('Makes a volume a copy for the clone of an application, which ends with that.')
 })
 export type VmFields = z.output<typeof fields>

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { REPLICA_DEFAULTS } from '@hivemind/contracts'
 import PQueue from 'p-queue'
 import { ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description } from '../../shared/archive.ts'
 import { definedFields, readVm, restoreVm, type Vm, withDefinition } from '../../shared/vm.ts'
@@ -16,6 +17,7 @@ import type { ImageStore } from '../images/image-store.ts'
 import type { ImageFacts } from '../images/import-image.ts'
 import type { GuestLookup } from '../lookup.ts'
 import type { View } from '../view.ts'
+import { sizeMiBOf } from '../volumes/file-system.ts'
 import { notArchive, packArchive, unpackArchive } from './archive-file.ts'
 import { copyContainer, makeImage } from './containers.ts'
 import { checkDisks, copyMachine } from './machines.ts'
@@ -37,6 +39,10 @@ export interface ArchiveNeeds {
 
 /** What `placement` defines a guest from. */
 export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, readonly image?: ImageFacts }
+
+/** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
+const definitionOf = (vm: Vm): Description['definition'] =>
+  definedFields(vm.replica?.sharesMemory === true ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
 
 export class Archives {
   readonly #node: ArchiveNeeds
@@ -84,7 +90,7 @@ export class Archives {
     const place = worker.placeOf(vm)
     const wanted = driver(vm.driver).imageOf?.(place) ?? vm.image
     const image = wanted === '' ? null : await images.get(wanted, signal, () => {})
-    const volumes = this.#volumesOf(vm)
+    let volumes = this.#volumesOf(vm)
     const createdAt = new Date().toISOString()
     let content: ArchivedContent
     if (vm.driver === 'qemu') {
@@ -98,12 +104,15 @@ export class Archives {
       content = await holding([worker, ...others.map(other => other.worker)], async () => {
         this.#find(id) // It may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
-        return await copyContainer(guest, names, others.map(other => other.worker.placeOf(other.vm)), directory)
+        const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
+        // Only now, because a volume may grow until its containers pause.
+        volumes = volumes.map(one => ({ ...one, sizeMiB: Math.max(one.sizeMiB, sizeMiBOf(volume(one.name).file)) }))
+        return copied
       })
     }
     const now = this.#node.lookup.find(id)
     if (now?.install !== vm.install || !now.installed) throw new Error(`${vm.name} was wiped while it was copied`)
-    const about = { name: vm.name, tags: vm.tags, definition: definedFields(vm), volumes, instance: instanceOf(vm) }
+    const about = { name: vm.name, tags: vm.tags, definition: definitionOf(vm), volumes, instance: instanceOf(vm) }
     return { format: 1, createdAt, ...about, ...content }
   }
 

@@ -3,7 +3,9 @@ import { createReadStream, existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { volumeEntry } from '../../shared/archive.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { sizeOf } from '../../shared/volume.ts'
 import type { Driver, Guest } from '../drivers/driver.ts'
+import { withEnoughRoom } from '../transfer/file-systems.ts'
 import { unpackTree } from '../transfer/tree.ts'
 import { makeVolume } from '../volumes/driver.ts'
 import { restoreMachine } from './machines.ts'
@@ -22,5 +24,6 @@ export async function provision (guest: Guest, driver: Driver): Promise<void> {
   if (!existsSync(directory)) throw new Error('this node does not have its archive; remove it, and import it again')
   if (from.volume === undefined) return await restoreMachine(guest, directory)
   const path = join(directory, volumeEntry(from.volume))
-  await makeVolume(guest, async content => await unpackTree(createReadStream(path), content, guest.signal))
+  const fill = async (content: string): Promise<void> => await unpackTree(createReadStream(path), content, guest.signal)
+  await withEnoughRoom(sizeOf(guest.vm), async sizeMiB => await makeVolume(guest, fill, sizeMiB))
 }

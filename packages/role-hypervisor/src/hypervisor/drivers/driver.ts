@@ -48,7 +48,7 @@ export interface ImageLayer {
 }
 
 /** A file of this node with the file system of a volume. */
-export interface VolumeFile { readonly file: string, readonly sizeMiB: number }
+export interface VolumeFile { readonly file: string, readonly sizeMiB: number, readonly grows?: boolean | undefined }
 
 export interface Guest {
   readonly vm: Vm
@@ -71,7 +71,7 @@ export interface Guest {
 /** What is known before anything of the guest was prepared. */
 export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 
-export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent'> {
+export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent' | 'sizeMiB'> {
   /** Why a guest that runs does not go on. */
   readonly problem?: string
   readonly program?: ProgramFacts

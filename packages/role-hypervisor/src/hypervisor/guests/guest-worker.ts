@@ -107,7 +107,7 @@ export class GuestWorker {
     const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
     const around: Surroundings = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
-      isCurrent,
+      isCurrent, awaitsGrowth: vm.replica?.job === false && this.#node.awaitsGrowth(vm),
       peer:
         peer?.fact.move === vm.move && this.keeper.isOfSameLog(peer.fact)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
@@ -194,6 +194,7 @@ export class GuestWorker {
       exchanged: exchanged(vm, local, around), ...this.#program, ...this.keeper.marks,
       ...vm.replica !== undefined && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
+      ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
       ...copiedAt !== undefined && { copiedAt },
       refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)

@@ -31,6 +31,8 @@ export interface LocalGuest {
   readonly move: number
   /** For a volume: how full it is. */
   readonly usedPercent?: number
+  /** The real size of a volume, or of a disk that grows. */
+  readonly sizeMiB?: number
 }
 
 /** What else the decision depends on. */
@@ -49,6 +51,8 @@ export interface Surroundings {
   readonly peer: MoveFact | null
   /** Number of the last move that this node has given up. */
   readonly refused: number
+  /** Whether it has to shut down for a moment, so that one of its disks can grow. */
+  readonly awaitsGrowth?: boolean
 }
 
 export type Action =
@@ -81,7 +85,8 @@ export function nextStep (vm: Vm, local: LocalGuest, around: Surroundings): Step
   return asOther(vm, local, around)
 }
 
-function asParent (vm: Vm, local: LocalGuest, { isLive, isShared, peer, refused }: Surroundings): Step {
+function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
+  const { isLive, isShared, peer, refused, awaitsGrowth = false } = around
   const { process, install } = local
   const isMoving = vm.moveTo !== ''
   if (!vm.installed) {
@@ -106,7 +111,7 @@ function asParent (vm: Vm, local: LocalGuest, { isLive, isShared, peer, refused 
     if (isMoving && install !== vm.install) return step('reboot', 'restarting')
     if (isMoving && !isLive) return step('shutdown', 'migrating')
     if (isMoving) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
-    return vm.run === local.run ? step('rest', 'running') : step('reboot', 'restarting')
+    return vm.run === local.run && !awaitsGrowth ? step('rest', 'running') : step('reboot', 'restarting')
   }
   if (install !== vm.install) {
     if (lacksDisks(vm, local)) return step(isMoving && refused !== vm.move ? 'refuse' : 'rest', 'stopped')

@@ -19,8 +19,8 @@ import { hasRecentKill, recordKill } from './kills.ts'
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
 
-/** A replica that was killed frees its memory in this time, and has not started again yet. */
-const RELEASE = { tries: 10, pauseMs: 50 } as const
+/** Caches get some time to be written out before a replica is killed, and that gets some to free its memory. */
+const RELEASE = { killAt: 10, tries: 20, pauseMs: 50 } as const
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
 /** The node as it is now. */
@@ -92,7 +92,7 @@ export class SharedMemory {
     if (capMiB === 0) return // None should run, and those that shut down keep the cap that they have.
     for (let tries = 0; !await limitMemory(group, capMiB * MIB); tries++) {
       if (tries === RELEASE.tries) throw new Error(`they still use more than ${capMiB} MiB`)
-      if (tries === 0) this.#killLargest(group, vms)
+      if (tries === RELEASE.killAt) this.#killLargest(group, vms)
       await delay(RELEASE.pauseMs)
     }
     this.#capMiB = capMiB

@@ -7,8 +7,9 @@ import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { sizeMiBOf } from '../volumes/file-system.ts'
 import { dataRanges } from './data-ranges.ts'
-import { sendFileSystem, sizeMiBOf } from './file-systems.ts'
+import { sendFileSystem } from './file-systems.ts'
 import type { OfferedDisks, TransferNeeds } from './peer-transfer.ts'
 import { type DiskList, HASH_TRAILER, IDLE_MS, PARTIAL_SUFFIX, readPath } from './protocol.ts'
 import { serverOptions } from './secure-channel.ts'
@@ -90,13 +91,13 @@ function find (pathname: string, isTree: boolean, files: Files): string | Offere
 
 async function listDisks ({ directory, isRunning, fileSystem }: OfferedDisks): Promise<DiskList> {
   const entries = await readdir(directory, { withFileTypes: true })
-  return await Promise.all(entries
+  return entries
     .filter(entry => (entry.isFile() && !isRunning) || entry.isDirectory())
     .filter(({ name }) => !name.endsWith(PARTIAL_SUFFIX))
-    .map(async entry => ({
+    .map(entry => ({
       name: entry.name, isTree: entry.isDirectory(),
-      ...entry.name === fileSystem && { fileSystemMiB: await sizeMiBOf(join(directory, entry.name)) }
-    })))
+      ...entry.name === fileSystem && { fileSystemMiB: sizeMiBOf(join(directory, entry.name)) }
+    }))
 }
 
 const sendJson = (response: ServerResponse, value: unknown): void => {

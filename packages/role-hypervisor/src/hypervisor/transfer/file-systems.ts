@@ -3,7 +3,7 @@
  * node makes: the kernel is not safe against a file system that a stranger has prepared.
  */
 import { existsSync } from 'node:fs'
-import { rename, stat } from 'node:fs/promises'
+import { rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory } from '@hivemind/system'
 import { MoveRefusedError } from '../drivers/driver.ts'
@@ -13,7 +13,6 @@ import { fetchFile } from './fetch-file.ts'
 import type { FileClient } from './file-client.ts'
 import { packExactly, UnpackError, unpackExactly } from './tree.ts'
 
-const MIB = 1_048_576
 /** A file system that has grown has a smaller journal than a new one of its size, and so holds a little more. */
 const MORE_ROOM = 1.125
 const NO_ROOM = /No space left on device|Wrote only/
@@ -26,7 +25,13 @@ export interface FileSystemTarget {
   readonly signal: AbortSignal
 }
 
-export const sizeMiBOf = async (file: string): Promise<number> => Math.ceil((await stat(file)).size / MIB)
+/** @param make - unpacks files into a new file system; it gets a larger size if they do not fit */
+export async function withEnoughRoom (sizeMiB: number, make: (sizeMiB: number) => Promise<void>): Promise<void> {
+  await make(sizeMiB).catch(async (error: Error) => {
+    if (!(error instanceof UnpackError && NO_ROOM.test(error.message))) throw error
+    await make(Math.ceil(sizeMiB * MORE_ROOM))
+  })
+}
 
 /** No container mounts it until tar has ended. */
 export async function sendFileSystem (
@@ -49,10 +54,7 @@ export async function fetchFileSystem (
       await unpackExactly(await client.stream(`${source}?tree`), point, signal)
       ownEntries(point)
     }))
-  await make(sizeMiB).catch(async (error: Error) => {
-    if (!(error instanceof UnpackError && NO_ROOM.test(error.message))) throw error
-    await make(Math.ceil(sizeMiB * MORE_ROOM))
-  })
+  await withEnoughRoom(sizeMiB, make)
   await rename(made, path)
   syncDirectory(dirname(path))
 }

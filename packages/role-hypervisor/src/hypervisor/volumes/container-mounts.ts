@@ -6,10 +6,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import { sizeOf } from '../../shared/volume.ts'
 import { bundleOf, diskOf } from '../drivers/container/paths.ts'
-import { DisksBusyError, type Guest, type GuestPlace, type VolumeFile } from '../drivers/driver.ts'
+import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeFile } from '../drivers/driver.ts'
 import { exists, ownDirectory } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
-import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, unmountAt } from './file-system.ts'
+import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, sizeMiBOf, unmountAt } from './file-system.ts'
+import { floorProblem, sizeToMount } from './growth.ts'
 import { seedVolume } from './seed.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
@@ -26,6 +27,7 @@ export const ROOT_FILE = 'root.ext4'
 
 export const mountsOf = (place: Place): string => join(bundleOf(place), 'mounts')
 export const rootOf = (place: Place): string => join(mountsOf(place), 'root')
+export const volumePointOf = (place: Place, name: string): string => join(mountsOf(place), `volume-${name}`)
 
 /** @param files - of the container, from which empty volumes are filled. @returns outer paths before inner ones */
 export async function mountVolumes (guest: Guest, files: string): Promise<readonly BindMount[]> {
@@ -41,12 +43,13 @@ export async function mountVolumes (guest: Guest, files: string): Promise<readon
 export async function mountVolume (
   guest: Guest, name: string, prepare = async (_point: string): Promise<void> => {}
 ): Promise<string> {
-  const point = join(mountsOf(guest), `volume-${name}`)
-  const { file, sizeMiB } = await awaitVolume(guest, name)
+  const point = volumePointOf(guest, name)
+  const volume = await awaitVolume(guest, name)
+  const { file } = volume
   await inTurn(file, async () => {
     // It may have begun to move meanwhile.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
-    await mountFileSystem(file, point, sizeMiB) // The volume reports it if it cannot grow.
+    await mountFileSystem(file, point, await sizeToMount(volume)) // The volume reports it if it cannot grow.
     if (!exists('directory', contentOf(point)))
       throw new Error(`the volume ${name} has lost the directory of its files`)
     await prepare(point)
@@ -88,14 +91,23 @@ export async function mountChanges (guest: Guest): Promise<string> {
     })
   }
   for (const path of unlimited) await rm(path, { recursive: true })
-  const problem = await inTurn(file, async () => await mountFileSystem(file, point, sizeMiB))
+  const problem = await inTurn(file, async () =>
+    await mountFileSystem(file, point, await sizeToMount({ file, sizeMiB, grows: guest.vm.grows })))
   if (problem !== '') guest.log('warn', `the disk of ${guest.vm.name}: ${problem}`)
   return point
 }
 
 /** @returns what to add to the status of a container that runs */
-export function fullDisk (place: GuestPlace): { readonly problem?: string } {
-  if (!existsSync(rootOf(place)) || percentUsedAt(rootOf(place)) < FULL_PERCENT) return {}
+export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
+  if (!existsSync(rootOf(place))) return {}
+  const usedPercent = percentUsedAt(rootOf(place))
+  if (place.vm.grows === true) {
+    const file = join(place.disks, ROOT_FILE)
+    const sizeMiB = sizeMiBOf(file)
+    const problem = floorProblem('its disk', file, { sizeMiB, usedPercent })
+    return { sizeMiB, ...problem && { problem } }
+  }
+  if (usedPercent < FULL_PERCENT) return {}
   if (place.vm.replica !== undefined)
     return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
   return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }

@@ -2,12 +2,14 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
 import {
-  deviceOf, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, unmountAt
+  deviceOf, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
 } from './file-system.ts'
 import { thawLeftOver } from './freeze.ts'
+import { type Fill, floorProblem } from './growth.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 const FULL_PERCENT = 95
@@ -20,9 +22,11 @@ export const contentOf = (point: string): string => join(point, 'data')
 const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
 
 /** @param fill - writes its first content into a directory */
-export async function makeVolume (place: GuestPlace, fill: (content: string) => Promise<void>): Promise<void> {
+export async function makeVolume (
+  place: GuestPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
+): Promise<void> {
   const point = pointOf(place)
-  await makeFileSystem(volumeFile(place), sizeOf(place.vm), point, async () => {
+  await makeFileSystem(volumeFile(place), sizeMiB, point, async () => {
     mkdirSync(contentOf(point))
     chmodSync(contentOf(point), 0o755) // Whatever the umask of the agent is.
     await fill(contentOf(point))
@@ -33,8 +37,15 @@ function expectUnmounted (file: string): void {
   if (deviceOf(file) !== null) throw new Error('a container still uses it')
 }
 
+/** Empty if it has enough space, or will get more. */
+function spaceProblem (vm: Vm, file: string, fill: Fill): string {
+  if (vm.grows === true) return floorProblem('it', file, fill)
+  if (fill.usedPercent < FULL_PERCENT) return ''
+  return `it is full; enlarge it: hivemind volume define ${volumeNameOf(vm)} --size SIZE`
+}
+
 interface Measured {
-  readonly found: Pick<Process, 'problem' | 'usedPercent'>
+  readonly found: Pick<Process, 'problem' | 'usedPercent' | 'sizeMiB'>
   readonly atMs: number
   /** The size that was wanted then. */
   readonly wantedMiB: number
@@ -86,14 +97,14 @@ class VolumeDriver implements Driver {
   async #measure ({ vm, disks }: GuestPlace): Promise<Measured> {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
-    if (last?.wantedMiB === wantedMiB && performance.now() - last.atMs < MEASURE_MS) return last
+    const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
+    if (isSameSize && performance.now() - last.atMs < MEASURE_MS) return last
     const next = await inTurn(file, async () => {
       // On a shared storage, another node may have it mounted unless this one has.
-      let problem = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
-      const usedPercent = await percentUsed(file)
-      if (problem === '' && usedPercent >= FULL_PERCENT)
-        problem = `it is full; enlarge it: hivemind volume define ${volumeNameOf(vm)} --size SIZE`
-      return { atMs: performance.now(), wantedMiB, found: { usedPercent, ...problem && { problem } } }
+      const failure = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)
+      const fill = { sizeMiB: sizeMiBOf(file), usedPercent: await percentUsed(file) }
+      const problem = failure || spaceProblem(vm, file, fill)
+      return { atMs: performance.now(), wantedMiB, found: { ...fill, ...problem && { problem } } }
     })
     this.#measured.set(file, next)
     return next

@@ -6,7 +6,9 @@
  *
  * Where root lacks CAP_SYS_RESOURCE, a volume grows only while its containers are stopped.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync } from 'node:fs'
+import {
+  closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync, statSync
+} from 'node:fs'
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
@@ -144,7 +146,10 @@ export function canGrowMounted (): boolean {
 export async function growFileSystem (file: string, sizeMiB: number): Promise<string> {
   if ((await readSuperblock(file)).blocks * BLOCK_BYTES + UNUSED_BYTES_MAX >= sizeMiB * MIB) return ''
   const device = deviceOf(file)
+  let held: number | undefined
   try {
+    // While the device is open, it is not given to another file, even if the last container stops.
+    if (device !== null) held = openSync(device, 'r')
     await reserve(file, sizeMiB * MIB)
     if (canGrowMounted()) {
       if (device === null) return '' // It grows when it is mounted.
@@ -155,7 +160,9 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
     }
     await run('resize2fs', [device ?? file])
     return ''
-  } catch (error) { return `it cannot grow: ${(error as Error).message}` }
+  } catch (error) {
+    return `it cannot grow: ${(error as Error).message}`
+  } finally { if (held !== undefined) closeSync(held) }
 }
 
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */
@@ -211,14 +218,26 @@ export function percentUsedAt (point: string): number {
 export async function percentUsed (file: string): Promise<number> {
   const point = mountPointOf(file)
   if (point !== undefined) return percentUsedAt(point)
-  const { blocks, free } = await readSuperblock(file)
-  return Math.round(100 * (1 - free / Math.max(1, blocks)))
+  const { blocks, free, inodes, freeInodes } = await readSuperblock(file)
+  return Math.round(100 * (1 - Math.min(free / Math.max(1, blocks), freeInodes / Math.max(1, inodes))))
 }
 
+/** The real size, which exceeds that of the definition once it has grown. */
+export const sizeMiBOf = (file: string): number => Math.ceil(statSync(file).size / MIB)
+
+/** The part of that which the file system uses. It is smaller while it waits to grow. */
+export const fileSystemMiB = async (file: string): Promise<number> =>
+  Math.ceil((await readSuperblock(file)).blocks * BLOCK_BYTES / MIB)
+
+type Superblock = Readonly<Record<'blocks' | 'free' | 'inodes' | 'freeInodes', number>>
+
 /** See Documentation/filesystems/ext4/super.rst of Linux. It lags behind while the file is mounted. */
-async function readSuperblock (file: string): Promise<{ readonly blocks: number, readonly free: number }> {
+async function readSuperblock (file: string): Promise<Superblock> {
   const opened = await open(file)
   const { buffer } = await opened.read(Buffer.alloc(1_024), 0, 1_024, 1_024).finally(async () => await opened.close())
   const read = (low: number, high: number): number => buffer.readUInt32LE(low) + 2 ** 32 * buffer.readUInt32LE(high)
-  return { blocks: read(0x4, 0x150), free: read(0xC, 0x158) }
+  return {
+    blocks: read(0x4, 0x150), free: read(0xC, 0x158),
+    inodes: buffer.readUInt32LE(0x0), freeInodes: buffer.readUInt32LE(0x10)
+  }
 }

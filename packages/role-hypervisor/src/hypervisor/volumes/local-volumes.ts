@@ -23,7 +23,7 @@ export function findVolume (
   const { state, install, origin } = worker?.fact ?? {}
   const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
   if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved)
-    return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm) }
+    return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm), grows: vm.grows }
   const failure = worker?.report.failure ?? ''
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
 }

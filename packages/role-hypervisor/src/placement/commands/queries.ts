@@ -13,6 +13,7 @@ import { problemOf } from '../problems.ts'
 import { ClusterCapacity } from '../scoring/rank.ts'
 import { scorers } from '../scoring/scorers.ts'
 import { sizeText } from '../scoring/scoring.ts'
+import { withRealSize } from '../volumes/real-size.ts'
 import type { Asks, Commands, PlacementAskContext } from './asks.ts'
 import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
 
@@ -65,7 +66,7 @@ export const queryAsks: Asks = {
     z.strictObject({ name: guestName.describe('Name of the guest.') }),
     ({ name }, context) => {
       const { view } = context
-      const vm = findVm(name, view)
+      const vm = withRealSize(findVm(name, view), view.hosts)
       const fact = view.hosts.get(vm.parent)?.guests.get(factName(vm.id))
       const { health, usage, exit } = factOf(vm, context)
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm

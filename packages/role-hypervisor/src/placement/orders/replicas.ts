@@ -5,8 +5,9 @@ import type { Revision } from '../revise.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { groupOf } from '../volumes/groups.ts'
 
-/** Only a replica with volumes moves, since they do. */
-export const isReplaceable = ({ replica, volumes = [] }: Vm): boolean => replica !== undefined && volumes.length === 0
+/** Only a replica with volumes or a shared network namespace moves, since its group does. */
+export const isReplaceable = ({ replica, volumes = [] }: Vm): boolean =>
+  replica !== undefined && volumes.length === 0 && replica.runtime?.networkOf === undefined
 
 /** A move would keep it from running to its end. */
 export const isPendingJob = ({ replica, wanted, run }: Vm): boolean =>

@@ -6,6 +6,7 @@ import { networkRefusals } from '../checks/exposure.ts'
 import { canUse } from '../checks/images.ts'
 import { isReplaceable } from '../orders/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
+import { withRealSize } from '../volumes/real-size.ts'
 import { groupRefusals } from '../volumes/refusals.ts'
 import { cpusOf, diskMiB, type NodeCapacity, refusalsOf, type Scorer, scoreNode } from './scoring.ts'
 
@@ -99,8 +100,10 @@ export class ClusterCapacity {
     }
     // Its disks take space on the node as they are written. Until they are there, that space must stay free.
     const isThere = this.#hosts.get(node)?.guests.get(factName(vm.id))?.install === vm.install
-    if (vm.installed && !isThere)
-      used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
+    if (vm.installed && !isThere) {
+      const neededMiB = diskMiB(withRealSize(vm, this.#hosts))
+      used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + neededMiB)
+    }
     const isAboutToStart = isReplaceable(vm) && vm.run === 0
     if (vm.wanted === 'stopped' && !isAboutToStart) return
     used.memoryMiB += vm.memoryMiB
@@ -144,7 +147,8 @@ export class ClusterCapacity {
 
   /** All nodes for a guest, the best one first. */
   rank (vm: Vm): readonly RankedNode[] {
-    return [...this.#hosts.values()].map(host => this.#rankHost(vm, host)).sort((one, other) =>
+    const grown = withRealSize(vm, this.#hosts)
+    return [...this.#hosts.values()].map(host => this.#rankHost(grown, host)).sort((one, other) =>
       (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
   }
 

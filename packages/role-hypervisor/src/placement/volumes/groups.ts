@@ -1,4 +1,4 @@
-/** Containers and the volumes that connect them form a group, which is on one node. Pure. */
+/** Containers that share volumes or a network namespace form a group with those volumes, on one node. Pure. */
 import type { Vm } from '../../shared/vm.ts'
 import { isVolume, resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
@@ -17,20 +17,25 @@ export function groupOf ({ id }: Pick<Vm, 'id'>, { vms }: Pick<View, 'vms'>): Gr
   return groups.get(id) ?? []
 }
 
+/** The same for all replicas that share a network namespace; undefined for other guests. */
+export const namespaceOf = ({ replica }: Vm): string | undefined =>
+  replica?.runtime?.networkOf === undefined ? undefined : `${replica.application}/${replica.runtime.networkOf}`
+
 function findGroups (vms: readonly Vm[]): ReadonlyMap<string, Group> {
   const volumes = new Map(vms.filter(isVolume).map(vm => [vm.name, vm]))
   const groups = new Map<string, Vm[]>()
-  for (const vm of vms) {
-    for (const { name } of vm.volumes ?? []) {
-      const volume = volumes.get(resourceNameOf(name))
-      if (volume === undefined) continue
-      const [one, other] = [groups.get(vm.id) ?? [vm], groups.get(volume.id) ?? [volume]]
-      if (one === other) continue
-      const [larger, smaller] = one.length > other.length ? [one, other] : [other, one]
-      larger.push(...smaller)
-      for (const { id } of [vm, volume, ...smaller]) groups.set(id, larger)
-    }
+  const connect = (vm: Vm, partner: Vm | undefined): void => {
+    if (partner === undefined || partner === vm) return
+    const [one, other] = [groups.get(vm.id) ?? [vm], groups.get(partner.id) ?? [partner]]
+    if (one === other) return
+    const [larger, smaller] = one.length > other.length ? [one, other] : [other, one]
+    larger.push(...smaller)
+    for (const { id } of [vm, partner, ...smaller]) groups.set(id, larger)
   }
+  for (const vm of vms) for (const { name } of vm.volumes ?? []) connect(vm, volumes.get(resourceNameOf(name)))
+  // A replica whose node has left never runs again, and must not keep its successors from getting a node.
+  const sharing = vms.filter(vm => namespaceOf(vm) !== undefined && !isLost(vm))
+  for (const members of Map.groupBy(sharing, namespaceOf).values()) for (const vm of members) connect(vm, members[0])
   for (const group of new Set(groups.values())) group.sort((one, other) => one.id < other.id ? -1 : 1)
   return groups
 }

@@ -3,7 +3,8 @@ import type { Vm } from '../../shared/vm.ts'
 import { isVolume, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
 import { diskMiB, type NodeCapacity, refusalsOf } from '../scoring/scoring.ts'
 import type { PlacementView } from '../view.ts'
-import { groupOf, isLost, isPlaced, leaderOf } from './groups.ts'
+import { groupOf, isLost, isPlaced, leaderOf, namespaceOf } from './groups.ts'
+import { withRealSize } from './real-size.ts'
 
 /** @param more - what else keeps one of the others from the node */
 export function groupRefusals (
@@ -13,7 +14,7 @@ export function groupRefusals (
   const needsFileSystem = vm.driver === 'container' && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
   if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
     return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
-  const others = groupOf(vm, view).filter(({ id }) => id !== vm.id)
+  const others = groupOf(vm, view).filter(({ id }) => id !== vm.id).map(other => withRealSize(other, view.hosts))
   if (vm.parent === '') {
     const lost = others.find(one => isVolume(one) && isLost(one))
     if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
@@ -21,9 +22,11 @@ export function groupRefusals (
     const home = anchor?.moveTo || anchor?.parent
     if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
   }
+  const isFirst = ![vm, ...others].some(isPlaced)
   let left = without(capacity, vm)
   for (const other of others) {
-    if (other.parent === node || other.moveTo === node || !(isPlaced(other) || isVolume(other))) continue
+    const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))
+    if (other.parent === node || other.moveTo === node || !needsRoom) continue
     const refusals = [
       ...refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left),
       ...more(other)
@@ -33,6 +36,10 @@ export function groupRefusals (
   }
   return []
 }
+
+/** The first replica of a network namespace chooses the node for those of the other services. */
+const isWaitingPartner = (other: Vm, vm: Vm): boolean =>
+  namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && other.placed === 0
 
 const without = (capacity: NodeCapacity, vm: Vm): NodeCapacity => ({
   ...capacity, freeMemoryMiB: capacity.freeMemoryMiB - (isVolume(vm) ? 0 : vm.memoryMiB),

@@ -41,5 +41,6 @@ export function startedGuest (vm: Vm, driver: Driver, definition: Readonly<Recor
  * A replica with rights on its node begins with its image again. With files of the other node, it would run that node's
  * programs here, with those rights. Its data is in its volumes.
  */
-export const leavesFilesBehind = ({ replica }: Vm): boolean => replica?.runtime?.hostNetwork === true ||
+export const leavesFilesBehind = ({ replica }: Vm): boolean =>
+  replica?.runtime?.hostNetwork === true || replica?.runtime?.unconfined === true ||
   Object.values(replica?.rights ?? {}).some(right => Array.isArray(right) ? right.length > 0 : right === true)

@@ -14,6 +14,7 @@ import { undefine } from '../../kept/undefine.ts'
 import { expectVm } from '../../lookup.ts'
 import type { PlacementView } from '../../view.ts'
 import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
+import { withRealSize } from '../../volumes/real-size.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
 import { parseMiB, roundingNotes } from '../definition-options.ts'
 
@@ -58,11 +59,12 @@ export async function createMissingVolumes (
 function describe (volume: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
+  const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
   return {
     name: volumeNameOf(volume), state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
-    size: sizeText(sizeOf(volume)), used: usedPercent === null ? '' : `${usedPercent} %`,
+    size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
-    id: volume.id, storage: volume.storage, sizeMiB: sizeOf(volume), usedPercent
+    id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true }
   }
 }
 
@@ -89,10 +91,10 @@ export const volumeAsks: Asks = {
           ...now.definition,
           ...volumeDefinition(sizeMiB ?? sizeOf(present), storage ?? present.storage)
         }
-        if (present.installed && (sizeOf(definition) < sizeOf(present) || definition.storage !== present.storage))
-          refuse(
-            `the volume ${name} has ${sizeText(sizeOf(present))} in the storage ${present.storage}, and can only grow`
-          )
+        const realMiB = sizeOf(withRealSize(present, context.view.hosts))
+        const shrinks = sizeOf(definition) !== sizeOf(present) && sizeOf(definition) < realMiB
+        if (present.installed && (shrinks || definition.storage !== present.storage))
+          refuse(`the volume ${name} has ${sizeText(realMiB)} in the storage ${present.storage}, and can only grow`)
         refuse(resourceProblem({ ...now, definition }, context.view))
         return { definition }
       })

@@ -1,0 +1,163 @@
+/**
+ * Watches the mounted volumes and disks that have `grows`, and enlarges them before they are full.
+ *
+ * Where the kernel does not let a mounted file system grow, the replicas that use it are restarted for that, but only
+ * when it is urgent. Jobs and containers of `vm define` are never interrupted.
+ */
+import { statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Problem } from '@hivemind/role'
+import type { Vm } from '../../shared/vm.ts'
+import { isVolume, resourceNameOf, volumeNameOf } from '../../shared/volume.ts'
+import { DisksBusyError } from '../drivers/driver.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { MIB } from '../storages.ts'
+import { ROOT_FILE, rootOf, volumePointOf } from './container-mounts.ts'
+import { canGrowMounted, deviceOf, growFileSystem, inTurn, percentUsedAt } from './file-system.ts'
+import { isDue, planGrowth, reserveGrowth, URGENT_PERCENT } from './growth.ts'
+
+/** A look costs two system calls for each file system. */
+const LOOK_MS = 100
+/** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
+const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
+/** Besides the time that its replicas have to shut down. */
+const UNMOUNT_MS = 30_000
+
+/** A volume, or a replica with its own disk. */
+interface Disk {
+  readonly owner: Vm
+  /** The containers that should run with it, and where they have it mounted. */
+  readonly users: readonly Vm[]
+  readonly points: readonly string[]
+}
+
+interface Attempt { readonly retryAtMs: number, readonly failure: string }
+
+type Node = Pick<NodeServices, 'self' | 'volume' | 'storage' | 'shutdownMs' | 'log'>
+
+const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
+  ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true
+  : vm.id === owner.id
+
+export class GrowthWatch {
+  readonly #node: Node
+  readonly #guests: Pick<Guests, 'get' | 'directoryOf'>
+  readonly #signal: AbortSignal
+  readonly #growsMounted = canGrowMounted()
+  /** By the id of the owner. */
+  #disks: ReadonlyMap<string, Disk> = new Map()
+  readonly #attempts = new Map<string, Attempt>()
+  /** Owners of the file systems that must be unmounted now. */
+  readonly #offline = new Set<Vm>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor (node: Node, guests: Pick<Guests, 'get' | 'directoryOf'>, signal: AbortSignal) {
+    this.#node = node
+    this.#guests = guests
+    this.#signal = signal
+  }
+
+  /** @param vms - the guests that the log puts on this node */
+  update (vms: readonly Vm[]): void {
+    const staying = vms.filter(({ parent, moveTo }) => parent === this.#node.self && moveTo === '')
+    this.#disks = new Map(staying.filter(({ grows }) => grows === true).map(owner => {
+      const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
+      const points = users.map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))
+        .map(place => isVolume(owner) ? volumePointOf(place, volumeNameOf(owner)) : rootOf(place))
+      return [owner.id, { owner, users, points }]
+    }))
+    for (const id of this.#attempts.keys()) if (!this.#disks.has(id)) this.#attempts.delete(id)
+    this.#look()
+  }
+
+  /** Whether one of its file systems waits to grow, for which it must not be mounted. */
+  needsStopped (vm: Vm): boolean { return [...this.#offline].some(owner => uses(vm, owner)) }
+
+  /** That a disk has reached the floor is reported by its driver, which also knows it while nothing is mounted. */
+  problems (node: string): readonly Problem[] {
+    return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
+      const { failure = '' } = this.#attempts.get(owner.id) ?? {}
+      if (failure === '' || !points.some(point => this.#needsSpace(point))) return []
+      const what = isVolume(owner) ? `the volume ${volumeNameOf(owner)}` : `the disk of ${owner.name}`
+      return [{
+        type: 'growth-fails', object: `vm/${owner.name}`, severity: 'warning',
+        cause: `${what} on ${node} needs more space: ${failure}`,
+        remedy: 'Delete files in it, or stop all containers that use it: it also grows when the first one starts.'
+      }]
+    })
+  }
+
+  #look (): void {
+    clearTimeout(this.#timer)
+    if (this.#signal.aborted || this.#disks.size === 0) return
+    this.#timer = setTimeout(() => this.#look(), LOOK_MS).unref()
+    for (const [id, disk] of this.#disks) {
+      const { retryAtMs = 0, failure = '' } = this.#attempts.get(id) ?? {}
+      if (performance.now() < retryAtMs || !disk.points.some(point => this.#needsSpace(point))) continue
+      this.#attempts.set(id, { retryAtMs: Infinity, failure })
+      void this.#attempt(disk).then(attempt => this.#attempts.set(id, attempt))
+    }
+  }
+
+  #needsSpace (point: string): boolean {
+    try {
+      const [{ blocks, bsize }, usedPercent] = [statfsSync(point), percentUsedAt(point)]
+      const isWorthIt = this.#growsMounted || usedPercent >= URGENT_PERCENT
+      return isWorthIt && isDue({ sizeMiB: blocks * bsize / MIB, usedPercent })
+    } catch { return false } // Its container does not run.
+  }
+
+  async #attempt (disk: Disk): Promise<Attempt> {
+    const { owner } = disk
+    const retry = (failure: string): Attempt => {
+      const pauseMs = failure !== '' && this.#offline.has(owner) ? RETRY_MS.afterRestart : RETRY_MS.usual
+      return { failure, retryAtMs: performance.now() + pauseMs }
+    }
+    try {
+      const file = this.#fileOf(owner)
+      if (deviceOf(file) === null || await planGrowth(file) === 0) return retry('')
+      if (!this.#growsMounted) await this.#takeOffline(disk, file)
+      await inTurn(file, async () => await this.#grow(owner))
+      return { retryAtMs: 0, failure: '' }
+    } catch (error) {
+      return retry(error instanceof DisksBusyError ? '' : (error as Error).message)
+    } finally {
+      this.#offline.delete(owner)
+      this.#wake(disk)
+    }
+  }
+
+  /** @throws unless it still belongs to this node */
+  #fileOf (owner: Vm): string {
+    if (!this.#disks.has(owner.id) || this.#guests.get(owner.id)?.fact?.kept !== undefined)
+      throw new DisksBusyError('it moves, or is kept as it is')
+    if (isVolume(owner)) return this.#node.volume(volumeNameOf(owner)).file
+    return join(this.#node.storage(owner.storage).path, owner.id, ROOT_FILE)
+  }
+
+  async #grow (owner: Vm): Promise<void> {
+    const file = this.#fileOf(owner)
+    const sizeMiB = await reserveGrowth(file)
+    const failure = await growFileSystem(file, sizeMiB)
+    if (failure !== '') throw new Error(failure)
+    if (sizeMiB > 0) this.#node.log('info', `${owner.name}: its disk has grown to ${sizeMiB} MiB`)
+  }
+
+  async #takeOffline (disk: Disk, file: string): Promise<void> {
+    const { owner, users } = disk
+    const other = users.find(({ replica }) => replica?.job !== false)
+    if (other !== undefined) throw new Error(`on this node it cannot grow while ${other.name} runs`)
+    this.#node.log('warn', `${owner.name}: on this node its disk cannot grow while it is in use, so these restart: ` +
+      users.map(({ name }) => name).join(', '))
+    this.#offline.add(owner)
+    this.#wake(disk)
+    const stopMs = Math.max(this.#node.shutdownMs(), ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000))
+    const endMs = performance.now() + stopMs + UNMOUNT_MS
+    while (deviceOf(file) !== null && performance.now() < endMs)
+      await delay(LOOK_MS, undefined, { signal: this.#signal })
+  }
+
+  #wake ({ owner, users }: Disk): void { for (const { id } of [owner, ...users]) this.#guests.get(id)?.wake() }
+}

@@ -1,0 +1,83 @@
+/**
+ * When a file system with `grows` gets more space, and how much. Each step is reserved on the node's disk first, so a
+ * write never fails below the file system, where it would damage data.
+ */
+import { statfsSync, statSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { formatSize } from '@hivemind/system'
+import type { VolumeFile } from '../drivers/driver.ts'
+import { exists } from '../own-paths.ts'
+import { MIB } from '../storages.ts'
+import { canGrowMounted, deviceOf, fileSystemMiB, inTurn, percentUsed, reserve } from './file-system.ts'
+
+/** From here on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart. */
+export const URGENT_PERCENT = 80
+
+/** A group of blocks, with which ext4 also gets more inodes. */
+const STEP_MIN_MIB = 128
+/** Less room than this is not shared with others. */
+const LAST_STEP_MIB = 1_024
+const HEADROOM_MIB = 8_192
+/** The least still lets a new replica get its disk, so that the application can be corrected. */
+const FLOOR_MIB = { least: 2_048, most: 10_240 } as const
+
+/** `usedPercent` is that of its blocks or of its inodes, whichever is higher. */
+export interface Fill { readonly sizeMiB: number, readonly usedPercent: number }
+
+/** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
+const headroomMiB = (sizeMiB: number): number => Math.min(sizeMiB / 2, Math.max(HEADROOM_MIB, sizeMiB / 10))
+
+export const isDue = ({ sizeMiB, usedPercent }: Fill): boolean =>
+  sizeMiB * (1 - usedPercent / 100) < headroomMiB(sizeMiB)
+
+/** What growth leaves free of a disk, for the log, for images, and for guests whose space is not reserved. */
+export const floorMiB = (diskMiB: number): number =>
+  Math.min(FLOOR_MIB.most, Math.max(FLOOR_MIB.least, Math.floor(diskMiB / 10)))
+
+/** A step takes only half of the room above the floor, which leaves some for the others that grow. */
+export function nextSizeMiB (fill: Fill, roomMiB: number): number {
+  const { sizeMiB } = fill
+  if (!isDue(fill) || roomMiB < STEP_MIN_MIB) return sizeMiB
+  const stepMiB = Math.min(2 * headroomMiB(sizeMiB), Math.max(roomMiB / 2, LAST_STEP_MIB), roomMiB)
+  return sizeMiB + Math.max(1, Math.floor(stepMiB / STEP_MIN_MIB)) * STEP_MIN_MIB
+}
+
+/** Holes in the file count as taken, and what an interrupted step has reserved beyond `sizeMiB` as free. */
+function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number, readonly keptMiB: number } {
+  const { bavail, blocks, bsize } = statfsSync(file)
+  const keptMiB = floorMiB(blocks * bsize / MIB)
+  return { keptMiB, roomMiB: (bavail * bsize + statSync(file).blocks * 512) / MIB - sizeMiB - keptMiB }
+}
+
+/** @returns the size to which it should grow now; 0 if it need not, or cannot */
+export async function planGrowth (file: string): Promise<number> {
+  const fill = { sizeMiB: await fileSystemMiB(file), usedPercent: await percentUsed(file) }
+  const nextMiB = nextSizeMiB(fill, measureRoom(file, fill.sizeMiB).roomMiB)
+  return nextMiB > fill.sizeMiB ? nextMiB : 0
+}
+
+/**
+ * The same, and take that space. Call it `inTurn`. The files of a storage also take turns, or several would count on
+ * the same room.
+ */
+export const reserveGrowth = async (file: string): Promise<number> => await inTurn(dirname(dirname(file)), async () => {
+  const sizeMiB = await planGrowth(file)
+  await reserve(file, sizeMiB * MIB)
+  return sizeMiB
+})
+
+/** The size with which to mount it, so that a program that has died of a full disk finds space. Call it `inTurn`. */
+export async function sizeToMount ({ file, sizeMiB, grows }: VolumeFile): Promise<number> {
+  const canGrow = grows === true && exists('file', file) && (canGrowMounted() || deviceOf(file) === null)
+  // Its data must be reachable also if it cannot grow.
+  return canGrow ? Math.max(sizeMiB, await reserveGrowth(file).catch(() => 0)) : sizeMiB
+}
+
+/** @param subject - of the sentence. @returns empty unless the floor keeps it from growing */
+export function floorProblem (subject: string, file: string, fill: Fill): string {
+  if (fill.usedPercent < URGENT_PERCENT || !isDue(fill)) return ''
+  const { roomMiB, keptMiB } = measureRoom(file, fill.sizeMiB)
+  if (roomMiB >= STEP_MIN_MIB) return ''
+  return `${subject} is running out of space, and cannot grow beyond ${formatSize(fill.sizeMiB * MIB)}, because its ` +
+    `node keeps ${formatSize(keptMiB * MIB)} free; delete files in it, or make space on the node`
+}

@@ -1,0 +1,112 @@
+/**
+ * Goal: a service that fills its memory, and one that fills a growing volume, harm neither the agent nor the data of
+ * their neighbour, and each is a problem. Method: one real agent whose data directory is a loop disk, and whose reserve
+ * leaves little memory for guests.
+ *
+ * Roles: deployer, hypervisor.
+ */
+import { mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { description } from '../../packages/role-hypervisor/src/shared/archive.ts'
+import { dockerArchive } from '../../packages/role-hypervisor/test/tar-archive.ts'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, runSystem } from '../support/cleanup.ts'
+import { expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const MIB = 1_048_576
+const GUESTS_MIB = 320
+const FLOOR_MIB = 2_048
+
+const COMPOSE = `name: shop
+x-base: &base
+  image: tools
+  network_mode: none
+  command: ["sh", "-c", "trap exit TERM; echo started >> /starts; sleep 3600 & wait"]
+  storage_opt: { size: 16M }
+services:
+  db: { <<: *base, mem_limit: 64M, volumes: ["rows:/data"] }
+  hog: *base
+  filler: { <<: *base, volumes: ["files:/data"] }
+volumes:
+  rows: { x-hivemind: { size: 64M } }
+  files: {}
+`
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const pathOf = (name: string): string => join(cluster.fleet.directory, name)
+t.teardown(() => cleanup.run())
+
+async function inside (service: string, line: string): Promise<string> {
+  const words = ['app', 'exec', 'shop', service, '--data-dir', pathOf('a'), '--', 'sh', '-c', `exec 2>&1; ${line}`]
+  return expectOk(await run(words)).stdout.trim()
+}
+
+const problemWith = async (cause: RegExp): Promise<object> => await until(`a problem with ${cause}`, async () =>
+  (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause)))
+
+t.before(async () => {
+  mkdirSync(pathOf('a'))
+  runSystem('truncate', '--size', '5G', pathOf('disk'))
+  runSystem('mkfs.ext4', '-q', '-m', '0', pathOf('disk'))
+  runSystem('mount', '-o', 'loop,noinit_itable', pathOf('disk'), pathOf('a'))
+  runSystem('rmdir', pathOf('a/lost+found'))
+  await cluster.fleet.init('a')
+  const reservedMiB = Math.floor(totalmem() / MIB) - GUESTS_MIB
+  await cluster.hivemind('role', 'enable', 'hypervisor', '--config', JSON.stringify({ reservedMiB }))
+  writeFileSync(pathOf('tools.tar'), dockerArchive({}, [[
+    { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+    { type: 'link', name: 'bin/sh', text: 'busybox' }
+  ]]))
+  await until('the image', async () => await cluster.hivemind('image', 'import', 'tools', pathOf('tools.tar')))
+  writeFileSync(pathOf('compose.yaml'), COMPOSE)
+  const { code, stderr } = await cluster.apply(pathOf('compose.yaml'), ['--yes'])
+  if (code !== 0) throw new Error(stderr)
+  await inside('db', 'echo first > /data/rows')
+})
+
+t.test('a service without a limit gets more than its estimate, and loses a process at the cap', async t => {
+  const take = (mib: number): string => `dd if=/dev/zero of=/dev/null bs=${mib}M count=1 2> /dev/null; echo $?`
+  t.match(await inside('hog', `${take(200)}; ${take(GUESTS_MIB)}`), /^0\n(Killed\n)?137$/)
+  t.match(await problemWith(/killed/),
+    { type: 'out-of-memory', cause: /service hog of shop .* share 256.0 MiB/, remedy: /Give hog a mem_limit/ })
+})
+
+t.test('a volume grows until the node has only its floor left, which is a problem', async t => {
+  // fallocate takes space without the time for writing it.
+  await inside('filler', 'echo mine > /data/first; fallocate -l 1800M /data/large')
+  await until('more space', async () => await inside('filler', 'fallocate -l 2100M /data/large && echo ok') === 'ok')
+  const fill = 'i=0; while fallocate -l 32M /data/$((i += 1)); do :; done; rm /data/1; cat /dev/zero > /data/rest'
+  t.match(await inside('filler', `${fill}; cat /data/first`), /write error: No space left on device\nmine$/)
+  t.match(await problemWith(/cannot grow/), { object: 'vm/volume.shop_files', cause: /its node keeps 2.0 GiB free/ })
+  const { bavail, bsize } = statfsSync(pathOf('a'))
+  t.ok(Math.abs(bavail * bsize / MIB - FLOOR_MIB) <= 128, 'the floor is free, within one step')
+  t.match(await cluster.hivemind('volume', 'list'), /shop_files .* 2\.\d+ GiB/)
+})
+
+t.test('the neighbour has kept running with its data and its space, and the log takes entries', async t => {
+  const write = 'dd if=/dev/zero of=/data/more bs=1M count=40 conv=fsync 2> /dev/null'
+  t.equal(await inside('db', `${write} && cat /starts /data/rows`), 'started\nfirst')
+  t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
+  const { item: { here } } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
+  t.equal(here?.crashes, 0)
+})
+
+t.test('an archive has the real size of the volume, and does not take the estimate for a limit', async t => {
+  await inside('filler', 'rm /data/[0-9]* /data/large /data/rest')
+  const archive = pathOf('filler.tar.gz')
+  await cluster.hivemind('vm', 'export', 'shop.filler.1.1', archive)
+  const { volumes, definition } = description.parse(JSON.parse(runSystem('tar', '-xOf', archive, 'guest.json')))
+  t.ok(Number(volumes[0]?.sizeMiB) > 2_048)
+  t.equal(definition['memoryMiB'], 512)
+})
