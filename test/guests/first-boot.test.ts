@@ -1,7 +1,8 @@
 /**
  * Goal: cloud-init runs its first boot for a new machine and for a clone, and for nothing else. Method: one real agent
  * with QEMU, and what it tells cloud-init. With `CLOUD_INIT=1`, a Debian guest of release 0.1.2 also goes through an
- * upgrade, a new address, restores and a clone, which takes six boots of about a minute.
+ * upgrade, a new address, restores and a clone, which takes six boots of several minutes. That can exceed the runner's
+ * limit, so start the file itself: `CLOUD_INIT=1 TAP_TIMEOUT=0 node --conditions=hivemind-src FILE`.
  *
  * Roles: hypervisor.
  */
