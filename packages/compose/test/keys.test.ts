@@ -241,3 +241,8 @@ t.test('long names that begin alike stay apart, and still resolve', async t => {
   t.equal(new Set(services.map(({ name }) => name)).size, 2)
   t.same(services.flatMap(({ spec }) => spec.container.aliases), names)
 })
+
+t.test('an alias holds only in the networks that list it', async t => {
+  const file = web('networks: { a: { aliases: [Both, one, web] }, b: { aliases: [both] } }', 'networks: { a: , b: }')
+  t.same(read(file).services[0]?.spec.runtime, { aliasNetworks: { one: ['a'] } })
+})

@@ -58,6 +58,11 @@ export const runtimeOptions = z.strictObject({
   ).optional(),
   /** Name servers for all names but those of the application. */
   dns: z.array(z.union([z.ipv4(), z.ipv6()], 'expected an IP address')).max(8).optional(),
+  /**
+   * The aliases that hold in only some of its networks, with these. A spec has their names within the application, and
+   * a replica the names of their resources.
+   */
+  aliasNetworks: z.record(z.string().max(63), z.array(z.string().max(63)).max(8)).optional(),
   /** Names that /etc/hosts gives the address of its node. */
   gatewayHosts: z.array(z.string().regex(/^[\w.-]{1,253}$/, 'expected a host name')).max(8).optional(),
   /** By the path of a tmpfs, its mount options besides the size. */

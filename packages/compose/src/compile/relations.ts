@@ -16,6 +16,8 @@ function membershipsOf (service: Value): ReadonlyArray<readonly [string, Value]>
 
 const DNS_LABEL_MAX = 63
 
+const withText = (value: Value): readonly [string, Value] => [value.text() ?? '', value]
+
 const networkOwnerOf = (service: Value): string | undefined =>
   /^service:(.*)/.exec(service.get('network_mode').text() ?? '')?.[1]
 
@@ -79,10 +81,29 @@ export class Relations {
     return false
   }
 
-  namespaceOf (name: string, service: Value): NetworkOptions {
+  optionsOf (name: string, service: Value): NetworkOptions {
     if (service.get('network_mode').text() === 'host') return { hostNetwork: true }
     const owner = networkOwnerOf(service) ?? (this.#networkOwners.has(name) ? name : undefined)
-    return owner === undefined ? {} : { networkOf: this.labels.get(owner) }
+    return { networkOf: owner && this.labels.get(owner), aliasNetworks: this.#aliasNetworksOf(name, service) }
+  }
+
+  #aliasNetworksOf (name: string, service: Value): NetworkOptions['aliasNetworks'] {
+    const memberships = service.get('networks').entries()
+    const everywhere = [this.labels.get(name), ...this.#namesOf(name, service).map(([alias]) => alias.toLowerCase())]
+    const networks = new Map<string, Set<string>>()
+    for (const [network, value] of memberships) {
+      for (const alias of value.get('aliases').texts().map(text => text.toLowerCase()))
+        networks.set(alias, (networks.get(alias) ?? new Set<string>()).add(this.#networkLabels.get(network) ?? network))
+    }
+    const partial = [...networks].filter(([alias, { size }]) => size < memberships.length && !everywhere.includes(alias))
+    return partial.length === 0 ? undefined : Object.fromEntries(partial.map(([alias, some]) => [alias, [...some].sort()]))
+  }
+
+  /** Those that hold in all its networks, each with its place in the file. */
+  #namesOf (name: string, service: Value): ReadonlyArray<readonly [string, Value]> {
+    const own = name.length > DNS_LABEL_MAX ? '' : name // No resolver could ask for it.
+    const named = [service.get('container_name'), service.get('hostname')].map(withText)
+    return [[own, service], ...named, ...this.#linkNames.get(name) ?? []]
   }
 
   networksOf (service: Value): ServiceDraft['networks'] {
@@ -104,10 +125,7 @@ export class Relations {
   /** All names by which Docker would find it, besides its label. */
   aliasesOf (name: string, service: Value): readonly string[] {
     const listed = service.get('networks').entries().flatMap(([, network]) => network.get('aliases').items())
-    const named = [service.get('container_name'), service.get('hostname'), ...listed]
-      .map(value => [value.text() ?? '', value] as const)
-    const own = name.length > DNS_LABEL_MAX ? '' : name // No resolver could ask for it.
-    const aliases = [[own, service] as const, ...named, ...this.#linkNames.get(name) ?? []].flatMap(([alias, value]) =>
+    const aliases = [...this.#namesOf(name, service), ...listed.map(withText)].flatMap(([alias, value]) =>
       alias === '' ? [] : value.checked(containerSpec.shape.aliases, [alias.toLowerCase()]) ?? [])
     return [...new Set(aliases)].filter(alias => alias !== this.labels.get(name)).sort()
   }

@@ -78,7 +78,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
   const runtime = {
-    ...compileRuntime(service, relations.namespaceOf(name, service)),
+    ...compileRuntime(service, relations.optionsOf(name, service)),
     ...tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }
   }
   const draft = {

@@ -22,6 +22,14 @@ export interface NewReplica {
 const networksOf = (app: string, { spec }: Version): readonly string[] => spec.networks
   .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one))
 
+/** A hypervisor knows networks only by the names of their resources. */
+function withAliasResources (app: string, { spec }: Version): Version['spec'] {
+  if (spec.runtime?.aliasNetworks === undefined) return spec
+  const aliases = Object.entries(spec.runtime.aliasNetworks).map(([alias, names]) =>
+    [alias, spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one))])
+  return { ...spec, runtime: { ...spec.runtime, aliasNetworks: Object.fromEntries(aliases) } }
+}
+
 /** What must be there before its replicas, and belong to the application unless it is external; empty if all is. */
 export function lackOf (version: Version, { name: app, cluster }: Situation): string {
   const needs = [
@@ -36,7 +44,8 @@ export function lackOf (version: Version, { name: app, cluster }: Situation): st
 }
 
 export function create (version: Version, { name, isStarted, why, machine, cause }: NewReplica, at: Situation): void {
-  const { spec, revision, secret, images } = version
+  const { revision, secret, images } = version
+  const spec = withAliasResources(at.name, version)
   const prepared = replicaDefinition({
     application: at.name, service: version.name, revision, spec, secret, networks: networksOf(at.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
