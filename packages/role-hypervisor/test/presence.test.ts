@@ -77,6 +77,16 @@ t.test('the name of a service leads to its ready replicas, and to the others onl
   t.match(namedGuests(unhealthy), [{ isConfirmed: false }])
 })
 
+t.test('a replica has the names that Docker gives, and an alias only in its networks', async t => {
+  const runtime = { aliasNetworks: { here: ['shop.front'], there: ['shop.back'] } }
+  const { replica } = replicaOf({ runtime, container: { aliases: ['here', 'there'] } })
+  const networks = [{ network: 'shop.front', address: '10.20.0.1' }, { network: 'shop.back', address: '10.30.0.1' }]
+  const rows = [row(1, 'a', { replica, networks })]
+  const found = names(rows, { a: rows }).join('\n')
+  for (const name of [/ here$/m, / shop-web-1$/m, / web\.shop_front$/m, / [0-9a-f]{12}$/m]) t.match(found, name)
+  t.notMatch(found, /there|shop_back/)
+})
+
 t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {
   const [one, two, three] = [row(1, 'a'), row(2, 'b'), row(3, 'lost')]
   t.same(names([one, two, three], { a: [one], lost: [three] }),

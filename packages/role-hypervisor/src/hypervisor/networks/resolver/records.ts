@@ -12,15 +12,20 @@ export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([la
 /** Twelve hexadecimal digits, like the ID by which Docker names a container. */
 export const dockerHostName = (guest: string): string => createHash('sha256').update(guest).digest('hex').slice(0, 12)
 
-/** Docker also answers a container's host name, the name that Compose gives it, and each name with its network. */
-function replicaNames ({ name: guest, replica, networks }: Vm): readonly string[] {
+/**
+ * The names of a replica at one of its addresses. Docker also answers a container's host name, the name that Compose
+ * gives it, and each name followed by that of the network.
+ */
+function replicaNames ({ name: guest, replica, networks }: Vm, address: string): readonly string[] {
   if (replica?.runtime === undefined) return replica?.names ?? []
   const { application, service, hostname = dockerHostName(guest), names } = replica
-  const plain = [...names, `${application}-${service}-1`, hostname]
+  const network = networks.find(card => card.address === address)?.network ?? ''
+  const limited = new Map(Object.entries(replica.runtime.aliasNetworks ?? {}))
   // The network `shop.default` is `shop_default` under Compose.
-  const domains = networks.map(({ network }) => network.replace('.', '_').replace(/\.internal$/, ''))
-  return plain.flatMap(name => [name, ...domains.map(domain => `${name}.${domain}`)])
-    .filter(name => /^[\w.-]+$/.test(name))
+  const domain = network.replace('.', '_').replace(/\.internal$/, '')
+  const aliases = names.filter(name => limited.get(name)?.includes(network) ?? true)
+  return [...aliases, `${application}-${service}-1`, hostname]
+    .flatMap(name => [name, `${name}.${domain}`]).filter(name => /^[\w.-]+$/.test(name))
 }
 
 /**
@@ -39,8 +44,8 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
     const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
-    return [...namesOf(vm), ...replicaNames(vm)].flatMap(name =>
-      addresses.map((address): NameRecord => ({ type: 'guest', name, address, isConfirmed })))
+    return addresses.flatMap(address => [...namesOf(vm), ...replicaNames(vm, address)]
+      .map((name): NameRecord => ({ type: 'guest', name, address, isConfirmed })))
   })
   const services = [...instancesByService({ members: net.members, feeds: net.services, self })]
     .flatMap(([name, instances]) => instances.flatMap(({ addresses }) => addresses)
