@@ -59,7 +59,14 @@ export class MountCompiler {
   }
 
   compile (name: string, service: Value, configs: SecretFiles['plainFiles']): Mounts {
-    const mounts: Mounts = { volumes: [], files: [], pack: [], hostPaths: [], tmpfs: new Map(), tmpfsOptions: new Map() }
+    const mounts: Mounts = {
+      volumes: [],
+      files: [],
+      pack: [],
+      hostPaths: [],
+      tmpfs: new Map(),
+      tmpfsOptions: new Map()
+    }
     const image = service.get('image').text() ?? ''
     for (const target of targetsOf(service.get('volumes'))) {
       const { item } = target

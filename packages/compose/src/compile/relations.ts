@@ -95,8 +95,12 @@ export class Relations {
       for (const alias of value.get('aliases').texts().map(text => text.toLowerCase()))
         networks.set(alias, (networks.get(alias) ?? new Set<string>()).add(this.#networkLabels.get(network) ?? network))
     }
-    const partial = [...networks].filter(([alias, { size }]) => size < memberships.length && !everywhere.includes(alias))
-    return partial.length === 0 ? undefined : Object.fromEntries(partial.map(([alias, some]) => [alias, [...some].sort()]))
+    const partial = [...networks].filter(
+      ([alias, { size }]) => size < memberships.length && !everywhere.includes(alias)
+    )
+    return partial.length === 0
+      ? undefined
+      : Object.fromEntries(partial.map(([alias, some]) => [alias, [...some].sort()]))
   }
 
   /** Those that hold in all its networks, each with its place in the file. */

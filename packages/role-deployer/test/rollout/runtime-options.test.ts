@@ -3,15 +3,15 @@ import t from 'tap'
 import { ROUTE, revisionsOf, rollOut, serving, version } from './shop.ts'
 
 t.test('the defaults of Docker come with the next revision, and a size ends the growth of a volume', async t => {
-  const data = { name: 'data', path: '/data' }
-  const model = await serving({ db: { volumes: [data] } })
+  const volume = { name: 'data', path: '/data' }
+  const model = await serving({ db: { volumes: [volume] } })
   const definitionOf = (name: string): unknown => model.log.find('vm', name)?.definition
   t.match(definitionOf('shop.db.1.1'), { memoryMiB: 512, grows: undefined, replica: { sharesMemory: undefined } })
   t.match(definitionOf('volume.shop_data'), { grows: undefined })
-  await rollOut(model, { db: { volumes: [data], runtime: {}, ...version(2) } })
+  await rollOut(model, { db: { volumes: [volume], runtime: {}, ...version(2) } })
   t.match(definitionOf('shop.db.2.1'), { memoryMiB: 128, grows: true, replica: { sharesMemory: true } })
   t.match(definitionOf('volume.shop_data'), { grows: true })
-  await rollOut(model, { db: { volumes: [{ ...data, sizeMiB: 16 }], runtime: {} } })
+  await rollOut(model, { db: { volumes: [{ ...volume, sizeMiB: 16 }], runtime: {} } })
   t.match(definitionOf('volume.shop_data'), { grows: undefined, disks: [{ sizeMiB: 2_048 }] })
 })
 
