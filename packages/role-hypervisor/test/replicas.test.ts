@@ -244,14 +244,20 @@ const leaveOnly = async (id: string, mib: number): Promise<void> =>
   await start(id, { container: { memoryMiB: Math.floor(totalmem() / 1_048_576) - 1_024 - mib } })
 
 t.test('shared memory shrinks for a guest with a limit, and returns when that has gone', async t => {
-  await start('quiet', UNLIMITED)
+  // A process that asks for memory while the victim still ends could make the kernel kill another one.
+  const idle = 'trap exit TERM; sleep 3600 & wait'
+  define('quiet', idle, UNLIMITED)
+  change('quiet', startedReplica)
+  await reaches('quiet', 'running')
   // dd keeps its buffer while nobody reads the rest.
   const hold = 'dd if=/dev/zero bs=300M count=1 | { head -c 1 > /dev/null; echo yes > /traces/held; sleep 3600; }'
-  define('large', `trap exit TERM; test -e /traces/held || ${hold} & ${WAIT}`, { ...UNLIMITED, rights: TRACED })
+  define('large', `test -e /traces/held || ${hold} & ${idle}`, { ...UNLIMITED, rights: TRACED })
   change('large', startedReplica)
   await until(() => trace('held') !== '')
   await leaveOnly('limited', 256)
   await until(() => wasKilled('large'))
+  drop('large')
+  await until(() => facts()['large'] === undefined)
   t.same(['quiet', 'limited'].filter(wasKilled), [])
   const fits = async (): Promise<boolean> =>
     /1\+0 records out/.test(await inside('quiet', 'dd if=/dev/zero of=/dev/null bs=300M count=1'))
