@@ -13,6 +13,7 @@ import { PAGE, updatePage } from '../mutants/page.ts'
 import { readRepository } from '../tidy/repository.ts'
 import { isTest, type Source } from '../tidy/source.ts'
 import { apiPage } from './api-page.ts'
+import { dockerPage } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
@@ -74,6 +75,7 @@ export async function generatedPages (
     ['docs/kinds.md', { type: 'page', text: kindsPage(roles) }],
     ['docs/metrics.md', { type: 'page', text: await metricsPage() }],
     ['docs/api.md', { type: 'page', text: apiPage() }],
+    ['docs/docker-differences.md', { type: 'page', text: dockerPage() }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   const cli = join('packages', 'cli', 'src', 'framework', 'docs.ts')

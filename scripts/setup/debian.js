@@ -14,12 +14,12 @@ const words = text => text.trim().split(/\s+/)
  * What `npm test` needs.
  *
  * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
- *   nftables, mount, e2fsprogs (volumes), bzip2 (layers of images), openssl.
+ *   nftables, mount, e2fsprogs (volumes), bzip2 (layers of images), openssl, tini (`init: true`).
  * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl.
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
-  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs bzip2 openssl
+  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs bzip2 openssl tini
   pebble busybox-static buildah curl
 `)
 

@@ -71,7 +71,7 @@ export const LONGEST: readonly string[] = [
   ...QUICK_SCENARIOS,
   ...[
     'upgrade/previous-release', 'installation/system', 'installation/install-from-git', 'upgrade/second-release',
-    'upgrade/first-release', 'applications/applications',
+    'upgrade/first-release', 'applications/applications', 'docker/conformance',
     'manual/applications', 'guests/vms', 'manual/traffic', 'guests/node-reboot',
     'monitoring/monitoring', 'monitoring/problems', 'console/console', 'installation/install', 'manual/guests',
     'manual/cluster', 'commands/lab-demos', 'security/bad-input', 'security/role-permissions', 'upgrade/command-lines'

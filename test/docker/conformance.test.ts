@@ -1,0 +1,52 @@
+/**
+ * Goal: services observe under `apply` what they observe under Docker Compose, except for what `differences.ts` lists.
+ * Method: one real agent runs the Compose files that `npm run record:docker` has run under the real Docker.
+ *
+ * Roles: certificates, deployer, hypervisor, nginx.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { DIFFERING, RECORDED } from './differences.ts'
+import { Hivemind } from './engines/hivemind.ts'
+import { Observer } from './observations.ts'
+import { buildImage } from './stacks/images.ts'
+import { deployStack, POSTGRES, projectOf } from './stacks/stacks.ts'
+import { Surroundings } from './surroundings.ts'
+
+const skip = appsUnavailable() || unavailable('docker-registry', 'skopeo', 'setcap', 'tini-static', 'pg_ctlcluster')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const directory = mkdtempSync(join(tmpdir(), 'hm-conformance-'))
+cleanup.add(() => rmSync(directory, { recursive: true }))
+const engine = await Hivemind.start(cleanup)
+const surroundings = await Surroundings.create(cleanup, directory)
+t.teardown(() => cleanup.run())
+
+t.test('at least 120 observations are recorded, and each listed difference is one', async t => {
+  t.ok(Object.keys(RECORDED.observations).length >= 120)
+  for (const [question, answer] of Object.entries(DIFFERING))
+    t.not(RECORDED.observations[question] ?? answer, answer, `Docker has another answer to "${question}"`)
+})
+
+t.test('services observe what they do under Docker, apart from the listed differences', async t => {
+  const observed = await new Observer(engine, surroundings).observe()
+  t.strictSame(observed, { ...RECORDED.observations, ...DIFFERING })
+})
+
+t.test('a migration waits for the init scripts of PostgreSQL, and prints its rows without a pager', async t => {
+  const archive = join(directory, 'postgres.tar')
+  buildImage('postgres', archive)
+  await engine.importImage('postgres', archive)
+  // With this interval only the open port can make it healthy, however slow the host is.
+  await t.resolves(deployStack(engine, POSTGRES, { ...projectOf(POSTGRES, 1), variables: { INTERVAL: '1h' } }))
+})

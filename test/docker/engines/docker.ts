@@ -1,0 +1,138 @@
+/**
+ * Debian's Docker Engine with conda-forge's Docker Compose as an `Engine`. Call `enterOwnNetwork` first.
+ *
+ * The daemon has namespaces, a control group, a disk and a socket of its own, so a Docker of the machine is not used.
+ */
+import { spawn } from 'node:child_process'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { ProgramError, run } from '@hivemind/system'
+import { type Cleanup, runSystem, unavailable } from '../../support/cleanup.ts'
+import { type CommandResult, expectOk, until } from '../../support/fleet.ts'
+import { Network } from '../../support/host-network.ts'
+import { CACHE, unpackPackages } from '../debian-packages.ts'
+import { type Container, type Engine, HOST, type Project } from './engine.ts'
+
+const COMPOSE_VERSION = '5.5.1'
+const COMPOSE = join(CACHE, `compose-${COMPOSE_VERSION}`)
+
+/** `storage_opt.size` needs btrfs. Docker's own unit of systemd also raises the soft limit of files to the hard one. */
+const DAEMON = `set -e; exec > daemon.log 2>&1
+  # This namespace has copies of the mounts of other tests, which would keep their disks busy.
+  findmnt --list --noheadings --output TARGET | grep -E '^(/var)?/tmp/' | sort -r | xargs -r umount --lazy || true
+  mkdir -p /etc/docker data
+  for folder in /run /etc/docker; do mount -t tmpfs tmpfs $folder; done
+  truncate --size 32G disk && mkfs.btrfs --quiet disk && mount -o loop disk data
+  ulimit -n "$(ulimit -Hn)"
+  exec tini-static -- dockerd --data-root "$PWD/data" --storage-driver btrfs \
+    --cgroup-parent "/$0" --host "$DOCKER_HOST"`
+
+interface Listed { readonly Service: string, readonly State: string, readonly ExitCode: number }
+
+/** Downloads what the cache lacks, so call it before `enterOwnNetwork`. @returns the folder with the engine */
+export function installDocker (): string {
+  const lack = unavailable('iptables', 'runc', 'mkfs.btrfs', 'micromamba')
+  if (lack !== false) throw new Error(`Docker ${lack}`)
+  // These also run on Debian 12, whose own Docker 20.10 refuses system calls that later ones allow.
+  const root = unpackPackages('trixie', ['docker.io', 'docker-cli', 'containerd', 'tini'])
+  if (!existsSync(COMPOSE))
+    runSystem('micromamba', 'create', '-y', '-p', COMPOSE, '-c', 'conda-forge', `docker-compose=${COMPOSE_VERSION}`)
+  return root
+}
+
+export class Docker implements Engine {
+  readonly #env: NodeJS.ProcessEnv
+
+  private constructor (env: NodeJS.ProcessEnv) { this.#env = env }
+
+  static async start (cleanup: Cleanup): Promise<Docker> {
+    const root = installDocker()
+    const directory = mkdtempSync(join(tmpdir(), 'hm-docker-'))
+    const env = {
+      PATH: `${root}/usr/bin:${root}/usr/sbin:${COMPOSE}/bin:/usr/sbin:/usr/bin`,
+      HOME: directory, DOCKER_HOST: `unix://${directory}/docker.sock`, DOCKER_BUILDKIT: '0'
+    }
+    cleanup.add(() => rmSync(directory, { recursive: true }))
+    cleanup.add(() => removeControlGroups(basename(directory)))
+    const network = new Network(cleanup, [HOST.name], HOST.name)
+    cleanup.add(() => network.killProcesses()) // The containers end with process 1 of the daemon's namespace.
+    const words = ['--pid', '--fork', '--mount-proc', 'sh', '-c', DAEMON, basename(directory)]
+    spawn('unshare', words, { cwd: directory, env, stdio: 'ignore' }).unref()
+    const docker = new Docker(env)
+    await until('Docker', async () => await docker.version(), 60_000).catch(() => {
+      throw new Error(`Docker does not start:\n${readFileSync(join(directory, 'daemon.log'), 'utf8')}`)
+    })
+    return docker
+  }
+
+  async version (): Promise<string> {
+    const engine = await this.#docker('version', '--format', '{{.Server.Version}}')
+    return `Docker Engine ${/[\d.]+/.exec(engine)?.[0]} with Docker Compose ${COMPOSE_VERSION}`
+  }
+
+  async up (project: Project): Promise<CommandResult> {
+    return await this.#compose(project, ['--progress=quiet', 'up', '--detach'])
+  }
+
+  async restart (project: Project, service: string): Promise<void> {
+    expectOk(await this.#compose(project, ['restart', service]))
+  }
+
+  async down (project: Project): Promise<void> { expectOk(await this.#compose(project, ['down'])) }
+
+  async deleteVolumes (project: Project): Promise<void> {
+    expectOk(await this.#compose(project, ['down', '--volumes']))
+  }
+
+  async containers (project: Project): Promise<readonly Container[]> {
+    const { stdout } = expectOk(await this.#compose(project, ['ps', '--all', '--format', 'json']))
+    return stdout.trim().split('\n').map(line => JSON.parse(line) as Listed).map(listed => ({
+      service: listed.Service,
+      exitCode: listed.State === 'exited' ? listed.ExitCode : undefined
+    }))
+  }
+
+  async isUnhealthy (project: Project, service: string): Promise<boolean> {
+    return expectOk(await this.#compose(project, ['ps', service])).stdout.includes('(unhealthy)')
+  }
+
+  async logs (project: Project): Promise<readonly string[]> {
+    // The command "logs" of Compose loses a last line without a newline.
+    const ids = expectOk(await this.#compose(project, ['ps', '--all', '--quiet'])).stdout.match(/\w+/g) ?? []
+    const logs = await Promise.all(ids.map(async id => await run('docker', ['logs', id], { env: this.#env })))
+    return logs.flatMap(({ stdout, stderr }) => `${stdout}\n${stderr}`.split('\n'))
+  }
+
+  async exec (project: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
+    return await this.#compose(project, ['exec', '-T', service, ...command], input)
+  }
+
+  async importImage (name: string, archive: string): Promise<void> {
+    const loaded = await this.#docker('load', '--quiet', '--input', archive)
+    await this.#docker('tag', /sha256:\w+/.exec(loaded)?.[0] ?? loaded, name)
+  }
+
+  async #docker (...words: readonly string[]): Promise<string> {
+    return (await run('docker', words, { env: this.#env })).stdout
+  }
+
+  async #compose ({ name, file, variables }: Project, words: readonly string[], input = ''): Promise<CommandResult> {
+    const env = { ...variables, ...this.#env }
+    try {
+      return { code: 0, ...await run('docker-compose', ['-p', name, '-f', file, ...words], { env, input }) }
+    } catch (error) {
+      if (!(error instanceof ProgramError)) throw error
+      return { code: error.exitCode, stdout: error.stdout, stderr: error.stderr }
+    }
+  }
+}
+
+/** A group is busy until its killed processes have ended. */
+function removeControlGroups (name: string): void {
+  const remove = 'until find "$0" -type d -delete; do sleep 0.2; done'
+  for (const hierarchy of ['', ...readdirSync('/sys/fs/cgroup')]) {
+    const group = join('/sys/fs/cgroup', hierarchy, name)
+    if (existsSync(group)) runSystem('timeout', '60', 'sh', '-c', remove, group)
+  }
+}

@@ -1,0 +1,69 @@
+/** A cluster of one node as an `Engine`. Call `enterOwnNetwork` first. */
+import { AppHosts } from '../../support/app-hosts.ts'
+import type { Cleanup } from '../../support/cleanup.ts'
+import { type CommandResult, run, until } from '../../support/fleet.ts'
+import { type Container, type Engine, HOST, type Project, REGISTRY_PORT } from './engine.ts'
+
+export class Hivemind implements Engine {
+  readonly #cluster: AppHosts
+
+  private constructor (cluster: AppHosts) { this.#cluster = cluster }
+
+  static async start (cleanup: Cleanup): Promise<Hivemind> {
+    const cluster = new AppHosts(cleanup, HOST.name)
+    const registries = { [`127.0.0.1:${REGISTRY_PORT}`]: { plainHttp: true } }
+    const config = JSON.stringify({ registries, keepRemovedDays: 0 })
+    await cluster.fleet.init(HOST.name)
+    await cluster.hivemind('role', 'enable', 'hypervisor', '--on', HOST.name, '--config', config)
+    await cluster.hivemind('role', 'enable', 'hivemind-deployer')
+    await cluster.hivemind('node', 'tag', HOST.name, 'zone=ams')
+    await until('the role placement', async () => await cluster.hivemind('volume', 'list'))
+    return new Hivemind(cluster)
+  }
+
+  async up ({ name, file, variables }: Project): Promise<CommandResult> {
+    const env = { ...this.#cluster.env, ...variables, COMPOSE_PROJECT_NAME: name, BUILDAH_ISOLATION: 'chroot' }
+    const words = ['apply', '-f', file, '--yes', '--builder', 'buildah', '--wait', '10m', '--timeout', '60s']
+    return await this.#cluster.fleet.run(HOST.name, words, { env })
+  }
+
+  async restart ({ name }: Project, service: string): Promise<void> {
+    await this.#cluster.hivemind('app', 'restart', name, service)
+  }
+
+  async down ({ name }: Project): Promise<void> { await this.#cluster.hivemind('app', 'remove', name, '--yes') }
+
+  async deleteVolumes ({ name }: Project): Promise<void> {
+    const listed = await this.#cluster.hivemind('volume', 'list')
+    for (const volume of listed.match(new RegExp(`^${name}_\\S+`, 'gm')) ?? [])
+      await this.#cluster.hivemind('volume', 'remove', volume, '--yes')
+  }
+
+  async containers ({ name }: Project): Promise<readonly Container[]> {
+    const { replicas } = await this.#cluster.status(name)
+    return replicas.map(({ service, state, note }) => {
+      // An unhealthy replica has also failed, but has no exit code.
+      const code = state === 'failed' ? /exit code (\d+)/.exec(note)?.[1] : undefined
+      return { service, exitCode: state === 'finished' ? 0 : code === undefined ? undefined : Number(code) }
+    })
+  }
+
+  async isUnhealthy ({ name }: Project, service: string): Promise<boolean> {
+    const rows = (await this.#cluster.hivemind('vm', 'list')).split('\n')
+    return rows.some(row => row.startsWith(`${name}.${service}.`) && row.includes('unhealthy'))
+  }
+
+  async logs ({ name }: Project): Promise<readonly string[]> {
+    const printed = await this.#cluster.hivemind('app', 'logs', name, '-o', 'json')
+    return (JSON.parse(printed) as { items: Array<{ text: string }> }).items.map(({ text }) => text)
+  }
+
+  async exec ({ name }: Project, service: string, command: readonly string[], input = ''): Promise<CommandResult> {
+    const options = ['--data-dir', this.#cluster.living.dataDir, '--timeout', '60s']
+    return await run(['app', 'exec', name, service, ...options, '--', ...command], undefined, { input })
+  }
+
+  async importImage (name: string, archive: string): Promise<void> {
+    await this.#cluster.hivemind('image', 'import', name, archive)
+  }
+}

@@ -1,0 +1,3 @@
+services:
+  base:
+    environment: { INHERITED: base }
