@@ -4,9 +4,11 @@
  *
  * Roles: certificates, deployer, hypervisor, nginx.
  */
+import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup } from '../support/cleanup.ts'
+import { until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { get, Load } from './load.ts'
 import { migrationsAt, Shop, WEB } from './shop.ts'
@@ -22,6 +24,9 @@ const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 const shop = new Shop(cluster.fleet.directory)
 const address = cluster.network.ip('a')
+const ports = `${shop.file}.ports.yaml`
+writeFileSync(ports, 'services: { db: { ports: ["8000:8000"], x-hivemind: { public: true } } }')
+const apply = async (file: string) => await cluster.apply(file, ['-f', ports, '--yes'])
 let load: Load | null = null
 t.teardown(async () => {
   await load?.stop()
@@ -30,19 +35,23 @@ t.teardown(async () => {
 
 t.test('one command deploys an application on a new cluster', async t => {
   await cluster.fleet.init('a')
-  const { code, rollout, stderr } = await cluster.apply(shop.write('1'), ['--yes'])
+  const { code, rollout, stderr } = await apply(shop.write('1'))
   t.match({ code, ...rollout }, { code: 0, outcome: 'serving', release: 1 }, stderr)
   t.same(await get(address, WEB), { status: 200, body: '1' })
   load = new Load([address], WEB)
 })
 
+t.test('a port is published under the number that it has in the container', async t => {
+  t.ok(await until('the port', async () => (await fetch(`http://${address}:8000/cgi-bin/healthz`)).ok))
+})
+
 t.test('a changed file replaces the release', async t => {
-  t.match(await cluster.apply(shop.write('2')), { code: 0, rollout: { outcome: 'serving', release: 2 } })
+  t.match(await apply(shop.write('2')), { code: 0, rollout: { outcome: 'serving', release: 2 } })
   t.same(await get(address, WEB), { status: 200, body: '2' })
 })
 
 t.test('a release that fails its test is rolled back', async t => {
-  t.match(await cluster.apply(shop.write('3', 'unfit')), { code: 1, rollout: { outcome: 'rolled-back', release: 3 } })
+  t.match(await apply(shop.write('3', 'unfit')), { code: 1, rollout: { outcome: 'rolled-back', release: 3 } })
   t.same(await get(address, WEB), { status: 200, body: '2' })
 })
 

@@ -95,6 +95,8 @@ export interface View extends Certificates {
   readonly agents: Readonly<Record<string, Agent>>
   /** The services of this node, also failing ones. */
   readonly ownServices: readonly Instance[]
+  /** The addresses at which guests of this node offer services. */
+  readonly ownGuests: readonly string[]
   /** The floating addresses of the cluster. */
   readonly floating: readonly string[]
   /** Services that the role `fleet` scales. */
@@ -138,6 +140,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
+    ownGuests: offers.filter(({ node, name }) => node === state.self.name && name !== node).map(({ host }) => host),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),
     unknownNodes: missing(state, SERVICES)
       .filter(({ at, name }) => at === null && agents[name]?.isReachable === true).map(({ name }) => name).sort(),

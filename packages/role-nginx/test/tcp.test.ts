@@ -56,6 +56,7 @@ t.test('a node never listens in the place of a target, or of the role', async t 
     t.match(problem(5_432, own), /on this node belongs to/)
   t.equal(problem(5_432, node('192.0.2.1')), '')
   t.equal(problem(5_432, node('192.0.2.1', 'a', ['192.0.2.2'])), '')
+  t.equal(problem(5_432, { ...node('192.0.2.1', 'a'), guests: ['192.0.2.1'] }), '', 'a guest has ports of its own')
   t.equal(problem(6_432, node('127.0.0.1')), '')
   t.match(problem(443, node('192.0.2.1')), /"httpsPort"/)
   t.match(

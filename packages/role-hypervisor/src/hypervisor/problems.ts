@@ -41,6 +41,8 @@ export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: strin
 function remedyFor (name: string, vm: Vm | undefined): string {
   if (vm?.grows === true && isVolume(vm))
     return `Make space on the node, or move the volume with its containers: hivemind vm migrate ${name} --to NODE.`
+  if (vm !== undefined && isVolume(vm))
+    return 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
   if (vm?.replica !== undefined)
     return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and run hivemind apply.`
   return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`

@@ -82,7 +82,7 @@ export class Listeners {
   ): Promise<readonly TcpServer[]> {
     const routes = view.routes.filter(isStream)
     const { config, self } = context
-    const place = { name: self.name, hosts: all.tcp.hosts, floating: view.floating }
+    const place = { name: self.name, hosts: all.tcp.hosts, floating: view.floating, guests: view.ownGuests }
     this.#isUsable = (route, instance) => isUsable(route, instance, config, place, view)
     const planned = routes.map(route => this.usable(route, instancesOf(route)))
     const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')

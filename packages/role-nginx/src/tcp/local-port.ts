@@ -16,6 +16,8 @@ export interface LocalNode {
   /** The addresses on which nginx listens. */
   readonly hosts: readonly string[]
   readonly floating: readonly string[]
+  /** The addresses of its guests, whose ports are not those of the node. */
+  readonly guests?: readonly string[]
   /** The services of this node, also failing ones, and the instances of all routes, with one protocol. */
   readonly targets: readonly Instance[]
 }
@@ -68,11 +70,11 @@ export function isUsable (
   return !isServed || !leadsHere(instance, node)
 }
 
-function leadsHere (instance: Instance, { name, hosts, floating }: Place): boolean {
+function leadsHere (instance: Instance, { name, hosts, floating, guests = [] }: Place): boolean {
   const host = canonicalAddress(endpointOf(instance).host)
   if (hosts.includes(host) || isWildcard(host)) return true
   if (!hosts.some(isWildcard)) return false
   const own = [...ownAddresses(), ...floating.map(canonicalAddress)]
   // By its name too: behind NAT, no interface has the address of the node.
-  return instance.node === name || host.startsWith('127.') || own.includes(host)
+  return (instance.node === name && !guests.includes(host)) || host.startsWith('127.') || own.includes(host)
 }

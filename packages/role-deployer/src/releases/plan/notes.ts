@@ -32,7 +32,8 @@ function addressNotes (services: readonly DraftedService[]): string[] {
   const moving = new Set(services.filter(({ change, spec }) => change.action === 'change' && !spec.job)
     .map(({ name }) => name))
   const staying = services.filter(({ keeps, spec }) =>
-    keeps !== undefined && !spec.job && spec.dependsOn.some(({ service }) => moving.has(service)))
+    keeps !== undefined && !spec.job &&
+    spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf))
   const text = 'these keep running while what they depend on gets new addresses; ' +
     'one that looks a name up only once, as nginx does, needs "restart: true" in depends_on'
   return listed(text, staying.map(({ name }) => name))
@@ -41,7 +42,7 @@ function addressNotes (services: readonly DraftedService[]): string[] {
 export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
   ...listed('these get a volume for a VOLUME of their image', services.flatMap(({ name, spec, change }) =>
     spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`))),
-  ...listed('these images keep data where their service has no volume, so an update or restart deletes it',
+  ...listed('these images keep data at a path that is not under "volumes", so an update or restart deletes it',
     services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`)))
 ]
 

@@ -72,7 +72,10 @@ export async function createContainer (place: GuestPlace): Promise<number> {
   const answer = await Promise.race([problem, firstLine(child.stdio[3] as Readable)])
   const { data = -1, message = readFileSync(inBundle('conmon.log'), 'utf8') } =
     created.safeParse(parse(answer)).data ?? {}
-  if (data <= 0) throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}`)
+  if (data <= 0) {
+    const advice = message.includes('error setting rlimit') ? '; its "ulimits" ask for more than this node can give' : ''
+    throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}${advice}`)
+  }
   // runc gives the pipes to the first user. A server that changes its user may still log to /dev/stdout.
   if (!hasTerminal(place.vm)) for (const output of [1, 2]) chmodSync(`/proc/${data}/fd/${output}`, 0o666)
   return data
