@@ -16,6 +16,7 @@ t.test('a service of 0.1.2 stays as it is, unless its file has more than keys th
   await deployer.deploy({ web: { runtime: { init: true }, content: 'v2' } })
   t.same(changesIn(await deployer.plan({ web: { runtime: {}, content: 'v2' } })), ['web change: init'])
   t.same(changesIn(await deployer.plan({ web: { content: 'v2' } })), ['web keep'], 'with the command of 0.1.2')
+  t.same(changesIn(await deployer.order('rollback')), ['web change: image, behaviour and limits (as in release 0.1.2)'])
 })
 
 t.test('options that reach beyond the container need an admin', async t => {

@@ -56,10 +56,14 @@ function privateChanges (before: PrivatePart | null, after: PrivatePart | null):
 }
 
 /** @returns none if its replicas can stay */
-export const changesOf = (before: Content, after: Content): string[] => [...new Set([
-  ...imageDiffers(before, after, 'image') ? ['image'] : [],
-  ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
-  ...differing(settingsOf(before.spec), settingsOf(after.spec)),
-  ...runtimeChanges(before.spec, after.spec),
-  ...privateChanges(before.private, after.private)
-])]
+export function changesOf (before: Content, after: Content): string[] {
+  const changes = [...new Set([
+    ...imageDiffers(before, after, 'image') ? ['image'] : [],
+    ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
+    ...differing(settingsOf(before.spec), settingsOf(after.spec)),
+    ...runtimeChanges(before.spec, after.spec),
+    ...privateChanges(before.private, after.private)
+  ])]
+  const goesBack = changes.length > 0 && before.spec.runtime !== undefined && after.spec.runtime === undefined
+  return goesBack ? [...changes, 'behaviour and limits (as in release 0.1.2)'] : changes
+}
