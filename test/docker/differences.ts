@@ -81,6 +81,10 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Old and new replicas run at the same time. Docker promises no address either, but often reuses one.'
   },
   {
+    what: 'Short names of other machines [do not resolve](guest-networks.md#the-resolver-of-a-replica).',
+    why: 'The name of a service that is down should not lead to another machine. Write the whole name.'
+  },
+  {
     what: 'Published ports admit only private networks, unless the service is [`public`](compose.md#x-hivemind).',
     why: 'A file that was written for a laptop should not open its database to the internet.'
   },

@@ -50,7 +50,7 @@ function watchNote ({ service: { target } }: Outcome, at: Situation): string {
 function replicaProgress (replica: Replica, outcome: Outcome, at: Situation): ReplicaProgress {
   const { row: { id, name }, revision, node, phase, exit } = replica
   const end = phase === 'ended' && exit?.outcome !== 'finished' ? describeExit(exit) : ''
-  const note = outcome.gates.get(replica)?.note || end
+  const note = outcome.gates.get(replica)?.note ?? end
   return { name, id, revision, node: node?.name ?? '', state: replicaState(replica, outcome, at), note }
 }
 
