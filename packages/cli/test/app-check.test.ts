@@ -12,9 +12,9 @@ async function check (t: Test, service: string, ...more: string[]): Promise<Ran>
 }
 
 t.test('it lists the services, what they expose, and the notes', async t => {
-  const { exit, out } = await check(t, '    ports: [8080:80]\n    tty: true')
+  const { exit, out } = await check(t, '    ports: [8080:80]\n    attach: true')
   t.equal(exit, 0)
-  t.match(out, /web +nginx +1 +- +tcp:8080 \(private networks\).*compose.yaml:6: services.web.tty.*shop is valid/s)
+  t.match(out, /web +nginx +1 +- +tcp:8080 \(private networks\).*compose.yaml:6: services.web.attach.*shop is valid/s)
 })
 
 t.test('it prints each reason on a line, without control characters', async t => {

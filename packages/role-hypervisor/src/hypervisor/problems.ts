@@ -31,20 +31,20 @@ export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: strin
     cause: `a process of the service ${service} of ${application} was killed for lack of memory on ${node} in the ` +
       `last hour; ${bound}`,
     remedy: sharesMemory
-      ? `Give ${service} a mem_limit in the Compose file, which reserves that much for it, and run hivemind apply. ` +
+      ? `Give ${service} a mem_limit in the Compose file, which reserves that much for it, and apply the file again. ` +
         'If no node has that much, add memory or a node.'
-      : `Give ${service} a higher mem_limit in the Compose file, and run hivemind apply.`
+      : `Give ${service} a higher mem_limit in the Compose file, and apply the file again.`
   }
 }
 
 /** `vm define` refuses to change a replica. */
 function remedyFor (name: string, vm: Vm | undefined): string {
   if (vm?.grows === true && isVolume(vm))
-    return `Make space on the node, or move the volume with its containers: hivemind vm migrate ${name} --to NODE.`
+    return `Make space on the node, or move the volume with its containers (hivemind vm migrate ${name} --to NODE).`
   if (vm !== undefined && isVolume(vm))
     return 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
   if (vm?.replica !== undefined)
-    return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and run hivemind apply.`
+    return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and apply that again.`
   return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
 }
 
