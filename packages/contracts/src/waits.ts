@@ -22,6 +22,8 @@ const serviceFact = z.object({
   perSecond: count,
   /** Requests a second that other clusters have answered, which are not among the others. */
   sentAway: count.optional(),
+  /** Requests a second that got a status from 500 on, which are not among the others either. */
+  failed: count.optional(),
   routes: z.array(routeReport).max(64)
 })
 const openFact = z.record(z.string(), count)

@@ -12,6 +12,7 @@ local forwarding = require 'forwarding'
 local groups = require 'groups'
 local health = require 'health'
 local instances = require 'instances'
+local interim = require 'interim'
 local overload = require 'overload'
 local path_names = require 'path_names'
 local reload = require 'reload'
@@ -166,7 +167,8 @@ local function next_instance(request, available, status, now)
     cells.set(any_failed, 1, now)
   end
   finish_attempt(request, status)
-  if not retry_budget.has_retry(route, now) then return nil end
+  -- nginx does not count an attempt that has failed on a reused connection.
+  if request.attempts >= ATTEMPTS_MAX or not retry_budget.has_retry(route, now) then return nil end
   -- An instance that ends takes all its open requests with it. Their retries cost only if they fail as well.
   request.owes_retry = status == ngx.HTTP_BAD_GATEWAY and not answers.had_answer()
   if not request.owes_retry then retry_budget.spend(route, now) end
@@ -220,7 +222,7 @@ function M.balance()
   end
   request.attempts = request.attempts + 1
   if may_retry and request.attempts < math.min(ATTEMPTS_MAX, #available) then ngx_balancer.set_more_tries(1) end
-  local ok, problem = ngx_balancer.set_current_peer(instance.address, instance.port)
+  local ok, problem = ngx_balancer.set_current_peer(interim.peer(request, instance))
   if not ok then
     ngx.log(ngx.ERR, 'instance ', instance.id, ': ', problem)
     return ngx.exit(ngx.ERROR)
@@ -260,6 +262,7 @@ function M.log()
     route, was_limited = var.hive_route, status == 429
   end
   if was_limited or route == '' or route == '-' then return end
+  if status >= 500 then waits.count(route .. '#failed', 0, now) end
   statistics.count(route, status, math.floor((ngx.now() - ngx.req.start_time()) * 1000 + 0.5), now)
 end
 

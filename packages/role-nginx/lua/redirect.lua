@@ -1,5 +1,7 @@
 --- Sends a client to another address, with the rest of its path and its query.
 
+local prefix = require 'prefix'
+
 local M = {}
 
 --- @param origin such as `https://example.com`
@@ -7,9 +9,9 @@ local M = {}
 function M.answer(status, origin, base, segments)
   local target = ngx.var.request_uri
   if base then
-    local rest = ngx.var.uri:match('^' .. ('/[^/]*'):rep(segments) .. '(.*)$'):gsub('[^/]+', ngx.escape_uri)
+    local _, rest, query = prefix.parts(segments)
     local is_whole = rest == '' or (segments == 0 and rest == '/')
-    target = (is_whole and base or base:gsub('/$', '') .. rest) .. ngx.var.is_args .. (ngx.var.args or '')
+    target = (is_whole and base or base:gsub('/$', '') .. rest) .. query
   end
   return ngx.redirect(origin .. target, status)
 end

@@ -99,8 +99,8 @@ export interface View extends Certificates {
   readonly ownGuests: readonly string[]
   /** The floating addresses of the cluster. */
   readonly floating: readonly string[]
-  /** Services that the role `fleet` scales. */
-  readonly scaled: readonly string[]
+  /** Services that the role `fleet` scales; null if it needs no report. */
+  readonly scaled: readonly string[] | null
   /** Whether this node is a machine of a pool that scales by CPU load. */
   readonly isCpuWatched: boolean
   /** Servers outside the cluster, by the name of their pool. */
@@ -135,7 +135,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
   const isOld = (id: string): boolean => published.has(id) && published.get(id)?.facts.routes?.format === undefined
   const agents = selectAgents(state)
   return {
-    routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state),
+    routes, invalid, closed, ...selectPools(state, routes, offers), agents, scaled: scaledServices(state, offers),
     ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
     grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),

@@ -28,8 +28,8 @@ export class WaitReporter {
 
   /** @param pools - the instances that get traffic */
   async report ({ view, publish }: ProxyContext, pools: Pools, tests: InstanceTests): Promise<void> {
-    if (view.scaled.length === 0 && !view.isCpuWatched) return publishFacts({ publish }, WAITS, null)
-    const services = view.scaled.map(name => scaledService(name, view, pools, tests))
+    if (view.scaled === null && !view.isCpuWatched) return publishFacts({ publish }, WAITS, null)
+    const services = (view.scaled ?? []).map(name => scaledService(name, view, pools, tests))
     const ids = services.flatMap(({ instances }) => instances.map(({ id }) => id))
     const { counts, open } = JSON.parse((await askNginx('PUT', '/waits', JSON.stringify(ids))).text) as Taken
     this.#answers.add(counts, performance.now())

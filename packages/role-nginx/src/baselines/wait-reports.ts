@@ -67,8 +67,10 @@ export function serviceReports (
   return Object.fromEntries(services.map(({ name, instances, routes }) => {
     const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
     const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
-    // As `clusters.lua` counts them.
-    const away = routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#away`)), 0) / WINDOW_SECONDS
+    // As `clusters.lua` and `proxy.lua` count them.
+    const rateOf = (outcome: string): number =>
+      routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
+    const [away, failed] = [rateOf('away'), rateOf('failed')]
     const reports = counts.map(({ name, baselineMs, counts }): RouteReport => ({
       route: name, requests: sumOf(counts), medianMs: quantileOfCounts(counts, 0.5),
       baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
@@ -76,6 +78,7 @@ export function serviceReports (
     return [name, {
       perSecond: Math.round(perSecond * 10) / 10, routes: reports,
       ...away > 0 && { sentAway: Math.round(away * 10) / 10 },
+      ...failed > 0 && { failed: Math.round(failed * 10) / 10 },
       open: Object.fromEntries([...Map.groupBy(instances, ({ node }) => node)]
         .map(([node, own]) => [node, own.reduce((sum, { id }) => sum + (open[id] ?? 0), 0)]))
     }]

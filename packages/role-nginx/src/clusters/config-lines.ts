@@ -1,7 +1,8 @@
 /** What routes with other clusters add to the configuration of nginx; see `lua/clusters.lua`. Pure. */
 import { REQUEST_HEADERS } from '../nginx/forwarding.ts'
 import type { Line } from '../routes/directive.ts'
-import { headerLines } from '../routes/headers.ts'
+import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'
+import { replacesPath } from '../routes/prefix.ts'
 import type { Route } from '../routes/route.ts'
 import { isProxied } from '../routes/target.ts'
 import { secureConnection } from '../tls/settings.ts'
@@ -82,7 +83,7 @@ export function namedLocations (route: Route, own: readonly Line[]): ReadonlyArr
   const carried = own.filter(line => isOneOf(line, CARRIED))
   return clusters.length === 0 ? [] : [
     // The path of a request that comes back has been replaced already.
-    [hereName(route), own.filter(line => !isOneOf(line, /^rewrite$/))],
+    [hereName(route), own.filter(line => !replacesPath(line))],
     ...clusters.map(cluster => [awayName(route, cluster), [...carried, ...awayLines(route, cluster)]] as const)
   ]
 }
@@ -94,7 +95,7 @@ const awayLines = (route: Route, { id, secure, host }: Cluster): readonly Line[]
   ['proxy_hide_header', 'X-Request-Id'], ['add_header', 'X-Request-Id', '$hive_id', 'always'],
   ...headerLines({ ...route, requestHeaders: [] }),
   ['proxy_next_upstream', 'error'], ['proxy_intercept_errors', 'on'], ['recursive_error_pages', 'on'],
-  ['error_page', '421', '502', '504', '@hive_error'],
+  ['error_page', '421', '502', '504', errorLocation(errorHeaders(route))],
   "log_by_lua_block { require('clusters').log() require('proxy').log() }",
   ...secure ? secureConnection({ name: host }) : [],
   ['proxy_pass', `${secure ? 'https' : 'http'}://hive_cluster_${id}$request_uri`]

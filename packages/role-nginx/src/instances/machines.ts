@@ -11,9 +11,23 @@ export const leavingNodes = ({ resources }: RoleState): ReadonlySet<string> => n
   readRows(MACHINE_STATE, resources).filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name)
 )
 
-export const scaledServices = ({ resources }: RoleState): readonly string[] =>
-  [...new Set(readRows(POOL_SERVICE, resources).map(({ definition }) => definition.service))]
-    .filter(service => service !== '').sort()
+/**
+ * The services whose requests the role `fleet` must know: those of pools, and those on the machines of a removed pool,
+ * which are deleted when their requests have ended.
+ *
+ * @returns null if it needs no report, not even an empty one
+ */
+export function scaledServices (
+  { resources }: Pick<RoleState, 'resources'>, offers: ReadonlyArray<Readonly<Record<'node' | 'service', string>>>
+): readonly string[] | null {
+  const pools = new Map(readRows(POOL_SERVICE, resources).map(({ row, definition }) => [row.name, definition.service]))
+  const left = new Set(
+    readRows(MACHINE_POOL, resources).filter(({ definition }) => !pools.has(definition.pool)).map(({ row }) => row.name)
+  )
+  const services = [...pools.values(), ...offers.filter(({ node }) => left.has(node)).map(({ service }) => service)]
+    .filter(service => service !== '')
+  return services.length + left.size === 0 ? null : [...new Set(services)].sort()
+}
 
 /** Nodes that get requests only while no other one can. */
 export const spareNodes = ({ resources }: RoleState): ReadonlySet<string> => new Set(

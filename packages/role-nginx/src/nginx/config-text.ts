@@ -8,18 +8,18 @@
 import { createHash } from 'node:crypto'
 import { isStream } from '@hivemind/contracts'
 import { cacheSeconds, cacheStorage } from '../cache/settings.ts'
-import { recoveryCall, visitorLines } from '../clusters/config-lines.ts'
+import { visitorLines } from '../clusters/config-lines.ts'
 import { limitLines } from '../limits/settings.ts'
-import { dotSegmentLines } from '../routes/access.ts'
+import { ambiguousPathLines, dotSegmentLines } from '../routes/access.ts'
 import { directiveText } from '../routes/directive.ts'
-import { HEADER_VARIABLES } from '../routes/headers.ts'
+import { ANSWER_HEADERS, errorPage, HEADER_VARIABLES } from '../routes/headers.ts'
 import { bySpecificity } from '../routes/match.ts'
 import type { Route } from '../routes/route.ts'
 import { STREAM_MODULE, streamPart, type TcpServer } from '../tcp/config-lines.ts'
 import { httpsLines, type TlsSettings, tlsHttpPart } from '../tls/config-lines.ts'
 import { FILES, MODULES } from './files.ts'
 import { type ForwardingSettings, forwardingPart, REQUEST_HEADERS } from './forwarding.ts'
-import { ANSWER_HEADERS, clusterLocationsOf, ERROR_PAGE, locationsOf } from './location.ts'
+import { clusterLocationsOf, errorLocationsOf, locationsOf } from './location.ts'
 import { UPSTREAM_DEFAULTS, upstreamsPart } from './upstreams.ts'
 
 export interface Settings extends ForwardingSettings {
@@ -59,6 +59,7 @@ ${stream}http {
 ${httpPart(settings)}
 ${routes.some(({ cache }) => cacheSeconds(cache) > 0) ? cacheStorage(settings.cacheMiB) : ''}${upstreamsPart(routes)}
 ${controlServer()}
+${RELAY_SERVER}
 ${servers(routes, settings)}}
 `
   const generation = createHash('sha256').update(text).digest('hex').slice(0, 16)
@@ -154,6 +155,18 @@ const controlServer = (): string => `  server {
     location = /groups { content_by_lua_block { require('groups').take() } }
   }`
 
+/** See `lua/interim.lua`. The route has checked and counted the request, and has added headers to it. */
+const RELAY_SERVER = `  server {
+    listen unix:${FILES.relay};
+    access_log off;
+    set $hive_route "";
+    client_max_body_size 0;
+    large_client_header_buffers 4 64k;
+    lua_socket_buffer_size 32k;
+    lua_socket_log_errors off;
+    location / { content_by_lua_block { require('interim').relay() } }
+  }`
+
 /** Options of a port are given once, by its default server. */
 function listenLines ({ listen, grpcListen, tls, proxyProtocol }: Settings, isDefault: boolean): string {
   const ports = [
@@ -180,15 +193,16 @@ function server (host: string, routes: readonly Route[], settings: Settings): st
   const isDefault = host === '*'
   const https = httpsLines(routes, settings.tls ?? null)
   const usesPatterns = routes.some(({ path }) => path.includes('*'))
+  const refusal = ambiguousPathLines(routes)
+  const first = (route: Route): string => refusal(route) + https.redirect(route)
   const locations = routes.toSorted(bySpecificity)
-    .map(route => locationsOf(route, usesPatterns, https.redirect(route), settings.withBodies?.includes(route.name)))
+    .map(route => locationsOf(route, usesPatterns, first(route), settings.withBodies?.includes(route.name)))
     .concat(routes.map(clusterLocationsOf))
   const root = routes.some(({ path }) => path === '/') ? '' : '    location / { return 404; }\n'
   return `  server {
 ${listenLines(settings, isDefault)}    server_name ${isDefault ? '_' : host};
     set $hive_route -;
-${dotSegmentLines(routes)}${limitLines(routes)}${visitorLines(routes)}${https.server}    ${directiveText(ERROR_PAGE)}
-    location @hive_error { content_by_lua_block { ${recoveryCall(routes)}require('error_page').answer() } }
-${locations.join('')}${root}  }
+${dotSegmentLines(routes)}${limitLines(routes)}${visitorLines(routes)}${https.server}    ${directiveText(errorPage([]))}
+${errorLocationsOf(routes)}${locations.join('')}${root}  }
 `
 }

@@ -1,5 +1,5 @@
 /**
- * Becomes nginx, after it has removed what a killed one left: workers that still have the port, and its socket.
+ * Becomes nginx, after it has removed what a killed one left: workers that still have the port, and its sockets.
  */
 import { rmSync } from 'node:fs'
 import { emptyCache } from '../cache/empty-cache.ts'
@@ -8,5 +8,5 @@ import { quitWorkers } from './workers.ts'
 
 quitWorkers()
 emptyCache()
-rmSync(FILES.control, { force: true })
+for (const socket of [FILES.control, FILES.relay]) rmSync(socket, { force: true })
 process.execve?.(NGINX, [NGINX, '-p', '.', '-c', FILES.config, '-e', 'stderr', '-g', 'daemon off;'])

@@ -1,11 +1,12 @@
 /** The locations of a route in the configuration of nginx. Pure. */
 import { cacheCheck, cacheDirectives, cacheFilter, cacheSeconds } from '../cache/settings.ts'
-import { exchangeLines, namedLocations, refusalLines, visitorCheck } from '../clusters/config-lines.ts'
+import { exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck } from '../clusters/config-lines.ts'
 import { limitCheck } from '../limits/settings.ts'
 import { accessLines } from '../routes/access.ts'
 import { type Directive, directiveText, type Line } from '../routes/directive.ts'
-import { headerLines, hstsLines } from '../routes/headers.ts'
-import { pathPattern, prefixPattern } from '../routes/match.ts'
+import { ANSWER_HEADERS, errorHeaders, errorLocation, errorPage, headerLines, hstsLines } from '../routes/headers.ts'
+import { depthOf, pathPattern, prefixPattern } from '../routes/match.ts'
+import { prefixFilter, prefixLines, targetVariable } from '../routes/prefix.ts'
 import type { Route } from '../routes/route.ts'
 import {
   type BucketTarget, hostText, isProxied, type ProxiedTarget, type RedirectTarget, type ServerTarget
@@ -15,11 +16,6 @@ import { encryptionOf, hasCertificate, secureConnection } from '../tls/settings.
 import { REQUEST_HEADERS } from './forwarding.ts'
 import { forGrpc } from './grpc.ts'
 import { bufferLines, entryLine, STREAMING_SECONDS, upstreamOf } from './upstreams.ts'
-
-export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$hive_id', 'always']]
-
-/** For errors that no custom directive has a page for: the first one counts. */
-export const ERROR_PAGE: Directive = ['error_page', '500', '502', '503', '504', '@hive_error']
 
 /**
  * A path matches whole segments: `/api` and all below it, not `/apis`. nginx finds plain ones by a tree. With a `*` on
@@ -40,8 +36,18 @@ export function locationsOf (route: Route, usesPatterns: boolean, first = '', ke
 export const clusterLocationsOf = (route: Route): string => route.clusters === undefined ? ''
   : namedLocations(route, ownLines(route, '/', false)).map(([name, lines]) => locationText(name, lines)).join('')
 
-const ownLines = (route: Route, rest: string, keepsBodies: boolean): readonly Line[] =>
-  withCustom([[...accessLines(route), ...targetLines(route, rest, keepsBodies)], headerLines(route), route.directives])
+/** The locations that answer errors. Routes with the same headers share one. @param routes - those of a host */
+export function errorLocationsOf (routes: readonly Route[]): string {
+  const answer = `content_by_lua_block { ${recoveryCall(routes)}require('error_page').answer() }`
+  const byName = new Map([[], ...routes.map(errorHeaders)].map(headers => [errorLocation(headers), headers]))
+  return [...byName].map(([name, headers]) => locationText(name, withCustom([[answer], headers]))).join('')
+}
+
+function ownLines (route: Route, rest: string, keepsBodies: boolean): readonly Line[] {
+  const target = [...accessLines(route), ...targetLines(route, rest, keepsBodies)]
+  // The first page for a status counts, so ours follows those of custom directives.
+  return [...withCustom([target, headerLines(route), route.directives]), errorPage(errorHeaders(route))]
+}
 
 /** @param rest - what the directory of files is followed by */
 function location (where: string, route: Route, rest: string, first: string, keepsBodies: boolean): string {
@@ -76,14 +82,16 @@ function checkCalls (route: Route): string {
 const checks = (route: Route): readonly Line[] =>
   checkCalls(route) === '' ? [] : [`rewrite_by_lua_block { ${checkCalls(route)} }`]
 
+const INTERIM_FILTER = "if ngx.status < 200 then require('interim').notice(require('proxy').request()) end"
+
 /** What Lua does with the head of an answer. A location can have only one such block. */
 function filters (route: Route): readonly Line[] {
   const lasts = route.spread === true || route.streaming
   const calls = [
-    lasts ? "require('proxy').note_head()" : '', cacheFilter(route),
+    INTERIM_FILTER, prefixFilter(route), lasts ? "require('proxy').note_head()" : '', cacheFilter(route),
     route.sticky === 'cookie' ? "require('sticky').set_cookie()" : ''
   ].filter(call => call !== '').join(' ')
-  return calls === '' ? [] : [`header_filter_by_lua_block { ${calls} }`]
+  return [`header_filter_by_lua_block { ${calls} }`]
 }
 
 /** nginx asks for a whole object to keep it, also for HEAD. */
@@ -101,8 +109,8 @@ const files = (path: string): readonly Line[] => [
   'if ($uri ~ "/\\.(?!well-known/)") { return 404; }' // Such as .git and .env.
 ]
 
-function redirect ({ path }: Route, { status, origin, base }: RedirectTarget): readonly Line[] {
-  const replaced = base === null ? '' : `, '${base}', ${path === '/' ? 0 : path.split('/').length - 1}`
+function redirect (route: Route, { status, origin, base }: RedirectTarget): readonly Line[] {
+  const replaced = base === null ? '' : `, '${base}', ${depthOf(route)}`
   return [`content_by_lua_block { require('redirect').answer(${status}, '${origin}'${replaced}) }`]
 }
 
@@ -118,9 +126,9 @@ function proxied (route: Route, targets: readonly ProxiedTarget[]): readonly Lin
     ...route.protocol === 'grpc' ? [['client_body_timeout', seconds] as const] : [],
     ...streaming ? STREAMING : [], ...tls === null ? [] : secureConnection(tls),
     ...named === null ? [] : [['proxy_set_header', 'Host', hostHeader(named)] as const],
-    ...target?.type === 'bucket' ? bucket(route, target) : newBase(route, target?.base ?? null),
+    ...target?.type === 'bucket' ? bucket(route, target) : prefixLines(route),
     ['proxy_pass', `${tls === null ? 'http' : 'https'}://${upstreamOf(route)}${
-      target?.type === 'bucket' ? '$hive_object' : ''}`]
+      target?.type === 'bucket' ? '$hive_object' : targetVariable(route)}`]
   ]
 }
 
@@ -129,12 +137,6 @@ const STREAMING: readonly Directive[] = [['proxy_buffering', 'off'], ['proxy_req
 /** Buckets and servers with a certificate get their own name as the host of the request. */
 export const hostHeader = ({ host, port, secure }: ServerTarget | BucketTarget): string =>
   `${hostText(host)}${port === (secure ? 443 : 80) ? '' : `:${port}`}`
-
-/** The path of the route itself becomes `base` without a further slash. */
-const newBase = ({ path }: Route, base: string | null): readonly Directive[] => base === null ? [] : [
-  ['rewrite', `^${prefixPattern(path)}$`, base, 'break'],
-  ['rewrite', `^${prefixPattern(path)}/([\\s\\S]*)$`, `${base.replace(/\/$/, '')}/$1`, 'break']
-]
 
 /** Only reads, with our credentials or none, not with those of clients. */
 function bucket ({ path }: Route, target: BucketTarget): readonly Line[] {
@@ -175,9 +177,8 @@ function withCustom (layers: ReadonlyArray<readonly Line[]>): readonly Line[] {
   ]
   const isReplaced = (line: Line, later: readonly Line[]): boolean => typeof line !== 'string' &&
     subjectOf(line) !== '' && later.some(one => typeof one !== 'string' && subjectOf(one) === subjectOf(line))
-  const kept = [inherited, ...layers].flatMap((layer, at) => {
+  return [inherited, ...layers].flatMap((layer, at) => {
     const later = layers.slice(at).flat()
     return layer.filter(line => !isReplaced(line, later))
   })
-  return [...kept, ...sets('error_page') ? [ERROR_PAGE] : []]
 }

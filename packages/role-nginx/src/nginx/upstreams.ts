@@ -66,11 +66,13 @@ export const learnsPaths = ({ slowPaths, targets }: Route): boolean =>
 /**
  * It has no quote or backslash. `idle` is the time without data of a websocket, unless the route has its own. `grouped`
  * is the pool that groups are taken from; they are not in it, so that they change without a reload. `learns` is the
- * timeout of a route whose slow paths are learned.
+ * timeout of a route whose slow paths are learned. Requests of a `direct` route cannot pass the relay of
+ * `lua/interim.lua`, which speaks no TLS and needs a header.
  */
 export function planOf (route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
+  const isDirect = encryptionOf(route) !== null || directives.some(([name]) => name === 'proxy_pass_request_headers')
   return JSON.stringify({
     route: name,
     pool: balancedPool(route),
@@ -80,6 +82,7 @@ export function planOf (route: Route): string {
     ...spread === true && { spread },
     ...learnsPaths(route) && { learns: timeoutSeconds },
     ...protocol === 'grpc' && { grpc: true },
+    ...isDirect && { direct: true },
     ...!hasTimeout && { idle: STREAMING_SECONDS },
     ...exchanges(route) && { clusters: clustersPlan(route) },
     ...headersOfRoute(directives, headerLines(route))

@@ -3,6 +3,7 @@ import type { RouteDefinition } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'
 import { FILES } from '../nginx/files.ts'
 import type { Directive } from './directive.ts'
+import { depthOf } from './match.ts'
 
 /** The role may read secrets that begin with its name. */
 const SECRET = /^nginx\.[a-z0-9][a-z0-9._-]*$/
@@ -38,7 +39,10 @@ function authLines ({ auth = '', directives }: Access): readonly Directive[] {
   return [['auth_basic', 'Restricted'], ['auth_basic_user_file', `${FILES.users}/${auth}`]]
 }
 
-const DOT_SEGMENT = String.raw`^[^?]*(/|%2f)(\.|%2e){2}(/|%2f|\?|$)`
+const isProtected = (route: Access): boolean => accessLines(route).length > 0
+
+/** URL parsers take a backslash for a slash, and servlet containers drop what follows a semicolon. */
+const DOT_SEGMENT = String.raw`^[^?]*([/\x5c]|%2f|%5c)(\.|%2e){2}([/\x5c;?#]|%2f|%5c|%3b|$)`
 
 /**
  * Lines for a server. nginx chooses the route of `/admin/..%2fx` as that of `/x`, and an application may not.
@@ -46,5 +50,27 @@ const DOT_SEGMENT = String.raw`^[^?]*(/|%2f)(\.|%2e){2}(/|%2f|\?|$)`
  * @param routes - those of its host
  */
 export const dotSegmentLines = (routes: readonly Access[]): string =>
-  routes.length > 1 && routes.some(route => accessLines(route).length > 0)
+  routes.length > 1 && routes.some(isProtected)
     ? `    if ($request_uri ~* "${DOT_SEGMENT}") { return 400; }\n` : ''
+
+/** A segment with an encoded slash, which nginx counts as two, or an empty one or a dot, which it does not count. */
+const AMBIGUOUS_SEGMENT = String.raw`/([^/?]*%2f|(\.|%2e)?/)`
+
+/**
+ * Lines for the locations of a route, which refuse a request that an application could take for one of a protected
+ * route: `/open%2Fx` is not below `/open`, and `a%2Fb` is one segment where a protected path has a `*`. Later segments
+ * choose no route, so they pass.
+ *
+ * @param routes - those of its host
+ */
+export function ambiguousPathLines<Route extends Access & Pick<RouteDefinition, 'path'>> (
+  routes: readonly Route[]
+): (route: Route) => string {
+  const guarded = routes.filter(isProtected)
+  return route => {
+    const depth = Math.max(0, ...guarded.filter(other => other !== route)
+      .flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')]))
+    return depth === 0 ? ''
+      : `      if ($request_uri ~* "^(/[^/?]*){0,${depth - 1}}${AMBIGUOUS_SEGMENT}") { return 400; }\n`
+  }
+}

@@ -1,4 +1,5 @@
 /** Headers that a route sets or removes, and HSTS (RFC 6797). Their values are text, without variables. Pure. */
+import { createHash } from 'node:crypto'
 import type { RouteDefinition } from '@hivemind/contracts'
 import { parseDuration } from '@hivemind/role'
 import type { Directive } from './directive.ts'
@@ -7,6 +8,8 @@ import type { Directive } from './directive.ts'
 export const HEADER_VARIABLES = `  geo $hive_dollar { default "$"; }
   map $hive_scheme $hive_hsts { default ""; https $hive_hsts_policy; }
   map "" $hive_hsts_policy { default ""; }`
+
+export const ANSWER_HEADERS: readonly Directive[] = [['add_header', 'X-Request-Id', '$hive_id', 'always']]
 
 const HEADER = /^\s*([A-Za-z0-9][A-Za-z0-9_-]{0,127})\s*:([^\p{Cc}\p{Cs}]*)$/u
 /** They say where a message ends, and what happens to its connection. */
@@ -51,3 +54,23 @@ export function headerLines ({ requestHeaders = [], responseHeaders = [], hsts =
       [['proxy_hide_header', name], ['add_header', name, value, 'always']])
   ]
 }
+
+/** They describe the content of the application. A cache must not keep an error for as long. */
+const NOT_ON_ERRORS =
+  /^((.+-)?cache-control|surrogate-control|expires|etag|retry-after|content-(type|encoding|disposition))$/i
+
+/** The headers of a route that the balancer's own errors have too, so that a front end can read these (CORS). */
+export function errorHeaders (route: Headers & { readonly directives: readonly Directive[] }): readonly Directive[] {
+  const added = (lines: readonly Directive[]): readonly Directive[] =>
+    lines.filter(([directive, name = '']) => directive === 'add_header' && !NOT_ON_ERRORS.test(name))
+  const custom = added(route.directives)
+  const replaced = new Set(custom.map(([, name]) => name?.toLowerCase()))
+  return [...added(headerLines(route)).filter(([, name]) => !replaced.has(name?.toLowerCase())), ...custom]
+}
+
+/** The named location that answers errors with these headers. */
+export const errorLocation = (headers: readonly Directive[]): string => headers.length === 0 ? '@hive_error'
+  : `@hive_error_${createHash('sha256').update(JSON.stringify(headers)).digest('hex').slice(0, 16)}`
+
+export const errorPage = (headers: readonly Directive[]): Directive =>
+  ['error_page', '500', '502', '503', '504', errorLocation(headers)]

@@ -7,6 +7,9 @@ const digestOf = (text: string): string => createHash('sha256').update(text).dig
 export const keyOf = (match: Match): string => routeKey(match, digestOf)
 export const nameFor = (match: Match): string => routeName(match, digestOf)
 
+/** The number of segments in the path. */
+export const depthOf = ({ path }: Pick<Match, 'path'>): number => path === '/' ? 0 : path.split('/').length - 1
+
 /** A regular expression for what begins with a path, for nginx and for JavaScript; empty for `/`. */
 export const prefixPattern = (path: string): string =>
   path === '/' ? '' : path.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '[^/]+')
