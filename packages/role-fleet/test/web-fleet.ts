@@ -40,7 +40,7 @@ export function makeFleet (settings = {}, ...others: readonly ResourceRow[]) {
   })
   const world = {
     now: START, reports: 0, lateBalancer: '', passes: true, stepMs: 5_000, sshUsers: null as number | null,
-    soldOut: '', perMachine: 100, isDatabaseSlow: false, sendsAway: false
+    soldOut: '', perMachine: 100, isDatabaseSlow: false, sendsAway: false, failed: 0, lostBalancer: '', lingering: 0
   }
   const role = fleetRole(
     new FleetHolder({ now: () => world.now, openProvider: async () => provider, notify: async () => false })
@@ -57,10 +57,13 @@ export function makeFleet (settings = {}, ...others: readonly ResourceRow[]) {
     const routes = [{ route: 'shop.test', requests: perSecond * 3, medianMs, baselineMs: 50 }]
     const away = world.sendsAway && { sentAway: (load - perSecond) / 2 }
     const served = world.passes ? names : []
-    const open = Object.fromEntries(served.map(name => [name, load > 0 && !isDraining(name) ? 1 : 0]))
+    const open = Object.fromEntries(served.map(name => [name, load > 0 && !isDraining(name) ? 1 : world.lingering]))
     return {
       topic: WAITS.name, origin, boot: 1, seq: origin === world.lateBalancer ? 1 : world.reports, at: 0,
-      facts: { at: world.now, 'service/shop': { perSecond: perSecond / 2, routes, ...away }, 'open/shop/0': open }
+      facts: {
+        at: world.now, 'open/shop/0': open,
+        'service/shop': { perSecond: perSecond / 2, routes, failed: world.failed, ...away }
+      }
     }
   }
   const isDraining = (name: string): boolean => cluster.written.flatMap(({ fact }) =>
@@ -71,7 +74,8 @@ export function makeFleet (settings = {}, ...others: readonly ResourceRow[]) {
     world.reports++
     const names = [...provider.instances.values()].map(({ machine }) => machine)
     const member = (name: string): MemberRow => ({
-      id: `M-${name}`, name, addresses: [], reachable: true, publishes: BALANCERS.includes(name) ? [WAITS.name] : []
+      id: `M-${name}`, name, addresses: [], reachable: name !== world.lostBalancer,
+      publishes: BALANCERS.includes(name) ? [WAITS.name] : []
     })
     const { sshUsers: active } = world
     const connections = active === null ? [] : names.map((name): FeedRow => ({

@@ -100,3 +100,52 @@ t.test('announced machines are created in time, and their names identify them', 
     await cluster.ask('scale-announce', { ...input, name, at: '0 8 * * *' })))
   t.match(await cluster.ask('scale-announcements'), [{ name: 'x' }, { name: 'y' }], 'none is lost')
 })
+
+t.test('a pool keeps its machines while requests fail, or a balancer is unreachable', async t => {
+  const { cluster, world, follow } = makeFleet()
+  await follow(50, 6)
+  t.equal(await follow(150, 15), 2)
+  world.failed = 75
+  t.equal(await follow(0, 20), 2)
+  t.match(await cluster.ask('scale-status'), [{ reason: /keeps its machines, because many requests have failed/ }])
+  Object.assign(world, { failed: 0, lostBalancer: 'b' })
+  t.equal(await follow(100, 20), 2)
+  Object.assign(world, { failed: 1, lostBalancer: '' })
+  t.equal(await follow(50, 12), 1, 'a few errors are no outage')
+  t.same((await cluster.ask('scale-history', { count: 1_000 }) as Rows).filter(({ replay }) => replay !== 'same'), [])
+})
+
+t.test('a pool keeps its machines for three hours after steady requests have suddenly ceased', async t => {
+  const { cluster } = makeFleet({ budget: 0 })
+  const input = { pool: 'web', connections: '400 0 0 400 0 0 0 0'.split(' '), capacity: 100, everySeconds: 3_600 }
+  const rows = await cluster.ask('scale-simulate', input) as Rows
+  t.match(rows[3], { slowSeconds: 0 })
+  t.same([Number(rows[6]?.['machines']) > 4, rows[7]?.['machines']], [true, 1])
+})
+
+t.test('the machines of a removed pool are deleted as soon as their requests have ended', async t => {
+  const { cluster, world, follow } = makeFleet()
+  t.equal(await follow(50, 6), 1)
+  world.lingering = 1
+  await cluster.ask('pool-remove', { name: 'web' })
+  t.equal(await follow(0, 6), 1)
+  world.lingering = 0
+  t.equal(await follow(0, 3), 0)
+})
+
+t.test('six weeks of load are replayed, with their forecasts and the cost of both months', async t => {
+  const { cluster } = makeFleet({ budget: 0, idleSeconds: 600 })
+  const connections = Array.from({ length: 42 * 288 }, (_, at) => (at % 288 < 144 ? '50' : '300'))
+  const rows = (await cluster.ask('scale-simulate', {
+    pool: 'web',
+    connections,
+    capacity: 100,
+    everySeconds: 300
+  })) as Rows
+  t.ok(rows.length <= 1_000)
+  t.match(rows.at(-1), { notes: [/of 3628800 s/] })
+  t.ok(rows.some(({ reason }) => /by earlier (days|weeks)/.test(String(reason))))
+  const spent = rows.map(row => Number(row['spent']))
+  t.same(spent, spent.toSorted((one, other) => one - other))
+  await t.rejects(cluster.ask('scale-simulate', { pool: 'web', connections }), /need --every/)
+})

@@ -29,7 +29,7 @@ const HOURS = 672
 export const amountText = (cents: number): string => (cents / 100).toFixed(2)
 
 export const monthOf = (now: number): string => new Date(now).toISOString().slice(0, 7)
-const monthStart = (now: number, later = 0): number => {
+export const monthStart = (now: number, later = 0): number => {
   const date = new Date(now)
   return Date.UTC(date.getUTCFullYear(), date.getUTCMonth() + later)
 }

@@ -13,7 +13,7 @@ import { changeText, type Decision } from '../scaling/decision.ts'
 import { decideOn, growthIn, type Inputs } from '../scaling/decision-log.ts'
 import { type SimulatedStep, simulate } from '../scaling/simulation.ts'
 import { START_MS, usualStartMs } from '../waits/service-load.ts'
-import { type Replay, replayTrace, TICK_SECONDS } from '../waits/trace-replay.ts'
+import { type Replay, type ReplayedStep, replayTrace, TICK_SECONDS } from '../waits/trace-replay.ts'
 import { type SimulatedService, simulateService } from '../waits/wait-simulation.ts'
 import { explain, explanationLines } from './explanation.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
@@ -24,6 +24,13 @@ import {
 
 /** Days of a pool with a thousand machines would keep the holder busy long after the caller has left. */
 const REPLAY_SECONDS = 20
+/** Six weeks, with a number for every five minutes. */
+const LOADS_MAX = 12_096
+/** A longer replay is coarse. */
+const EXACT_SECONDS_MAX = 7 * 86_400
+/** So that an answer fits into one message of the role. */
+const ROWS_MAX = 1_000
+const REASON_MAX = 800
 const limit = z.int().min(0).max(1_000_000)
 /** As many as a pool may have. */
 const machineLimit = z.int().min(0).max(1_000)
@@ -39,10 +46,10 @@ const historyInput = z.strictObject({
 
 const simulationInput = z.strictObject({
   pool: poolName,
-  connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(HISTORY_MAX).optional()
+  connections: z.array(z.string().regex(/^\d{1,9}$/)).min(1).max(LOADS_MAX).optional()
     .describe('Numbers of connections, or of requests a second; by default those of the recorded decisions.'),
   capacity: limit.min(1).optional().describe('Connections that a machine carries, or requests that it answers a second.'),
-  everySeconds: z.int().min(TICK_SECONDS).max(900).optional()
+  everySeconds: z.int().min(TICK_SECONDS).max(3_600).optional()
     .describe('Replay the requests to a service in time, each number for so long.'),
   startSeconds: z.int().min(0).max(7_200).optional()
     .describe('With --every: another time that a machine takes to start.'),
@@ -89,8 +96,10 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Show how a pool would follow connections, also with other limits. Nothing is changed.',
     details: 'New connections go to the machine with the most free ones. It starts with no machines. For a pool with a ' +
       'service, the numbers are requests a second. With --every, machines take time to start, the pool learns their ' +
-      'capacity and forecasts, and the notes have the time above the target and the cost. That replays up to 1,000 ' +
-      'numbers, and computes for at most 20 seconds. Each machine is a queue with four servers that answers at most ' +
+      'capacity and forecasts, and the notes have the time above the target and the cost. That replays up to 12,096 ' +
+      'numbers, which are six weeks with --every 5m, and computes for at most 20 seconds. With more than 1,000 ' +
+      'numbers, a row shows the busiest of several. ' +
+      'Each machine is a queue with four servers that answers at most ' +
       '--capacity requests a second, and takes twice its baseline at 83 % of that. Clients give up after 30 seconds.',
     examples: [
       'hivemind scale simulate web 10,60,200,20', 'hivemind scale simulate web --capacity 60',
@@ -151,6 +160,8 @@ async function simulateChanged (
   if (everySeconds === undefined && startSeconds !== undefined) throw new Error('--start needs --every')
   if (everySeconds !== undefined && (pool.service === '' || connections === undefined))
     throw new Error('--every needs a pool with a service, and numbers of requests a second')
+  if (everySeconds === undefined && (connections?.length ?? 0) > ROWS_MAX)
+    throw new Error(`more than ${ROWS_MAX} numbers need --every`)
   const history = await readHistory(context, name)
   const given = connections?.map(Number) ?? history.map(record =>
     typeof record.waits === 'object' ? record.waits.perSecond : usedIn(record))
@@ -165,6 +176,7 @@ async function simulateChanged (
   const price = holder.find(context)?.scaler.priceOf(pool) ?? pool.price
   return await replayInTime(holder.needs.now, {
     policy: { ...changed, price }, service, loads: given, everySeconds,
+    isCoarse: given.length * everySeconds > EXACT_SECONDS_MAX,
     startSeconds: startSeconds ?? (usualStartMs(pool, context.view.machines) ?? START_MS) / 1_000
   })
 }
@@ -179,12 +191,29 @@ async function replayInTime (now: () => number, replay: Replay): Promise<readonl
     steps.push(step)
     await setImmediate() // The holder must go on scaling meanwhile.
   }
-  const slow = steps.reduce((sum, { slowSeconds }) => sum + slowSeconds, 0)
   const notes = [
-    `above the target for ${slow} of ${steps.length * replay.everySeconds} s`,
+    `above the target for ${slowSecondsOf(steps)} of ${steps.length * replay.everySeconds} s`,
     `the machines cost ${amountText(steps.at(-1)?.spent ?? 0)}`
   ]
-  return steps.map((step, at) => at === steps.length - 1 ? { ...step, notes } : step)
+  return rowsOf(steps).map((row, at, { length }) => at === length - 1 ? { ...row, notes } : row)
+}
+
+const slowSecondsOf = (steps: readonly ReplayedStep[]): number =>
+  steps.reduce((sum, { slowSeconds }) => sum + slowSeconds, 0)
+
+/** A row for several steps is the busiest one, with the slow time, the cost and the first reasons of all. */
+function rowsOf (steps: readonly ReplayedStep[]): readonly ReplayedStep[] {
+  const size = Math.ceil(steps.length / ROWS_MAX)
+  return [...Map.groupBy(steps, (_, at) => Math.floor(at / size)).values()].map(some => {
+    const busiest = some.reduce((most, step) => step.connections > most.connections ? step : most)
+    const { spent, committed } = some.at(-1) ?? busiest
+    const reason = some.flatMap(step => step.reason || []).join('; ')
+    const room = REASON_MAX * Math.max(1, ROWS_MAX / steps.length)
+    return {
+      ...busiest, spent, committed, slowSeconds: slowSecondsOf(some),
+      reason: reason.length > room ? `${reason.slice(0, room)}...` : reason
+    }
+  })
 }
 
 /** The service as it was in the newest decisions. */

@@ -25,7 +25,7 @@ const statistic = z.union([
 const amount = z.number().min(0)
 const waits = z.object({
   route: z.string(), medianMs: amount.nullable(), baselineMs: amount.nullable(), perSecond: amount, open: amount,
-  slowSince: z.int().nullable(),
+  slowSince: z.int().nullable(), outage: z.string().optional(),
   growth: z.object({ machines: count, perSecond: amount, medianMs: amount }).nullable(), demand: demand.optional()
 })
 const names = z.array(z.string())

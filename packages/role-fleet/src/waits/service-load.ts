@@ -5,6 +5,7 @@ import { medianOf } from '../demand/load-history.ts'
 import { bootMsOf } from '../machines/machine-lifecycle.ts'
 import type { MachineRow, Pool } from '../pool.ts'
 import type { Balancer, FleetView } from '../view.ts'
+import type { Traffic } from './outage-watch.ts'
 import { targetMsOf, type Waits } from './wait-policy.ts'
 
 export interface ServiceLoad {
@@ -35,6 +36,14 @@ export function serviceLoad (
   }
   const sentAway = sum(reports.map(({ sentAway = 0 }) => sentAway))
   return { times, routes, sentAway, nodes: [...new Set(reports.flatMap(({ open }) => Object.keys(open)))] }
+}
+
+/** @param balancers - all, also unreachable ones */
+export function trafficOf (service: string, balancers: readonly Balancer[]): Traffic {
+  const total = (rate: 'perSecond' | 'failed', isReachable: boolean): number => sum(
+    balancers.filter(({ reachable }) => reachable === isReachable).map(({ services }) => services[service]?.[rate] ?? 0)
+  )
+  return { answered: total('perSecond', true), failed: total('failed', true), unseen: total('perSecond', false) }
 }
 
 /** What a machine takes to start, until one has. */

@@ -4,13 +4,14 @@
  * Pure. A machine is a queue with four servers, whose waiting time is Sakasegawa's approximation. What all machines
  * cannot answer waits, until its client gives up.
  */
-import { affordable, countMachine, type Ledger, ledger, spendingOf } from '../budgets/spending.ts'
+import { affordable, countMachine, type Ledger, ledger, monthStart, spendingOf } from '../budgets/spending.ts'
 import { DemandMeter } from '../demand/demand-meter.ts'
 import { LoadHistory } from '../demand/load-history.ts'
 import { type Decision, isChange } from '../scaling/decision.ts'
 import { decideOn, growthIn, type Inputs } from '../scaling/decision-log.ts'
 import type { Policy } from '../scaling/policy.ts'
 import type { SimulatedStep } from '../scaling/simulation.ts'
+import { OutageWatch } from './outage-watch.ts'
 import { type Growth, isSlow, type Waits } from './wait-policy.ts'
 import type { SimulatedService } from './wait-simulation.ts'
 
@@ -21,6 +22,8 @@ export interface Replay {
   readonly loads: readonly number[]
   readonly everySeconds: number
   readonly startSeconds: number
+  /** Whether a calm pool decides only once a minute, so that weeks take seconds. */
+  readonly isCoarse?: boolean
 }
 
 export interface ReplayedStep extends SimulatedStep {
@@ -37,6 +40,8 @@ export interface Decider { readonly decideOn: typeof decideOn, readonly growthIn
 type Machine = Inputs['machines'][number] & { readonly pool: string, readonly ordered: number, readonly price: number }
 
 export const TICK_SECONDS = 5
+/** The forecast needs a reading in each minute. */
+const CALM_TICK_SECONDS = 60
 const PATIENCE_SECONDS = 30
 const SERVERS = 4
 /** Beyond it, the waiting time is that of the requests which are left over. */
@@ -52,10 +57,12 @@ export function * replayTrace (replay: Replay, decider: Decider = { decideOn, gr
   for (const [at, load] of replay.loads.entries()) {
     const reasons: string[] = []
     let slowSeconds = 0
-    for (; seconds < (at + 1) * replay.everySeconds; seconds += TICK_SECONDS) {
+    const end = Math.ceil((at + 1) * replay.everySeconds / TICK_SECONDS) * TICK_SECONDS
+    while (seconds < end) {
       const { change, reasons: why } = pool.tick(load, START + seconds * 1_000)
       if (isChange(change)) reasons.push(...why)
       if (pool.isSlow) slowSeconds += TICK_SECONDS
+      seconds = Math.min(end, seconds + (replay.isCoarse && pool.isCalm ? CALM_TICK_SECONDS : TICK_SECONDS))
     }
     yield { ...pool.figures(load, START + seconds * 1_000), slowSeconds, reason: [...new Set(reasons)].join('; ') }
   }
@@ -65,9 +72,13 @@ class ReplayedPool {
   readonly #replay: Replay
   readonly #decider: Decider
   readonly #meter = new DemandMeter(new LoadHistory())
+  readonly #outages = new OutageWatch()
   #machines: readonly Machine[] = []
   #created = 0
   #ledger: Ledger = ledger.parse({})
+  /** A ledger has one month, so these are the cents of the earlier ones. */
+  #billed = 0
+  #monthEnd = monthStart(START, 1)
   #queued = 0
   #slowSince: number | null = null
   #growth: Growth | null = null
@@ -79,17 +90,22 @@ class ReplayedPool {
   }
 
   get isSlow (): boolean { return this.#slowSince !== null }
+  get isCalm (): boolean { return !this.isSlow && this.#queued === 0 && this.#ready === this.#machines.length }
   get #ready (): number { return this.#machines.filter(({ state }) => state === 'ready').length }
 
   figures (load: number, now: number): Omit<ReplayedStep, 'slowSeconds' | 'reason'> {
+    this.#closeMonth(now)
+    const { spent, committed } = spendingOf(null, this.#machines, this.#ledger, now)
     return {
-      connections: load, machines: this.#machines.length, ...spendingOf(null, this.#machines, this.#ledger, now),
+      connections: load, machines: this.#machines.length,
+      spent: this.#billed + spent, committed: this.#billed + committed,
       free: Math.max(0, Math.round(this.#ready * this.#replay.service.perMachine - load))
     }
   }
 
   tick (load: number, now: number): Decision {
     const { policy, startSeconds } = this.#replay
+    this.#closeMonth(now)
     this.#advance(now)
     const waits = this.#answer(load, now)
     const { route, medianMs, baselineMs, perSecond } = waits
@@ -97,7 +113,9 @@ class ReplayedPool {
       waits, routes: [{ route, medianMs, baselineMs, requests: perSecond }], capacities: NO_CAPACITIES,
       machines: this.#ready, outside: 0, startMs: startSeconds * 1_000
     }, policy, now)
-    const inputs = { at: now, policy, machines: this.#machines, waits: { ...waits, demand: this.#meter.demand } }
+    this.#outages.observe({ answered: perSecond, failed: 0, unseen: 0 }, now)
+    const known = { ...waits, demand: this.#meter.demand, outage: this.#outages.sign(policy, now) }
+    const inputs = { at: now, policy, machines: this.#machines, waits: known }
     const wanted = this.#decider.decideOn(inputs)
     if (!isChange(wanted.change)) return wanted
     const budgets = policy.budget === 0 ? [] : [{ cents: policy.budget, pool: null }]
@@ -109,6 +127,12 @@ class ReplayedPool {
       : keep.includes(one.name) ? { ...one, state: 'ready', since: now } : one)
     this.#add(create, 'booting', now)
     return decision
+  }
+
+  #closeMonth (now: number): void {
+    if (now < this.#monthEnd) return
+    this.#billed += spendingOf(null, this.#machines, this.#ledger, this.#monthEnd - 1).spent
+    this.#monthEnd = monthStart(now, 1)
   }
 
   #add (count: number, state: Machine['state'], now: number): void {

@@ -2,11 +2,12 @@
 
 import { isLeaving } from '@hivemind/contracts'
 import type { LoadLog } from '../demand/load-log.ts'
-import { type PoolRow, weightOf } from '../pool.ts'
+import { type MachineRow, type PoolRow, weightOf } from '../pool.ts'
 import { growthIn, type RecordedDecision } from '../scaling/decision-log.ts'
 import { ReportLog } from '../scaling/report-log.ts'
 import type { Balancer, FleetView, Report } from '../view.ts'
-import { type ServiceLoad, START_MS, serviceLoad, usualStartMs } from './service-load.ts'
+import { OutageWatch } from './outage-watch.ts'
+import { type ServiceLoad, START_MS, serviceLoad, trafficOf, usualStartMs } from './service-load.ts'
 import { type Growth, isSlow, type Waits } from './wait-policy.ts'
 
 export class WaitLog {
@@ -15,6 +16,7 @@ export class WaitLog {
   /** By pool. */
   readonly #slowSince = new Map<string, number>()
   readonly #growth = new Map<string, Growth>()
+  readonly #outages = new Map<string, OutageWatch>()
 
   constructor (periodMs: number, loads: LoadLog) {
     this.#reports = new ReportLog(periodMs)
@@ -32,6 +34,9 @@ export class WaitLog {
       if (!isSlow(load.times, pool)) this.#slowSince.delete(pool.name)
       else if (!this.#slowSince.has(pool.name)) this.#slowSince.set(pool.name, now)
       this.#measure(pool, load, view, now)
+      const watch = this.#outages.get(pool.name) ?? new OutageWatch()
+      this.#outages.set(pool.name, watch)
+      watch.observe(trafficOf(pool.service, balancers), now)
     }
   }
 
@@ -54,7 +59,8 @@ export class WaitLog {
     const load = this.#loadOf(pool, view.balancers, now)
     if (typeof load === 'string') return load
     const { demand } = this.#loads.of(pool, view).meter
-    return { ...this.#waitsOf(pool, load), ...demand && { demand } }
+    const outage = this.#outages.get(pool.name)?.sign(pool, now)
+    return { ...this.#waitsOf(pool, load), ...demand && { demand }, ...outage && { outage } }
   }
 
   /** Remember the load at which a pool has grown. */
@@ -68,25 +74,31 @@ export class WaitLog {
    * machines need no report of their own, and their capacity is not known. One that was ready, and gets no requests any
    * more, has no report.
    */
-  addRequests (
-    { balancers, pools, machines, reports }: Pick<FleetView, 'balancers' | 'pools' | 'machines' | 'reports'>,
-    now: number
-  ): readonly Report[] {
+  addRequests (view: FleetView, now: number): readonly Report[] {
+    const { balancers, pools, machines, reports } = view
     const services = new Map(pools.map(({ name, service }) => [name, service]))
-    const serving = machines.filter(({ pool }) => (services.get(pool) ?? '') !== '')
+    const isKnown = this.#problem(balancers, now) === null
+    const serving = machines.filter(one => (services.get(one.pool) ?? '') !== '' || (isKnown && isLeftOver(one, view)))
     const names = new Set(serving.map(({ name }) => name))
     const others = reports.filter(({ node }) => !names.has(node))
-    if (this.#problem(balancers, now) !== null) return others
+    if (!isKnown) return others
     const used = balancers.filter(({ reachable }) => reachable)
     const version = used.map(({ version }) => version).join()
-    return [...others, ...serving.flatMap(({ name, pool, state }) => {
-      const open = used.flatMap(({ services: served }) => served[services.get(pool) ?? '']?.open[name] ?? [])
-      if (open.length === 0 && state === 'ready') return []
-      // People may be connected to it as well, for example by ssh.
-      const own = reports.find(({ node }) => node === name) ?? { version, active: 0 }
-      const active = open.reduce((sum, one) => sum + one, own.active)
-      return [{ node: name, version: own.version, active, capacity: 0 }]
-    })]
+    return [
+      ...others,
+      ...serving.flatMap(({ name, pool, state }) => {
+        // The service of a removed pool is not known any more, so the requests to all services count.
+        const service = services.get(pool)
+        const open = used
+          .flatMap(({ services: served }) => (service === undefined ? Object.values(served) : served[service]))
+          .flatMap(report => report?.open[name] ?? [])
+        if (open.length === 0 && state === 'ready') return []
+        // People may be connected to it as well, for example by ssh.
+        const own = reports.find(({ node }) => node === name) ?? { version, active: 0 }
+        const active = open.reduce((sum, one) => sum + one, own.active)
+        return [{ node: name, version: own.version, active, capacity: 0 }]
+      })
+    ]
   }
 
   #loadOf (pool: PoolRow, balancers: readonly Balancer[], now: number): ServiceLoad | string {
@@ -101,3 +113,8 @@ export class WaitLog {
     return late.length === 0 ? null : `no current report from ${late.join(', ')}`
   }
 }
+
+/** Whether its pool was removed. The balancers cannot speak for a machine that owes a report of its own connections. */
+const isLeftOver = ({ name, pool }: MachineRow, { poolNames, nodes, reports }: FleetView): boolean =>
+  !poolNames.includes(pool) && (reports.some(({ node }) => node === name) ||
+    nodes.some(node => node.name === name && node.reachable && !node.hasConnections))

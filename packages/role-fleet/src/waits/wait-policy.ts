@@ -31,6 +31,8 @@ export interface Waits {
   readonly growth: Growth | null
   /** Absent while the capacity of a machine is not known. */
   readonly demand?: Demand | undefined
+  /** Why the answers may understate the demand; absent if nothing points to an outage. */
+  readonly outage?: string | undefined
 }
 
 export interface WaitPolicy {
@@ -113,7 +115,8 @@ export function hasHelped (
 }
 
 /** One machine at a time, so that a capacity which is too high shows before many are gone. */
-function shrink ({ growth, perSecond, demand }: Waits, ready: number, why: string): Proposal {
+function shrink ({ growth, perSecond, demand, outage }: Waits, ready: number, why: string): Proposal {
+  if (outage !== undefined) return { more: 0, why: `${why}; it keeps its machines, because ${outage}` }
   const each = growth === null ? Infinity : growth.perSecond / growth.machines
   // Another order of the operations rounds differently, and recorded decisions would not replay.
   let machines = ready
