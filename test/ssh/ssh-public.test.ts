@@ -6,7 +6,7 @@
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
@@ -193,6 +193,28 @@ await t.test('a range of all addresses opens private ones, and not the loopback 
     t.match(await attempt('ada', [], `${host}:${echo.port}`), /connect failed/, host)
 })
 
+await t.test('a range of ports opens only those ports, and only of its host', async t => {
+  const ports = sink.port > echo.port ? `1-${echo.port}` : `${echo.port}-65535`
+  await configure({ targets: [`inside.test:${ports}`] }, 'authorized_keys', /inside\.test/)
+  t.equal(await attempt('ada', [], `inside.test:${echo.port}`), 'in')
+  for (const to of [`inside.test:${sink.port}`, `www.test:${echo.port}`])
+    t.match(await attempt('ada', [], to), /connect failed/, to)
+})
+
+await t.test('the deny list overrides targets, and the log has each forward that was permitted', async t => {
+  const [www, db] = [`www.test:${echo.port}`, `db.test:${echo.port}`]
+  await configure({ targets: [www, db] }, 'authorized_keys', /db\.test/)
+  const unseen = ssh('bob', [], db)
+  await unseen.echo('in')
+  await configure({ targets: [www, db], deny: ['10.0.0.0/8:*'], forwardLogDays: 7 }, 'listener.json', /deny/)
+  t.equal(await unseen.ended, 255, 'a session that would escape both ends')
+  t.match(await attempt('bob', [], db), /connect failed/)
+  t.equal(await attempt('ada', ['-b', '127.0.0.14'], www), 'in')
+  const logged = readdirSync(roleFile('forwards')).map(name => read(`forwards/${name}`)).join('')
+  t.equal(logged.replace(/^\S+Z /, ''), `ada from 127.0.0.14 to ${PUBLIC} port ${echo.port}\n`)
+  await configure({}, 'authorized_keys', /127\.0\.0\.1/)
+})
+
 await t.test('a wider target ends no session, unless it closes an address', async t => {
   const targets = (www: string, db: string): object => ({ targets: [www], groups: { dba: [db] } })
   await configure(targets(`www.test:${echo.port}`, `db.test:${echo.port}`), 'authorized_keys', /www\.test:\d/)
@@ -272,7 +294,7 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
   await applied('authorized_keys', / eve /)
   await useUp()
   await hivemind('user', 'remove', 'eve')
-  await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month')
+  await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month from 15')
   await applied('authorized_keys', / eve /)
   t.equal(await attempt('eve'), 'in')
   t.ok(await used() < 100_000)

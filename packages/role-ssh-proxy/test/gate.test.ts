@@ -1,8 +1,9 @@
-/** Which reports of a login the listener believes. */
-import { mkdtempSync, rmSync } from 'node:fs'
+/** Which reports of a login the listener believes, and how long its log of forwards is kept. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { expireForwards, logForward } from '../src/ssh-proxy/gate/forward-log.ts'
 import { applyKeys, makeGate, visit, writeKeys } from './gate.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hivemind-gate-'))
@@ -27,4 +28,12 @@ t.test('a login is refused if sshd may have read other targets', async t => {
   const second = await visit(t, gate)
   writeKeys('*:1')
   t.match(await second.claim('ada'), /refused .*changed during the login/, 'also before the listener is told')
+})
+
+t.test('a forward stays in the log for at least the days of the setting, and at most one more', async t => {
+  for (const day of [1, 2, 3])
+    logForward({ user: 'ada', from: '::1' }, { host: '::1', port: '1' }, Date.UTC(2030, 0, day))
+  expireForwards(undefined, Date.UTC(2031, 0))
+  expireForwards(1, Date.UTC(2030, 0, 3, 23))
+  t.same(readdirSync('forwards'), ['2030-01-02.log', '2030-01-03.log'])
 })

@@ -4,7 +4,9 @@ import { containsRange, parseRange } from '@hivemind/contracts'
 import fc from 'fast-check'
 import t from 'tap'
 import { invalidOrigin, isFrom } from '../src/shared/address-ranges.ts'
-import { isTarget, lostTargets, parseTarget, partlyClosed, permits } from '../src/ssh-proxy/gate/targets.ts'
+import {
+  denies, isDeniable, isTarget, lostTargets, parseTarget, partlyClosed, permits
+} from '../src/ssh-proxy/gate/targets.ts'
 
 const OWN = ['198.51.100.1']
 const targetsOf = (text: string) => text.split(' ').map(parseTarget)
@@ -110,4 +112,26 @@ t.test('a range with closed addresses is reported, until a target names one of t
   t.same(partlyClosed(['0.0.0.0/0:*', '10.0.0.0/8:*', '*:*', 'db.test:5432'], []), ['0.0.0.0/0:*'])
   t.same(partlyClosed(['10.0.0.0/8:*', '127.0.0.0/8:*'], networks), ['10.0.0.0/8:*'])
   t.same(partlyClosed(['10.0.0.0/8:*', '10.208.0.5:80'], networks), [])
+})
+
+t.test('a range of ports permits and denies exactly the ports between its ends', t => {
+  const port = fc.integer({ min: 0, max: 65_540 })
+  fc.assert(fc.property(port, port, port, (first, last, other) => {
+    const text = `*:${first}-${last}`
+    if (first < 1 || first > last || last > 65_535) return !isTarget(text)
+    return isTarget(text) && [first - 1, first, last, last + 1, other].every(one =>
+      [isOpen(text, '203.0.113.5', `${one}`), denies(targetsOf(text), { host: '::1', port: `${one}` })]
+        .every(found => found === (one >= first && one <= last)))
+  }), { seed: 1 })
+  t.same(['db:1-', 'db:-2', 'db:1-2-3', 'db:1-*'].filter(isTarget), [])
+  t.same(lostTargets(targetsOf('db:10-20'), targetsOf('db:10 db:11-20 db:9-12 db:*'), OWN), targetsOf('db:9-12 db:*'))
+  t.end()
+})
+
+t.test('an address is denied in each of its spellings, and a name cannot be denied', t => {
+  const hosts = ['203.0.113.5', '::ffff:203.0.113.5', '64:ff9b::cb00:7105', '203.0.114.5']
+  for (const text of ['203.0.113.5:*', '203.0.113.0/24:25'])
+    t.same(hosts.map(host => denies(targetsOf(text), { host, port: '25' })), [true, true, true, false])
+  t.same(['*:25', '[2001:db8::]/32:*', 'mail.test:25', '25'].map(isDeniable), [true, true, false, false])
+  t.end()
 })

@@ -12,7 +12,7 @@ export const sshProxy: ShippedRole = {
   settings: [
     {"name":"port","type":"whole number, 1 to 65535","about":"Port to listen on.","required":false,"default":"2222"},
     {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node. With `node`, it is the first one that the node advertises.","required":false},
-    {"name":"targets","type":"list of text","about":"`HOST:PORT` that every user may connect to. The host may be a range such as `10.0.0.0/8`. `*` stands for any public address, or any port.","required":false,"default":"[]"},
+    {"name":"targets","type":"list of text","about":"`HOST:PORT` that every user may connect to. The host may be a range such as `10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.","required":false,"default":"[]"},
     {"name":"groups","type":"object","about":"Where the users of a group may connect to as well.","required":false,"default":"{}"},
     {"name":"admitUnconfirmed","type":"true or false","about":"Whether a node that starts without a quorum admits the users that it knew, until the quorum is back.","required":false,"default":"false"},
     {"name":"login","type":"text","about":"System account with which all users log in; by default that of the role, or `nobody` instead of root.","required":false},
@@ -23,6 +23,8 @@ export const sshProxy: ShippedRole = {
     {"name":"order","type":"\"any\", \"newest-first\", \"least-used\", \"fill-first\"","about":"Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new clients need.","required":false,"default":"\"any\""},
     {"name":"room","type":"whole number, 1 to 100000","about":"New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.","required":false,"default":"10"},
     {"name":"connectionsMax","type":"whole number, 1 to 100000","about":"Most connections of a node; further ones are closed at once.","required":false,"default":"1000"},
+    {"name":"deny","type":"list of text","about":"`ADDRESS:PORT` that nobody may connect to, whatever the targets say. Both may be a range or `*`.","required":false},
+    {"name":"forwardLogDays","type":"whole number, 1 to 3650","about":"Log the time, user and target of each forward, and keep that for so many days; by default there is no log.","required":false},
     {"name":"sessionsPerUser","type":"whole number, 1 to 100000","about":"Most sessions of one user on a node; by default any number.","required":false},
     {"name":"sessionsPerSource","type":"whole number, 1 to 100000","about":"Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default 250.","required":false},
     {"name":"pendingPerSource","type":"whole number, 1 to 100","about":"Most connections of such a source that have not logged in yet; by default 50.","required":false},

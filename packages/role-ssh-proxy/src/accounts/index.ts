@@ -8,6 +8,7 @@
 import { logSchemas, USER } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { USAGE } from '../shared/accounting.ts'
+import { OWN_PERIODS } from '../shared/admission.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
@@ -24,6 +25,7 @@ export const role = defineRole({
   version: '1.0.0',
   about: 'Users of ssh-proxy: their commands, quotas and expiry.',
   holders: 'one',
+  performs: [OWN_PERIODS],
   watches: { members: true, resources: [USER.name, USAGE_KIND], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
   broadcasts: [WITHDRAWN, ALLOWANCES],

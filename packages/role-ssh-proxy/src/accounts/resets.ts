@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import * as z from 'zod'
-import { sumsByPeriod } from '../shared/accounting.ts'
-import type { DailyBytes } from '../shared/quota.ts'
+import { mayCount, sumsByPeriod } from '../shared/accounting.ts'
+import type { DailyBytes, Period } from '../shared/quota.ts'
 import { type NodeUsage, sumOfDays, USAGE_KIND } from './usage-log.ts'
 
 /** Nodes whose shares are kept, so that a definition stays below 16 KiB. They only serve to name reporters. */
@@ -27,12 +27,13 @@ export function planReset (
   user: string,
   usage: NodeUsage,
   before: Reset | undefined,
-  now: number
+  now: number,
+  own?: Period
 ): readonly RoleFact[] {
   const days = sumOfDays([...usage.values()].map(({ days }) => days))
-  if (Object.keys(sumsByPeriod(days, now)).length === 0) return []
+  if (!mayCount(days, now)) return []
   const nodes = [...usage].sort(([, one], [, other]) => other.bytes - one.bytes).slice(0, NODES_MAX)
-    .map(([node, { days }]) => [node, sumsByPeriod(days, now)])
+    .map(([node, { days }]) => [node, sumsByPeriod(days, now, own)])
   const digest = createHash('sha256').update(`reset/${user}`).digest('hex').slice(0, 16)
   const fields = {
     name: `reset.${digest}`,
@@ -47,15 +48,15 @@ export function planReset (
 }
 
 /** What was moved after a reset. If one side has sums of several days and the other has not, the result has sums. */
-export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now: number): DailyBytes {
+export function usageSince (all: DailyBytes, before: DailyBytes | undefined, now: number, own?: Period): DailyBytes {
   if (before === undefined) return all
   const negated = Object.fromEntries(Object.entries(before).map(([day, bytes]) => [day, -bytes]))
   const left = sumOfDays([all, negated])
-  const exact = Object.values(left).some(bytes => bytes < 0) ? sumsByPeriod(left, now) : left
+  const exact = Object.values(left).some(bytes => bytes < 0) ? sumsByPeriod(left, now, own) : left
   return Object.fromEntries(Object.entries(exact).filter(([, bytes]) => bytes > 0))
 }
 
 /** Remove the resets of which no quota asks for anything any more. */
 export const expiredResets = (resets: Iterable<Reset>, now: number): readonly RoleFact[] => [...resets]
-  .filter(({ days }) => Object.keys(sumsByPeriod(days, now)).length === 0)
+  .filter(({ days }) => !mayCount(days, now))
   .map(({ row: { id, version: from } }) => ({ type: 'resource-removed', body: { id, from } }))

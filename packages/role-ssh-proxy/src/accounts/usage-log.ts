@@ -12,7 +12,7 @@ import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
 import * as z from 'zod'
 import { sumsByPeriod } from '../shared/accounting.ts'
-import type { DailyBytes } from '../shared/quota.ts'
+import type { DailyBytes, OwnPeriods, Period } from '../shared/quota.ts'
 
 /** Resources that each have the usage of up to 80 users, so that a definition stays below 16 KiB. */
 export const USAGE_KIND = 'ssh-usage'
@@ -65,11 +65,11 @@ export interface CountingNode {
  * @returns what to write about it now
  */
 export function planSave (
-  { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number
+  { id: node, state, usage }: CountingNode, saved: readonly SavedUsage[], now: number, periods?: OwnPeriods
 ): readonly RoleFact[] {
   const last = Math.max(...saved.map(({ at }) => at), -Infinity)
   if (state !== 'gone' && now - last < SAVE_MS[state] * saved.length) return []
-  const recent = new Map([...usage()].filter(([, { days }]) => isRecent(days, now)))
+  const recent = new Map([...usage()].filter(([name, { days }]) => isRecent(days, now, periods?.get(name))))
   // A user stays in the resource that he is in, so that none is missing when only some of them are written.
   const parts = saved.map(one => ({ before: one as SavedUsage | null, names: [...one.users.keys()] }))
   const placed = new Set(parts.flatMap(({ names }) => names))
@@ -84,7 +84,7 @@ export function planSave (
     const isChanged = names.some(name => (recent.get(name)?.bytes ?? 0) > (before?.users.get(name)?.bytes ?? 0))
     if (!isChanged) return []
     const users = names.map(name => [name, larger(recent.get(name), before?.users.get(name))] as const)
-    return [writeOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now)]
+    return [writeOf(before, before?.row.name ?? freeName(node, taken), { node, added: [] }, users, now, periods)]
   })
 }
 
@@ -96,7 +96,8 @@ function freeName (node: string, taken: Set<string>): string {
 }
 
 /** Whether a quota may still ask for some of it. */
-const isRecent = (days: DailyBytes, now: number): boolean => Object.keys(sumsByPeriod(days, now)).length > 0
+const isRecent = (days: DailyBytes, now: number, own: Period | undefined): boolean =>
+  Object.keys(sumsByPeriod(days, now, own)).length > 0
 
 /**
  * What a user has moved on each node, by its id; the empty one stands for nodes that are gone, and were added up.
@@ -136,10 +137,10 @@ export interface Compaction { readonly sums: readonly RoleFact[], readonly remov
  * @param isGone - whether a node is gone and everything it has published is saved
  */
 export function planCompaction (
-  all: readonly SavedUsage[], isGone: (node: string) => boolean, now: number
+  all: readonly SavedUsage[], isGone: (node: string) => boolean, now: number, periods?: OwnPeriods
 ): Compaction {
   const isOld = ({ users }: SavedUsage): boolean =>
-    ![...users.values()].some(({ days }) => isRecent(days, now))
+    ![...users].some(([name, { days }]) => isRecent(days, now, periods?.get(name)))
   const gone = all.filter(({ node }) => node !== '' && isGone(node))
   if (gone.length <= GONE_MAX)
     return { sums: [], removals: [...gone, ...all.filter(({ node }) => node === '')].filter(isOld).map(removalOf) }
@@ -161,7 +162,7 @@ export function planCompaction (
       const days = sumOfDays([before?.users.get(user)?.days ?? {}, ...users.get(user) ?? []])
       return [user, { bytes: 0, days }] as const
     })
-    return writeOf(before, name, { node: '', added: [...ids] }, rows, now)
+    return writeOf(before, name, { node: '', added: [...ids] }, rows, now, periods)
   })
   return { sums: writes, removals: gone.map(removalOf) }
 }
@@ -178,9 +179,10 @@ const removalOf = ({ row: { id, version: from } }: SavedUsage): RoleFact =>
 /** Create or change a resource, without users whose traffic no quota asks for any more. */
 function writeOf (
   before: SavedUsage | null, name: string, of: Pick<UsageDefinition, 'node' | 'added'>,
-  users: ReadonlyArray<readonly [string, UserBytes]>, now: number
+  users: ReadonlyArray<readonly [string, UserBytes]>, now: number, periods: OwnPeriods | undefined
 ): RoleFact {
-  const rows = users.map(([user, { bytes, days }]) => [user, bytes, sumsByPeriod(days, now)] as const)
+  const rows = users
+    .map(([user, { bytes, days }]) => [user, bytes, sumsByPeriod(days, now, periods?.get(user))] as const)
     .filter(([, , days]) => Object.keys(days).length > 0)
   const fields: ResourceFields = {
     name, definition: { ...of, at: now, users: rows }, tags: {}, parent: '', keys: []

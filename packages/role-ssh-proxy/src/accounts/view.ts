@@ -14,8 +14,9 @@ import {
 import * as z from 'zod'
 import type { TargetSettings } from '../shared/access.ts'
 import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
+import { ownPeriodsOf, upgradeProblem } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
-import { bytesIn, type DailyBytes, type Period } from '../shared/quota.ts'
+import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
 import { USERS, type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import type { Situation } from './problems.ts'
@@ -41,6 +42,8 @@ export interface AccountsView {
   /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
   readonly present: PresentUsage
   readonly allowances: AllowanceQueue
+  /** @throws if a node of the previous release would misread one of these users */
+  readonly requireUnderstood: (users: Parameters<typeof upgradeProblem>[0]) => void
 }
 
 export type AccountsContext = Context<unknown, AccountsView>
@@ -77,12 +80,13 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #rows = new Map<string, ResourceRow>()
   readonly #usage: UsageTable
   readonly #allowances = new AllowanceQueue()
+  #capabilities: readonly string[] = []
   #view: AccountsView | null = null
 
   constructor (megabits: number) { this.#usage = new UsageTable(this.#users, megabits) }
 
   apply (changes: StateChanges): void {
-    this.#usage.apply(changes)
+    this.#capabilities = changes.capabilities ?? this.#capabilities
     const { put, drop } = changes.resources
     for (const id of drop) if (this.#rows.delete(id) && this.#users.delete(id)) this.#view = null
     for (const row of put) {
@@ -91,6 +95,12 @@ class AccountsTracker implements StateTracker<AccountsView> {
       this.#rows.set(row.id, row)
       this.#view = null
     }
+    this.#usage.apply(changes)
+  }
+
+  readonly #requireUnderstood: AccountsView['requireUnderstood'] = users => {
+    const problem = upgradeProblem(users, this.#capabilities)
+    if (problem !== null) throw new Error(problem)
   }
 
   view (): AccountsView {
@@ -98,7 +108,8 @@ class AccountsTracker implements StateTracker<AccountsView> {
       users: [...this.#users.values()],
       rows: this.#rows,
       present: this.#usage,
-      allowances: this.#allowances
+      allowances: this.#allowances,
+      requireUnderstood: this.#requireUnderstood
     }
     return this.#view
   }
@@ -127,6 +138,7 @@ class UsageTable implements PresentUsage {
   readonly #reported = new Set<string>()
   readonly #proxies = new Map<string, FeedRow>()
   #targets: { readonly text: string, readonly settings: TargetSettings } | null = null
+  #periods: OwnPeriods = new Map()
   readonly #megabits: number
   readonly #limit: ReportLimit
 
@@ -144,6 +156,7 @@ class UsageTable implements PresentUsage {
       this.#limit.forget(id)
     }
     for (const row of members.put) this.#members.set(row.id, row)
+    if (resources.put.length + resources.drop.length > 0) this.#periods = ownPeriodsOf([...this.#users.values()])
     this.#applySaved(resources)
     for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
   }
@@ -169,7 +182,7 @@ class UsageTable implements PresentUsage {
       Object.fromEntries(saved.flatMap(({ users }) => [...users].map(([name, usage]) => [usageFact(name), usage])))
     const savedAt = saved.length === 0 ? null : Math.min(...saved.map(({ at }) => at))
     const now = Date.now()
-    if (!this.#limit.admits(origin, growthOf(before, row.facts, now), savedAt, now)) return
+    if (!this.#limit.admits(origin, growthOf(before, row.facts, now, this.#periods), savedAt, now)) return
     this.#last.set(origin, row)
     for (const [name, fact] of Object.entries(row.facts)) if (fact !== before[name]) this.#reported.add(name)
   }
@@ -212,14 +225,14 @@ class UsageTable implements PresentUsage {
   }
 
   readonly usageOf = ({ name }: Pick<User, 'name'>): DailyBytes =>
-    usageSince(addUp(...this.#knownAbout(name)), this.#resets.get(name)?.days, Date.now())
+    usageSince(addUp(...this.#knownAbout(name)), this.#resets.get(name)?.days, Date.now(), this.#periods.get(name))
 
   readonly reset = (name: string, now: number): readonly RoleFact[] =>
-    planReset(name, usageByNode(...this.#knownAbout(name)), this.#resets.get(name), now)
+    planReset(name, usageByNode(...this.#knownAbout(name)), this.#resets.get(name), now, this.#periods.get(name))
 
   readonly reportersOf = ({ name }: Pick<User, 'name'>, period: Period, now: number): readonly Reporter[] =>
     [...usageByNode(...this.#knownAbout(name))]
-      .map(([node, { days }]) => [node, usageSince(days, this.#resets.get(name)?.nodes[node], now)] as const)
+      .map(([node, { days }]) => [node, usageSince(days, this.#resets.get(name)?.nodes[node], now, period)] as const)
       .map(([node, days]) => ({ node: this.#nameOf(node), bytes: bytesIn(period, days, now) }))
       .filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes)
 
@@ -265,7 +278,7 @@ class UsageTable implements PresentUsage {
         isDue = true
         return this.#usageIn(row)
       }
-      const writes = planSave({ id, state, usage }, saved, now)
+      const writes = planSave({ id, state, usage }, saved, now, this.#periods)
       if (isDue && writes.length === 0) this.#compared.add(row)
       if (state === 'gone' && writes.length === 0) this.#last.delete(id)
       yield writes
@@ -274,19 +287,22 @@ class UsageTable implements PresentUsage {
 
   readonly compaction = (now: number): Compaction => {
     const isGone = (node: string): boolean => !this.#members.has(node) && !this.#last.has(node)
-    const { sums, removals } = planCompaction([...this.#saved.values()], isGone, now)
+    const { sums, removals } = planCompaction([...this.#saved.values()], isGone, now, this.#periods)
     return { sums, removals: [...removals, ...expiredResets(this.#resets.values(), now)] }
   }
 }
 
 /** The bytes that a report adds to an earlier one, on the days that a quota can still ask for. */
-function growthOf (before: FeedRow['facts'], facts: FeedRow['facts'], now: number): number {
-  const [first = ''] = periodStarts(now)
-  const bytesOf = (fact: unknown): number => Object.entries(userBytes.safeParse(fact).data?.days ?? {})
-    .reduce((sum, [day, bytes]) => day >= first ? sum + bytes : sum, 0)
+function growthOf (before: FeedRow['facts'], facts: FeedRow['facts'], now: number, periods: OwnPeriods): number {
+  const byFact = new Map([...periods].map(([user, period]) => [usageFact(user), period]))
+  const bytesOf = (name: string, fact: unknown): number => {
+    const [first = ''] = periodStarts(now, byFact.get(name))
+    return Object.entries(userBytes.safeParse(fact).data?.days ?? {})
+      .reduce((sum, [day, bytes]) => day >= first ? sum + bytes : sum, 0)
+  }
   // Facts that have not changed are the same objects as before.
   return Object.entries(facts).filter(([name, fact]) => fact !== before[name])
-    .reduce((sum, [name, fact]) => sum + Math.max(0, bytesOf(fact) - bytesOf(before[name])), 0)
+    .reduce((sum, [name, fact]) => sum + Math.max(0, bytesOf(name, fact) - bytesOf(name, before[name])), 0)
 }
 
 function publishedBy ({ facts }: FeedRow, name: string): UserBytes | undefined {

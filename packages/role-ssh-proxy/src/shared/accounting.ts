@@ -4,7 +4,7 @@
  * Pure. Every measurement is the total of a connection so far, and the ledger knows how much of it is counted. So a
  * measurement may be repeated, or be the first one after a restart, and nothing is lost or counted twice.
  */
-import type { DailyBytes } from './quota.ts'
+import { type DailyBytes, type OwnPeriods, type Period, periodAt } from './quota.ts'
 
 /**
  * Topic on which each node publishes its usage: a fact for each user, by name, and one with the bytes of all. So a node
@@ -80,10 +80,13 @@ function withoutDaysBefore (usage: UserUsage, oldest: string): UserUsage {
 }
 
 /** The facts of a node. */
-export const usageFacts = ({ users }: Ledger, now: number): Readonly<Record<string, UserUsage | number>> =>
+export const usageFacts = (
+  { users }: Ledger, now: number, periods?: OwnPeriods
+): Readonly<Record<string, UserUsage | number>> =>
   Object.fromEntries<UserUsage | number>([
     [TOTAL, totalOf(users)],
-    ...Object.entries(publishedUsage(users, now)).map(([user, usage]): [string, UserUsage] => [usageFact(user), usage])
+    ...Object.entries(publishedUsage(users, now, PUBLISHED_BYTES_MAX, periods))
+      .map(([user, usage]): [string, UserUsage] => [usageFact(user), usage])
   ])
 
 export const totalOf = (users: Ledger['users']): number =>
@@ -91,19 +94,19 @@ export const totalOf = (users: Ledger['users']): number =>
 
 /** All days if they fit. */
 export function publishedUsage (
-  users: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX
+  users: Ledger['users'], now: number, bytesMax: number = PUBLISHED_BYTES_MAX, periods?: OwnPeriods
 ): Ledger['users'] {
   if (Buffer.byteLength(JSON.stringify(users)) <= bytesMax) return users
   return Object.fromEntries(Object.entries(users).map(([user, usage]) =>
-    [user, { ...usage, days: sumsByPeriod(usage.days, now) }]))
+    [user, { ...usage, days: sumsByPeriod(usage.days, now, periods?.get(user)) }]))
 }
 
 /**
  * Sums of several days by the first of them, which are all that the quotas of this day and of later ones need. Days
- * before the present month and week are absent.
+ * before the present month, week and period of the user are absent.
  */
-export function sumsByPeriod (days: DailyBytes, now: number): DailyBytes {
-  const starts = periodStarts(now)
+export function sumsByPeriod (days: DailyBytes, now: number, own?: Period): DailyBytes {
+  const starts = periodStarts(now, own)
   const sums = new Map<string, number>()
   for (const [day, bytes] of Object.entries(days)) {
     const start = starts.findLast(start => start <= day)
@@ -112,11 +115,18 @@ export function sumsByPeriod (days: DailyBytes, now: number): DailyBytes {
   return Object.fromEntries(sums)
 }
 
-/** First days of the present month, week (from Monday) and day, in order. */
-export function periodStarts (now: number): readonly string[] {
+/** First days of the present month, week (from Monday), day and period of the user, in order. */
+export function periodStarts (now: number, own?: Period): readonly string[] {
   const today = dayOf(now)
   const sinceMonday = (new Date(now).getUTCDay() + 6) % 7
-  return [`${today.slice(0, 8)}01`, dayOf(now - sinceMonday * DAY_MS), today].sort()
+  const ownStart = own === undefined ? [] : [dayOf(periodAt(own, now).start)]
+  return [`${today.slice(0, 8)}01`, dayOf(now - sinceMonday * DAY_MS), today, ...ownStart].sort()
+}
+
+/** Whether a period may still contain one of the days, on whichever day it begins. */
+export function mayCount (days: DailyBytes, now: number): boolean {
+  const oldest = dayOf(now - 30 * DAY_MS)
+  return Object.keys(days).some(day => day >= oldest)
 }
 
 /** Forget removed users when their last traffic is so old that no quota asks for it. */

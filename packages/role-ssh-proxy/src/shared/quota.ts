@@ -6,18 +6,21 @@
 import { parseSize } from '@hivemind/role'
 import { formatExactSize } from '@hivemind/system'
 
-export type Period = 'day' | 'week' | 'month'
+type CalendarPeriod = 'day' | 'week' | 'month'
+/** `month from 15` begins on the 15th of each month. */
+export type Period = CalendarPeriod | `month from ${number}`
 export interface Quota { readonly bytes: number, readonly period: Period }
 
-const PERIODS: Readonly<Record<Period, RegExp>> = {
+const PERIODS: Readonly<Record<CalendarPeriod, RegExp>> = {
   day: /^(?:d|days?|daily)$/i, week: /^(?:w|weeks?|weekly)$/i, month: /^(?:mo|months?|monthly)$/i
 }
 const QUOTA = /^(.*?\d\s*[a-z]*)\s*(?:\/|,|\bper\b|\ba\b|\s)\s*([a-z]+)$/i
+const FIRST_DAY = /\sfrom (?:the )?(\d+)(?:st|nd|rd|th)?$/i
 const NONE = /^(?:|-|none|no|unlimited)$/i
 const DAY_MS = 86_400_000
 
 /**
- * Parse `50GB/month`, `2 GB per day` or `none`.
+ * Parse `50GB/month`, `50GB/month from 15`, `2 GB per day` or `none`.
  *
  * @returns null for no limit
  * @throws {SyntaxError} whose message completes "expected"
@@ -25,14 +28,21 @@ const DAY_MS = 86_400_000
 export function parseQuota (text: string): Quota | null {
   const given = text.trim()
   if (NONE.test(given)) return null
-  const [, size = '', word = ''] = QUOTA.exec(given) ?? []
+  const [, size = '', word = ''] = QUOTA.exec(given.replace(FIRST_DAY, '').trimEnd()) ?? []
   const [period] = Object.entries(PERIODS).find(([, form]) => form.test(word)) ?? []
   if (period === undefined)
     throw new SyntaxError(`a size for a day, week or month, such as 50GB/month; found "${given.slice(0, 80)}"`)
   const bytes = parseSize(size)
   if (bytes === 0) throw new SyntaxError('a size above 0, or "none" for no limit; to refuse a user, disable him')
-  return { bytes, period: period as Period }
+  const day = firstDayOf(given)
+  if (FIRST_DAY.test(given) && (period !== 'month' || day < 1 || day > 31))
+    throw new SyntaxError(`a month from a day up to 31, such as "50GB/month from 15"; found "${given.slice(0, 80)}"`)
+  return { bytes, period: day === 1 ? period as CalendarPeriod : `month from ${day}` }
 }
+
+const firstDayOf = (text: string): number => Number(FIRST_DAY.exec(text)?.[1] ?? 1)
+
+export const namesFirstDay = (quota: string): boolean => FIRST_DAY.test(quota.trim())
 
 /** As it is stored: `50GB/month`; empty for no limit. */
 export function quotaText (quota: Quota | null): string {
@@ -44,11 +54,20 @@ export function quotaText (quota: Quota | null): string {
 export function periodAt (period: Period, now: number): { readonly start: number, readonly end: number } {
   const date = new Date(now)
   const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()]
-  if (period === 'month') return { start: Date.UTC(year, month), end: Date.UTC(year, month + 1) }
+  if (period.startsWith('month')) {
+    // In a month that is too short, it begins on the last day.
+    const startIn = (month: number): number =>
+      Math.min(Date.UTC(year, month, firstDayOf(period)), Date.UTC(year, month + 1, 0))
+    const first = now < startIn(month) ? month - 1 : month
+    return { start: startIn(first), end: startIn(first + 1) }
+  }
   // Weeks begin on Monday (ISO 8601).
   const start = Date.UTC(year, month, day - (period === 'week' ? (date.getUTCDay() + 6) % 7 : 0))
   return { start, end: start + (period === 'week' ? 7 : 1) * DAY_MS }
 }
+
+/** By name, the periods of the users whose month begins on a day of their own. */
+export type OwnPeriods = ReadonlyMap<string, Period>
 
 /** Bytes by day, such as `2030-01-31`. */
 export type DailyBytes = Readonly<Record<string, number>>

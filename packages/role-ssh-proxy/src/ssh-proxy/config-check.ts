@@ -4,7 +4,8 @@ import { userInfo } from 'node:os'
 import { type ConfigCheck, portProblem } from '@hivemind/role'
 import { run } from '@hivemind/system'
 import { PERL, SS } from './accounting-session.ts'
-import { addressOf, type Config } from './config.ts'
+import { addressOf, type Config, guardsAll } from './config.ts'
+import { probeGuard } from './gate/guard.ts'
 import { VIPW } from './system-accounts/passwd-sync.ts'
 
 export const SSHD = '/usr/sbin/sshd'
@@ -28,6 +29,8 @@ export async function checkConfig (
   if (!runsHere) return null
   const missing = Object.values(systemPackages).find(path => !isExecutable(path))
   if (missing !== undefined) return `${missing} is missing`
+  const guardProblem = guardsAll(config) ? await probeGuard() : ''
+  if (guardProblem !== '') return `deny and forwardLogDays do not work on this node: ${guardProblem}`
   const isOurs = present?.port === config.port
   const address = addressOf(config, self.name, null) // The address of the node may still change.
   return await loginProblem(config) ?? (address === null ? null : await portProblem(config.port, address, isOurs))

@@ -3,11 +3,15 @@ import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
 import { GROUP } from '../shared/access.ts'
 import { DEFAULT_LIMITS, PENDING_MAX } from './gate/limits.ts'
-import { isTarget } from './gate/targets.ts'
+import { isDeniable, isTarget } from './gate/targets.ts'
 
 const target = z.string().refine(isTarget, {
   error: ({ input }) =>
     `"${String(input)}" is no target; expected HOST:PORT, such as db.internal:5432, [fd00::5]:* or 10.0.0.0/8:22`
+})
+const denied = z.string().refine(isDeniable, {
+  error: ({ input }) =>
+    `"${String(input)}" cannot be denied; expected *, an address or a range with a port, such as *:25 or 192.0.2.0/24:*`
 })
 const targets = z.array(target).max(256).default([])
 
@@ -29,7 +33,7 @@ export const config = z.strictObject({
     .describe('Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
       'of a node. With `node`, it is the first one that the node advertises.'),
   targets: targets.describe('`HOST:PORT` that every user may connect to. The host may be a range such as ' +
-    '`10.0.0.0/8`. `*` stands for any public address, or any port.'),
+    '`10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.'),
   groups: z.record(z.string().regex(GROUP, 'expected a name such as dba'), targets).default({})
     .describe('Where the users of a group may connect to as well.'),
   admitUnconfirmed: z.boolean().default(false)
@@ -54,7 +58,11 @@ export const config = z.strictObject({
   room: connections.default(10).describe('New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.'),
   connectionsMax: connections.default(1_000)
     .describe('Most connections of a node; further ones are closed at once.'),
-  // These have no defaults here, because nodes of release 0.1.1 refuse settings that they do not know.
+  // These have no defaults here, because nodes of earlier releases refuse settings that they do not know.
+  deny: z.array(denied).max(256).optional()
+    .describe('`ADDRESS:PORT` that nobody may connect to, whatever the targets say. Both may be a range or `*`.'),
+  forwardLogDays: z.int().min(1).max(3_650).optional()
+    .describe('Log the time, user and target of each forward, and keep that for so many days; by default there is no log.'),
   sessionsPerUser: connections.optional()
     .describe('Most sessions of one user on a node; by default any number.'),
   sessionsPerSource: connections.optional()
@@ -72,6 +80,10 @@ export type Config = z.output<typeof config>
 /** The targets of all users. */
 export const allTargets = ({ targets, groups }: Pick<Config, 'targets' | 'groups'>): readonly string[] =>
   [...new Set([...targets, ...Object.values(groups).flat()])]
+
+/** Whether each session needs a guard, whatever its targets are. */
+export const guardsAll = ({ deny = [], forwardLogDays }: Config): boolean =>
+  deny.length > 0 || forwardLogDays !== undefined
 
 /** Groups that a node publishes; with more of them, all users count as having targets. */
 const GROUPS_PUBLISHED_MAX = 100

@@ -7,6 +7,7 @@ import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '
 import { defineRole, SERVICES } from '@hivemind/role'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
+import { upgradeProblem } from '../shared/admission.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS, userOf } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
@@ -14,6 +15,7 @@ import { SESSIONS } from './candidates.ts'
 import { reportAsks, reportCommands } from './commands.ts'
 import { addressOf, config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
+import { expireForwards } from './gate/forward-log.ts'
 import { SshProxy } from './proxy.ts'
 import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 import { readState } from './sessions.ts'
@@ -45,7 +47,8 @@ export const role = defineRole({
     return [address === null ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }]
   },
   track: trackView,
-  checkResource: (row, { users }) => row.kind === USER.name ? userProblem(userOf(row), users) : null,
+  checkResource: (row, { users, capabilities }) => row.kind !== USER.name ? null
+    : userProblem(userOf(row), users) ?? upgradeProblem([userOf(row)], capabilities()),
   processes: {
     [PROGRAM]: {
       lifetime: 'role',
@@ -59,6 +62,7 @@ export const role = defineRole({
   every: {
     sessions: { ms: 250, run: async context => await proxy.publishSessions(context) },
     connections: { ms: 5_000, run: context => { proxy.reportConnections(context) } },
+    forwards: { ms: 60_000, run: ({ config }) => { expireForwards(config.forwardLogDays, Date.now()) } },
     usage: { ms: 250, run: async context => await proxy.publishUsage(context) }
   },
   problems: context => proxy.problems(context),

@@ -169,9 +169,11 @@ export class SshProxy {
     const address = addressOf(config, self.name, view.address ?? null)
     if (address === null)
       throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
-    const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser } = config
+    const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser, deny, forwardLogDays } =
+      config
     const sshd = await this.#sshd.write(refusedKeys(access), context)
-    const settings: ListenerSettings = { port, address, connectionsMax, ...sshd, adminNetworks: view.adminNetworks }
+    const settings: ListenerSettings =
+      { port, address, connectionsMax, deny, forwardLogDays, ...sshd, adminNetworks: view.adminNetworks }
     const text = JSON.stringify({ ...settings, pendingPerSource, sessionsPerSource, sessionsPerUser })
     await this.#applyFiles(this.#linesOf(access), text, context)
     const problem = readState()?.problem ?? ''

@@ -26,7 +26,7 @@ export interface Connection {
 }
 
 /** A listener outlives an update. Raise this when the role must replace those of earlier releases. */
-export const LISTENER_VERSION = 3
+export const LISTENER_VERSION = 4
 
 export interface ListenerState {
   /** Of the listener. */
@@ -43,7 +43,7 @@ export interface ListenerState {
 export const FILES = {
   authorizedKeys: 'authorized_keys', hostKey: 'host_key', settings: 'listener.json', sshdConfig: 'sshd_config',
   state: 'connections.json', sshd: 'hm-sshd', sharedSshd: 'hm-sshd-shared', notice: 'notice',
-  refusedKeys: 'refused_keys', socket: 'listener.sock', log: 'logins.log'
+  refusedKeys: 'refused_keys', socket: 'listener.sock', log: 'logins.log', forwards: 'forwards'
 } as const
 
 /** Identifies what the listener has read. */
@@ -60,6 +60,8 @@ export interface ListenerSettings extends Partial<Limits> {
   /** False on a machine where no guard works. */
   readonly canGuard?: boolean
   readonly adminNetworks?: readonly AdminNetwork[]
+  readonly deny?: readonly string[] | undefined
+  readonly forwardLogDays?: number | undefined
 }
 
 /** sshd needs it when it runs as root. systemd removes it whenever the machine's own sshd stops. */

@@ -2,6 +2,7 @@
 import { CONNECTIONS, publishFacts } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
+import { ownPeriodsOf } from '../shared/admission.ts'
 import { Allowances } from '../shared/allowances.ts'
 import { Accounting } from './accounting-files.ts'
 import { chooseCandidates, type Load, SESSIONS } from './candidates.ts'
@@ -105,7 +106,7 @@ export class Statistics {
     const now = Date.now()
     const ledger = await this.#accounting.count(new Set(view.users.map(({ name }) => name)), now, log)
     this.#addTotal(totalOf(ledger.users))
-    const facts = usageFacts(ledger, now)
+    const facts = usageFacts(ledger, now, ownPeriodsOf(view.users))
     const text = JSON.stringify(facts)
     if (text === this.#publishedUsage) return
     publish(USAGE, facts)

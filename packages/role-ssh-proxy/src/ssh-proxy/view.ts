@@ -29,6 +29,7 @@ export interface View {
   /** Nodes with room for new clients; no part of the view either. */
   readonly candidates: (own: Load) => readonly Candidate[]
   readonly isVoter: (node: string) => boolean
+  readonly capabilities: () => readonly string[]
   /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
   readonly isDraining: boolean
   /** It is a spare of its pool, and gets clients only while no other node has room. */
@@ -53,9 +54,11 @@ class ViewTracker implements StateTracker<View> {
   readonly #loads = new Map<string, FeedRow>()
   /** Machines, pools and networks. */
   readonly #others = new Map<string, ResourceRow>()
+  #capabilities: readonly string[] = []
   #view: View | null = null
 
-  apply ({ members, resources, feeds }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+    this.#capabilities = capabilities ?? this.#capabilities
     for (const { topic, origin } of feeds.drop) (topic === SESSIONS ? this.#loads : this.#feeds).delete(origin)
     for (const row of feeds.put) (row.topic === SESSIONS ? this.#loads : this.#feeds).set(row.origin, row)
     for (const id of members.drop) this.#members.delete(id)
@@ -96,7 +99,7 @@ class ViewTracker implements StateTracker<View> {
     if (isSame) return before
     const users = before?.users ?? [...this.#users.values()]
     this.#view = {
-      ...fields, users, rows: this.#rows, nodes: () => this.#nodes(),
+      ...fields, users, rows: this.#rows, nodes: () => this.#nodes(), capabilities: () => this.#capabilities,
       isVoter: node => this.#members.get(node)?.isVoter === true,
       candidates: load => candidatesOf([...this.#members.values()], this.#loads, self.id, load)
     }

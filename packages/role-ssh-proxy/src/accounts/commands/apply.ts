@@ -25,7 +25,8 @@ type Step = z.output<typeof order> & { readonly user: User | undefined, readonly
 
 export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (given, context) => {
   await context.refresh()
-  const { users, rows } = context.view
+  const { users, rows, requireUnderstood } = context.view
+  requireUnderstood(given.users.map(({ settings }) => settings))
   const byName = new Map(users.map(user => [user.name, user]))
   const steps = given.users.map((one): Step => {
     const user = byName.get(one.name)

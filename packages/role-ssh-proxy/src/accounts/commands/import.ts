@@ -25,6 +25,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const read = readUserFile(file, name, ignore)
   await nextTurn() // Thousands of keys take long, and the agent must not wait for all of it.
   const plan = planImport(read, users)
+  context.view.requireUnderstood(plan.steps.map(({ fields }) => fields))
   const refused: FileProblem[] = [...plan.refused]
   const count = { created: 0, changed: 0 }
   if (!dryRun) await resetUsage(plan.steps.filter(({ user }) => user === null).map(({ name }) => name), context)

@@ -40,6 +40,7 @@ async function change (name: string, context: AccountsContext, revise: (user: Us
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
     const fields = revise(user)
+    context.view.requireUnderstood([fields])
     const problem = userProblem({ ...user, ...fields }, context.view.users)
     if (problem !== null) throw new Error(problem)
     removed = removedBy(fields, user)
@@ -84,7 +85,8 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
         expires: expected(() => parseExpiry(expires)),
         quota: expected(() => quotaText(parseQuota(quota)))
       }
-      const { users } = context.view
+      const { users, requireUnderstood } = context.view
+      requireUnderstood([definition])
       const problem = userProblem({ ...NEW_USER, id: '', name, ...definition }, users)
       if (problem !== null) throw new Error(problem)
       if (await context.resources.find(USER.name, name) === null) await resetUsage([name], context)
@@ -124,7 +126,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-quota': defineAsk(
     z.strictObject({
       name,
-      quota: z.string().max(40).describe('Such as 50GB/month, 2GB/day, or none.')
+      quota: z.string().max(40).describe('Such as 50GB/month, "50GB/month from 15", 2GB/day, or none.')
     }),
     async ({ name, quota }, context) =>
       await change(name, context, user => changeOf({ quota: expected(() => quotaText(parseQuota(quota))) }, user)),

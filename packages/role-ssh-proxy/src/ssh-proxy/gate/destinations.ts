@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { networkInterfaces } from 'node:os'
 import type { AdminNetwork } from '@hivemind/contracts'
-import { hasPort, isPattern, permits, type Target } from './targets.ts'
+import { hasManyHosts, hasPort, permits, type Target } from './targets.ts'
 
 export const ownAddresses = (): readonly string[] =>
   Object.values(networkInterfaces()).flatMap(addresses => addresses?.map(({ address }) => address) ?? [])
@@ -16,7 +16,7 @@ export async function mayConnect (
   targets: readonly Target[], to: Target, networks: readonly AdminNetwork[]
 ): Promise<boolean> {
   if (permits(targets, to, ownAddresses(), networks)) return true
-  const named = targets.filter(target => !isPattern(target) && hasPort(target, to.port))
+  const named = targets.filter(target => !hasManyHosts(target) && hasPort(target, to.port))
   return permits((await Promise.all(named.map(resolved))).flat(), to, [])
 }
 

@@ -14,12 +14,13 @@ import {
 } from '../sessions.ts'
 import { explainsRefusals, type PamService } from '../system-accounts/pam.ts'
 import { coverNames, mayConnect, ownAddresses } from './destinations.ts'
+import { logForward } from './forward-log.ts'
 import { GUARD_COMMAND } from './guard.ts'
 import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lines.ts'
 import { type Client, DEFAULT_LIMITS, decideEntry, type Limits, sessionRefusal } from './limits.ts'
 import { logLogin } from './login-log.ts'
 import type { Answers } from './questions.ts'
-import { hasPort, isPattern, lostTargets, type Target } from './targets.ts'
+import { denies, hasManyHosts, isPattern, isUnchecked, lostTargets, parseTarget, type Target } from './targets.ts'
 
 /** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
 const ADOPTED_MS = 1_000
@@ -37,7 +38,7 @@ const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 export const log = (line: string): void => { process.stdout.write(`${line}\n`) }
 
 interface Session extends Connection, Client {
-  /** Whether a guard checks where it connects to. Known only until the listener restarts, which ends all logins. */
+  /** Whether a guard checks where it connects to. */
   readonly isGuarded?: boolean
   /** The fingerprint of the last known key that the client has offered. */
   offered?: string | undefined
@@ -49,6 +50,8 @@ export class Gate implements Answers {
   #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
   #sshd: PamService = FILES.sshd
   #guards = false
+  #denied: readonly Target[] = []
+  #logsForwards = false
   #networks: readonly AdminNetwork[] = []
   /** Whether PAM has ever reached this listener. Where it cannot, waiting for it would keep everybody out. */
   #hasPamAsked = false
@@ -65,6 +68,9 @@ export class Gate implements Answers {
 
   get connections (): readonly Connection[] { return [...this.#sessions.values()] }
 
+  /** Only a guard sees where a session connects to. */
+  get #needsGuards (): boolean { return this.#denied.length > 0 || this.#logsForwards }
+
   /** Continue with the connections of an earlier listener. Those without a user could not be followed. */
   adopt (connections: readonly Connection[]): void {
     for (const connection of connections) {
@@ -79,7 +85,9 @@ export class Gate implements Answers {
   apply (keys: string, settings: ListenerSettings): void {
     this.#limits = { ...DEFAULT_LIMITS, ...settings }
     this.#sshd = settings.sshd ?? FILES.sshd
-    this.#guards = settings.canGuard !== false && hasPatterns(keys)
+    this.#denied = settings.deny?.map(parseTarget) ?? []
+    this.#logsForwards = settings.forwardLogDays !== undefined
+    this.#guards = settings.canGuard !== false && (this.#needsGuards || hasPatterns(keys))
     this.#networks = settings.adminNetworks ?? []
     const before = this.#lines
     this.#keys = keys
@@ -87,7 +95,8 @@ export class Gate implements Answers {
     for (const versions of this.#versions.values()) versions.push(this.#lines)
     for (const session of this.#sessions.values()) {
       const line = this.#lines.get(session.key)
-      if (session.user !== '' && (line === undefined || line !== before.get(session.key))) this.#review(session)
+      if (this.#needsGuards && session.isGuarded !== true) this.#end(session, 'its forwards cannot be checked')
+      else if (session.user !== '' && (line === undefined || line !== before.get(session.key))) this.#review(session)
     }
   }
 
@@ -120,11 +129,18 @@ export class Gate implements Answers {
   readonly connect = async (pid: number, to: Target): Promise<boolean> => {
     const session = this.#sessions.get(pid)
     if (session === undefined || session.user === '' || this.#dismissed.has(pid)) return false
+    const refusal = await this.#forwardRefusal(session, to) ??
+      (this.#logsForwards ? logForward(session, to, Date.now()) : null)
+    if (refusal !== null) log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: ${refusal}`)
+    return refusal === null
+  }
+
+  async #forwardRefusal ({ line, key }: Session, to: Target): Promise<string | null> {
+    if (denies(this.#denied, to)) return 'the setting "deny" names it'
     // sshd has read this very line. Without a pattern for the port, it has found the name among the targets.
-    if (!grantOf(session.line).targets.some(target => isPattern(target) && hasPort(target, to.port))) return true
-    if (await mayConnect(grantOf(this.#lines.get(session.key) ?? '').targets, to, this.#networks)) return true
-    log(`${pid}: ${session.user} may not connect to ${to.host} port ${to.port}: no target names it`)
-    return false
+    if (!isUnchecked(grantOf(line).targets, to.port)) return null
+    const { targets } = grantOf(this.#lines.get(key) ?? '')
+    return await mayConnect(targets, to, this.#networks) ? null : 'no target names it'
   }
 
   #clients (): readonly Session[] { return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid)) }
@@ -188,7 +204,8 @@ export class Gate implements Answers {
   #refusalOf (session: Session, line: string): string | null {
     const { user, targets, from } = grantOf(line)
     if (from !== null && !isFrom(from, session.from)) return 'this key may not be used from your address'
-    if (session.isGuarded !== true && targets.some(isPattern)) return 'this proxy cannot check your targets'
+    if (session.isGuarded !== true && (this.#needsGuards || targets.some(isPattern)))
+      return 'this proxy cannot check your targets'
     return sessionRefusal({ source: session.source, user }, this.#clients(), this.#limits)
   }
 
@@ -221,7 +238,7 @@ export class Gate implements Answers {
     if (user !== session.user || (from !== null && !isFrom(from, session.from))) return withdraw()
     const lost = lostTargets(targets, grantOf(session.line).targets, ownAddresses(), this.#networks)
     if (lost.length === 0) return
-    if (lost.some(isPattern) || !targets.some(isPattern)) return withdraw()
+    if (lost.some(hasManyHosts) || !targets.some(isPattern)) return withdraw()
     void coverNames(targets, lost, this.#networks).then(isCovered => { if (!isCovered) withdraw() })
   }
 

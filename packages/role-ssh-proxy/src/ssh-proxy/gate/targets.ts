@@ -2,7 +2,7 @@
  * Decides which addresses the targets of a user permit.
  *
  * sshd compares names as text, and knows nothing of the addresses behind them. So a target that stands for many hosts
- * (a pattern: `*` or a range) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
+ * or a range of ports (a pattern) is `*` for sshd, and `guard.ts` has each address decided here. Pure.
  */
 import {
   type AddressRange, type AdminNetwork, closedRangeOf, closedRanges, containsRange, parseRange, throughNat64
@@ -11,30 +11,63 @@ import {
 export interface Target {
   /** A name, an address or a range without brackets, or `*`. */
   readonly host: string
-  /** A number, or `*`. */
+  /** A number, a range such as `8000-8099`, or `*`. */
   readonly port: string
 }
 
-const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\])(\/\d{1,3})?:(\*|\d{1,5})$/
+const TARGET = /^(\*|[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\])(\/\d{1,3})?:(\*|\d{1,5}(?:-\d{1,5})?)$/
 
 export function parseTarget (text: string): Target {
   const colon = text.lastIndexOf(':')
   const port = text.slice(colon + 1)
-  return { host: text.slice(0, colon).replace(/[[\]]/g, ''), port: port === '*' ? port : String(Number(port)) }
+  return { host: text.slice(0, colon).replace(/[[\]]/g, ''), port: port.replace(/\b0+(?=\d)/g, '') }
+}
+
+const PORT_MAX = 65_535
+
+function portsOf (port: string): readonly [first: number, last: number] {
+  const [first = 0, last = first] = port === '*' ? [1, PORT_MAX] : port.split('-').map(Number)
+  return [first, last]
 }
 
 export function isTarget (text: string): boolean {
-  const [, , length, port] = TARGET.exec(text) ?? []
+  const [, , length, port = ''] = TARGET.exec(text) ?? []
   if (length !== undefined && parseRange(parseTarget(text).host) === null) return false
-  return port === '*' || (Number(port) >= 1 && Number(port) <= 65_535)
+  const [first, last] = portsOf(port)
+  return first >= 1 && first <= last && last <= PORT_MAX
 }
 
-export const isPattern = ({ host }: Target): boolean => host === '*' || host.includes('/')
+export const hasManyHosts = ({ host }: Target): boolean => host === '*' || host.includes('/')
+const hasPortRange = ({ port }: Target): boolean => port.includes('-')
+export const isPattern = (target: Target): boolean => hasManyHosts(target) || hasPortRange(target)
 
 /** As `PermitOpen` of sshd_config(5) takes it. */
-export const permitOpenOf = (text: string): string => text.includes('/') ? `*:${parseTarget(text).port}` : text
+export function permitOpenOf (text: string): string {
+  const target = parseTarget(text)
+  return hasPortRange(target) ? '*:*' : text.includes('/') ? `*:${target.port}` : text
+}
 
-export const hasPort = (target: Target, port: string): boolean => target.port === '*' || target.port === port
+/** Whether a target has a port, or all of a range. */
+export function hasPort (target: Target, port: string): boolean {
+  const [[first, last], [from, to]] = [portsOf(target.port), portsOf(port)]
+  return target.port === '*' || (first <= from && to <= last)
+}
+
+/** Whether sshd lets a user with these targets connect to any host on a port, and so leaves the decision to us. */
+export const isUnchecked = (targets: readonly Target[], port: string): boolean =>
+  targets.some(target => hasPortRange(target) || (hasManyHosts(target) && hasPort(target, port)))
+
+/** A name cannot be denied: a client would use another one, or the address. */
+export const isDeniable = (text: string): boolean =>
+  isTarget(text) && (text.startsWith('*:') || parseRange(parseTarget(text).host) !== null)
+
+/** Here `*` is every address, and one of IPv4 is also denied by way of NAT64. */
+export const denies = (denied: readonly Target[], to: Target): boolean => denied.some(target => {
+  const { host } = target
+  const ranges = host.includes(':') ? [host] : [host, throughNat64(host.includes('/') ? host : `${host}/32`)]
+  return hasPort(target, to.port) &&
+    (host === '*' || ranges.some(range => containsRange(parseRange(range), parseRange(to.host))))
+})
 
 /** The machine itself, networks behind it, and the metadata services of providers (RFC 6890). */
 const NOT_PUBLIC_IPV4 = [

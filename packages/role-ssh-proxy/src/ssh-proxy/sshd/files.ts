@@ -72,7 +72,8 @@ export const refusedKeys = (access: readonly Access[]): string => access.flatMap
 
 /** Without what is meant for admins: their notes, their settings, and the names of nodes. */
 function reasonFor (name: string, refusal: string | null): string {
-  const [known] = /^(?:disabled|expired on [\w:.+-]+|quota of [\w./]+ used up|has no target)/.exec(refusal ?? '') ?? []
+  const [known] =
+    /^(?:disabled|expired on [\w:.+-]+|quota of [\w./ ]+? used up|has no target)/.exec(refusal ?? '') ?? []
   return `user ${name}: ${known ?? 'no access'}`
 }
 

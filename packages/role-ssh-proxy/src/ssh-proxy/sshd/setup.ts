@@ -5,7 +5,7 @@ import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { replaceFileSync, run } from '@hivemind/system'
-import { allTargets, type Config, LOGIN_SECONDS } from '../config.ts'
+import { allTargets, type Config, guardsAll, LOGIN_SECONDS } from '../config.ts'
 import { GREP, SSHD } from '../config-check.ts'
 import { probeGuard } from '../gate/guard.ts'
 import { isPattern, parseTarget } from '../gate/targets.ts'
@@ -50,7 +50,7 @@ export class SshdSetup {
   async #usableTargets (config: Config): Promise<readonly string[]> {
     const all = allTargets(config)
     const named = all.filter(target => !isPattern(parseTarget(target)))
-    const needsGuard = named.length < all.length
+    const needsGuard = named.length < all.length || guardsAll(config)
     this.#guardProblem = needsGuard && !this.#isGuardProbed ? await probeGuard() : ''
     if (this.#guardProblem !== '') return named
     this.#isGuardProbed ||= needsGuard

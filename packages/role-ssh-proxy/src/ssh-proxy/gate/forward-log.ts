@@ -1,0 +1,31 @@
+/**
+ * The log of forwards, with which an owner answers a complaint: a file for each day (UTC), and a line for each
+ * connection. The guard reports the address, so the log has no text that a client chose.
+ */
+import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { dayOf } from '../../shared/accounting.ts'
+import { plainAddress } from '../../shared/address-ranges.ts'
+import { type Connection, FILES } from '../sessions.ts'
+import type { Target } from './targets.ts'
+
+const DAY_MS = 86_400_000
+const DAY_FILE = /^\d{4}-\d\d-\d\d\.log$/
+
+/** @returns why the line could not be written; null if it was */
+export function logForward ({ user, from }: Pick<Connection, 'user' | 'from'>, to: Target, now: number): string | null {
+  const line = `${new Date(now).toISOString()} ${user} from ${plainAddress(from)} to ${plainAddress(to.host)}`
+  try {
+    mkdirSync(FILES.forwards, { recursive: true, mode: 0o700 })
+    appendFileSync(join(FILES.forwards, `${dayOf(now)}.log`), `${line} port ${to.port}\n`, { mode: 0o600 })
+    return null
+  } catch (error) { return `it cannot be logged: ${(error as Error).message}` }
+}
+
+/** Delete the files whose day ended more than so many days ago. */
+export function expireForwards (days: number | undefined, now: number): void {
+  if (days === undefined || !existsSync(FILES.forwards)) return
+  const oldest = dayOf(now - days * DAY_MS)
+  for (const name of readdirSync(FILES.forwards))
+    if (DAY_FILE.test(name) && name < oldest) rmSync(join(FILES.forwards, name), { force: true })
+}
