@@ -90,6 +90,8 @@ function M.sent(tapped, instance)
   end
   local is_rewritten = ngx.req.is_internal()
   tapped.path = is_rewritten and ngx.escape_uri(var.uri, 0) .. var.is_args .. (var.args or '') or var.request_uri
+  local target = var.hive_target -- Of a route that replaces its path.
+  if target and target ~= '' then tapped.path = target end
   tapped.instance = instance.id
 end
 
