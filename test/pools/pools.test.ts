@@ -59,6 +59,10 @@ t.test('raw JSON and old options still work', async t => {
   t.match(await items('fleet pool'), { length: 2 })
 })
 
+t.test('a load that is too long for a URL reaches the simulation', async t => {
+  t.match(await hivemind(`scale simulate px ${Array(12_096).fill(100).join()}`), { stderr: /numbers need --every/ })
+})
+
 t.test('an unknown pool ends a command with 5', async t => {
   t.match(await hivemind('pool show none'), { code: 5, stderr: /there is no pool "none"/ })
 })

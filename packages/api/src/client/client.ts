@@ -17,7 +17,7 @@ import { type Appended, Appender, type AppendOptions } from './append.ts'
 import { type AnyArgs, callRoute } from './call.ts'
 import { endpointOf } from './endpoint.ts'
 import { exportLog, followJoining, followLog, readBackup, watchBroadcasts } from './log-streams.ts'
-import { askRole, type RoleReply, type RoleRequest } from './role-answers.ts'
+import { askRole, fitsInQuery, type RoleReply, type RoleRequest } from './role-answers.ts'
 import { Transport } from './transport.ts'
 import { type Vms, vmsOf } from './vms.ts'
 
@@ -116,8 +116,10 @@ export function connect (options: ConnectOptions = {}): Client {
     return await callRoute(transport, name, args ?? {}, callOptions, closed) as Reply<Name>
   }
 
-  const ask = async (request: RoleRequest): Promise<RoleReply> =>
-    await askRole(transport, { deadlineMs: defaultDeadlineMs, ...request }, closed)
+  const ask = async (request: RoleRequest): Promise<RoleReply> => {
+    const reads = request.reads === true && fitsInQuery(addr, request)
+    return await askRole(transport, { deadlineMs: defaultDeadlineMs, ...request, reads }, closed)
+  }
 
   return {
     addr,

@@ -20,13 +20,19 @@ export interface RoleRequest extends CallOptions {
   readonly input?: unknown
   /** Name or ID of a holder, or `all`; by default the agent chooses. */
   readonly on?: string | undefined
-  /** Send it as a query, which needs read access only. */
+  /** Send it as a query, which needs read access only, unless its input is too long for a URL. */
   readonly reads?: boolean
   /** For the entries that the role writes. */
   readonly reason?: string | undefined
   /** Only check it. A request that does not declare this is refused. */
   readonly dryRun?: boolean | undefined
 }
+
+/** What the head of a request has room for, beside its headers: 8 KiB on the HTTPS port of an agent, otherwise 16. */
+const QUERY_MAX = { https: 7_800, other: 16_000 }
+
+export const fitsInQuery = (addr: string, { input = {} }: RoleRequest): boolean =>
+  encodeURIComponent(JSON.stringify(input)).length <= QUERY_MAX[addr.startsWith('https:') ? 'https' : 'other']
 
 /** One reply; or the values of a streamed answer, and with `on: 'all'` those of each holder. */
 export type RoleReply =

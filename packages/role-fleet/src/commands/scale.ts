@@ -28,7 +28,7 @@ const REPLAY_SECONDS = 20
 const LOADS_MAX = 12_096
 /** A longer replay is coarse. */
 const EXACT_SECONDS_MAX = 7 * 86_400
-/** So that an answer fits into one message of the role. */
+/** So that the table of weeks stays below a megabyte. */
 const ROWS_MAX = 1_000
 const REASON_MAX = 800
 const limit = z.int().min(0).max(1_000_000)
