@@ -114,8 +114,8 @@ await t.test('a stream after an interim answer arrives at once, and ends when it
 
 await t.test('no spelling of a path gets past allow or auth', async t => {
   const paths = {
-    '': String.raw`/admin%2Fx /%61dmin //admin /./admin /x/../admin /x/..%2Fadmin /admin/..%2fx /admin/%2e%2E/x /%2Fadmin
-      /x/..;/admin /x\..\admin /x/..%5Cadmin /admin/..# /users/a%2Fb/orders /users//orders /users/%2e/orders`,
+    '': String.raw`/admin%2Fx /%61dmin //admin /./admin /x/../admin /x/..%2Fadmin /admin/..%2fx /admin/%2e%2E/x
+      /%2Fadmin /x/..;/admin /x\..\admin /x/..%5Cadmin /admin/..# /users/a%2Fb/orders /users//orders /users/%2e/orders`,
     'all.': String.raw`/open%2Fx //open/x /%2Fopen /./open /x/..%2Fopen /open/..;/x /open/..\x /app/..%2Fapp/x
       /app/.%2e`
   }
