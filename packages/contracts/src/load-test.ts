@@ -33,6 +33,8 @@ export interface ReplaySummary {
   readonly statuses: Readonly<Record<string, number>>
   /** Requests without an answer, or with a status of 500 or more. */
   readonly failed: number
+  /** Requests that succeeded in the file, and now got a status from 400 to 499, or a redirect instead of an answer. */
+  readonly refused: number
   /** Answers with another status than the file has. */
   readonly changed: number
   readonly medianMs: number | null

@@ -128,7 +128,8 @@ t.test('no request is sent early, and the summary tells how each has ended', asy
     get('/200', { status: 304 }), get('/404', { status: 200 }), get('/503'), get('/half'), get('/none', { at: 300 })
   ]
   t.has(await replay({ ...endpointOf(instance), tls: null }, requests), {
-    sent: 5, failed: 3, changed: 1, statuses: { '200': 1, '404': 1, '503': 1, 'broken off': 1, 'reset': 1 }
+    sent: 5, failed: 3, refused: 1, changed: 1,
+    statuses: { '200': 1, '404': 1, '503': 1, 'broken off': 1, 'reset': 1 }
   })
   t.ok(lastMs - startMs >= 299)
 })

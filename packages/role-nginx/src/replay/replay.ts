@@ -26,13 +26,17 @@ export interface ReplayOrder {
 const isSameStatus = (recorded: number, status: number): boolean =>
   recorded === status || recorded === 499 || (status === 200 && (recorded === 304 || recorded === 206))
 
+/** A redirect in place of an answer usually leads to the login. */
+const isRefusal = (recorded: number, status: number): boolean =>
+  status < 500 && (status >= 400 ? recorded < 400 : status >= 300 && status !== 304 && recorded < 300)
+
 export class Replay {
   readonly id = randomUUID()
   readonly #order: ReplayOrder
   readonly #parts: Array<readonly RecordedRequest[]> = []
   readonly #tally = new Tally()
   readonly #skipped: Record<string, number> = {}
-  readonly #counts = { sent: 0, failed: 0, changed: 0, dropped: 0 }
+  readonly #counts = { sent: 0, failed: 0, refused: 0, changed: 0, dropped: 0 }
   #isPartAwaited = false
   #hasAll = false
   /** When the replay began, plus the time that the sender has lost since. */
@@ -112,7 +116,9 @@ export class Replay {
   #count (outcome: Outcome, recorded: number | undefined): void {
     this.#tally.add(outcome)
     if ('cause' in outcome || outcome.status >= 500) this.#counts.failed++
-    if ('status' in outcome && recorded !== undefined && !isSameStatus(recorded, outcome.status)) this.#counts.changed++
+    if (!('status' in outcome) || recorded === undefined) return
+    if (!isSameStatus(recorded, outcome.status)) this.#counts.changed++
+    if (isRefusal(recorded, outcome.status)) this.#counts.refused++
   }
 
   #progress (wantsPart: boolean, isDone: boolean): ReplayProgress {

@@ -17,6 +17,7 @@ import { countsText, fileOptions, filesFor, numberOption } from './request-files
 import { overlay } from './timeline.ts'
 
 const ASK = 'route-replay'
+const NO_BODY = 'body not recorded'
 const PART_CHARACTERS = 262_144
 /** A slow line takes its time for a part. */
 const PART_MS = 60_000
@@ -31,8 +32,9 @@ export const routeReplay = defineCommand({
     'given up after 60 seconds. "changed" counts answers with another status than in the file. It skips and counts ' +
     'lines that it cannot read or that are more than a minute out of order, requests of other sites or routes, ' +
     'those that got 401 or 403, and those whose body was not recorded. Method overrides need --all-methods. ' +
-    'The exit code is 1 if a request failed or got a status of 500 or more, or if there was none to send. It is 10 ' +
-    'if requests were dropped, or the sender fell more than 5 % behind.',
+    'The exit code is 1 if a request failed or got a status of 500 or more, if one that succeeded in the file was ' +
+    'refused or redirected, or if there was none to send. It is 10 if requests were dropped, if --all-methods met ' +
+    'requests without their body, or if the sender fell more than 5 % behind.',
   examples: [
     'hivemind route replay staging.example.com monday.ndjson --speed 10',
     'hivemind route replay shop.example.com access.log.2.gz nightly-job.ndjson@10m --for 30m',
@@ -68,8 +70,9 @@ export const routeReplay = defineCommand({
       text: style => [summaryText(summary, dryRun, style), ...notes.map(printable)].join('\n')
     })
     throwIfInterrupted(context.io.stop, 'No more requests are sent.')
-    if (summary.failed > 0 || summary.sent === 0) return EXIT.failure
-    return summary.dropped > 0 || isBehind(summary) ? EXIT.partial : EXIT.ok
+    if (summary.failed > 0 || summary.refused > 0 || summary.sent === 0) return EXIT.failure
+    const lacksWrites = options['all-methods'] && NO_BODY in summary.skipped
+    return summary.dropped > 0 || lacksWrites || isBehind(summary) ? EXIT.partial : EXIT.ok
   }
 })
 
@@ -143,11 +146,14 @@ const progressText = ({ sent, failed, medianMs }: ReplaySummary): string =>
 const isBehind = ({ behindSeconds, seconds }: ReplaySummary): boolean => behindSeconds > seconds / 20
 
 function notesOn (summary: ReplaySummary, dryRun: boolean): readonly string[] {
-  const { dropped, behindSeconds, statuses, skipped } = summary
+  const { dropped, refused, behindSeconds, statuses, skipped } = summary
   return [
     isBehind(summary) && `The sender fell ${behindSeconds} s behind, so the route got less load than the files have. ` +
       'Lower --speed, or send with --on from a node that has more time.',
     dropped > 0 && `${dropped} requests were dropped, since --max-open others, or 32 MiB, waited for answers.`,
+    refused > 0 && `${refused} requests that succeeded in the file were refused or redirected. They may lack a session, ` +
+      'a token, or values of their queries.',
+    NO_BODY in skipped && 'Bodies are recorded only with: hivemind route record --credentials',
     '429' in statuses && 'Status 429 may be the rate limit of the route: see hivemind route lift-limits.',
     'changes data' in skipped && 'Only GET, HEAD and OPTIONS are sent without --all-methods.',
     dryRun && 'Dry run: nothing was sent.'
