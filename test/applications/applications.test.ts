@@ -108,7 +108,7 @@ t.test('a clone gets each write, reaches the real database in no way, and is pro
   t.equal(await inside(real, 'cat /data/orders /data/migrations'), `${ORDERS}1\n2\n3\n`)
   t.equal(await inside(clone, 'cat /data/migrations'), '1\n2\n3\n4\n')
   await until('the verdict', async () => {
-    await get(first, DB, '/cgi-bin/healthz')
+    await get(first, DB, '/cgi-bin/about')
     return (await cluster.status(APP)).releases[0]?.verdict !== ''
   })
   t.match(await applied, { code: 0, rollout: { outcome: 'serving', verdict: 'same', shadows: [{ route: DB }] } })

@@ -28,6 +28,9 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$VERSION"
 test "$FLAW" = unfit && printf 'HTTP/1.1 500 Unfit\\r\\n'
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
 `,
+  'site/cgi-bin/about': `#!/bin/sh
+printf 'Content-Type: text/plain\\r\\n\\r\\nA shop'
+`,
   'site/cgi-bin/migrations': `#!/bin/sh
 test -n "$QUERY_STRING" && echo "$QUERY_STRING" >> /data/migrations
 printf 'Content-Type: text/plain\\r\\n\\r\\n'

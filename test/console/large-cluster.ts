@@ -92,8 +92,11 @@ const SHOP: AppStatus = {
 const REPORT: ShadowReport = {
   verdict: 'different', reason: '12 of 900 answers differ', needed: 3_000, compared: 900, differing: 12, unsteady: 0,
   checking: 0, dropped: 0, writes: 0, lostWrites: 0, noise: ['time'], times: {}, balancers: ['a'],
-  behind: [], problems: [],
-  differences: [{ path: 'GET /cart', field: 'price', differing: 12, confirmed: 12, noise: 0, judgement: 'different' }]
+  behind: [], problems: [], skippedWrites: 40, waiting: 3, unjudged: 0, healthChecks: 20, extraRequests: 920,
+  unjudgedFields: [], slowerPaths: [], paths: [{ path: 'GET /cart', requests: 903, compared: 900, slower: 0 }],
+  differences: [
+    { path: 'GET /cart', field: 'price', differing: 12, confirmed: 12, noise: 0, unjudged: 0, judgement: 'different' }
+  ]
 }
 
 /** By the name of the ask. */

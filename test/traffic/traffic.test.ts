@@ -185,7 +185,8 @@ t.test('web traffic', { skip }, async t => {
   })
 
   await t.test('a shadow and a recording get the requests of all balancers, without a reload', async t => {
-    const priced = (price: number): Handler => (_, answer) => answer.end(JSON.stringify({ id: Math.random(), price }))
+    const priced = (price: number): Handler => ({ method }, answer) =>
+      answer.writeHead(method === 'POST' ? 403 : 200).end(JSON.stringify({ id: Math.random(), price }))
     const [old, next] = [await serve('old', priced(5)), await serve('next', priced(6))]
     await hivemind('route', 'add', 'priced.test', '--to', `http://127.0.0.1:${old}`)
     await register('b', 'priced', next)
@@ -208,20 +209,25 @@ t.test('web traffic', { skip }, async t => {
     })
     t.match(await fleet.run('a', ['shadow', 'report', 'priced.test', '--examples']),
       { code: 1, stdout: /^price of GET \/items\/1\n {2}old: +5\n {2}candidate: 6\n\nPATH.*\nGET \/items\/\* +price / })
+    t.match((await fleet.run('a', ['shadow', 'report', 'priced.test'])).stdout,
+      /REQUESTS +COMPARED\nGET \/items\/\* +\d+ +\d+\n.*the old instances got \d+ extra requests/s)
     t.match(await rowsOf('shadow', 'list'), [{ route: 'priced.test', state: 'copying', verdict: 'different' }])
     t.match(await hivemind('shadow', 'stop', 'priced.test'), /removed +different/)
     const file = join(fleet.directory, 'priced.ndjson')
-    const recording = fleet.run('a', ['route', 'record', 'priced.test', file, '--requests', '2'])
+    const recording = fleet.run('a', ['route', 'record', 'priced.test', file, '--requests', '2', '--keep-query', 'p'])
     await until('the recording', async () =>
-      (await ask('priced.test', '/?token=hush', { balancer: BALANCERS.b })).status === 200 && existsSync(file) &&
-      readFileSync(file, 'utf8').split('\n').length > 2)
+      (await ask('priced.test', '/?token=hush&email=a&p=2', { balancer: BALANCERS.b })).status === 200 &&
+      existsSync(file) && readFileSync(file, 'utf8').split('\n').length > 2)
     t.match(expectOk(await recording).stdout, /^recorded 2 requests/)
-    t.match(readFileSync(file, 'utf8'), /"path":"\/\?token="/)
+    t.match(readFileSync(file, 'utf8'), /"path":"\/\?token=&email=&p=2"/)
     t.match(await hivemind('route', 'record', 'priced.test', `${file}.2`, '--for', '1s'), /^recorded 0 requests/)
     t.match(await fleet.run('a', ['route', 'record', 'priced.test', '-', '--for', '1s']),
       { code: 0, stdout: /^$/, stderr: /recorded 0 requests$/m })
     t.has(await rowsOf('route', 'replay', 'priced.test', file, '--speed', '1000'),
       { sent: 2, changed: 0, statuses: { 200: 2 } }, 'the recording can be replayed')
+    writeFileSync(file, `${JSON.stringify({ at: 0, method: 'POST', path: '/orders', status: 201 })}\n`)
+    t.match(await fleet.run('a', ['route', 'replay', 'priced.test', file, '--all-methods']),
+      { code: 1, stdout: /succeeded in the file were refused/ })
     t.equal(readFileSync(join(home(), 'nginx.conf'), 'utf8'), config)
   })
 

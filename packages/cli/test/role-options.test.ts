@@ -106,6 +106,16 @@ t.test('a removal asks on a terminal only', async t => {
   t.notOk(asked.some(({ route }) => route === 'role-ask'))
 })
 
+t.test('shadow start asks before it sends writes, and only then', async t => {
+  const isStarted = async (typed: string, ...flags: readonly string[]): Promise<boolean> =>
+    (await withAgent(t, pages, ['shadow', 'start', 'a.test', '--to', 'service:b', ...flags], { typed }))
+      .asked.some(({ route }) => route === 'role-ask')
+  t.notOk(await isStarted('n\n', '--isolated'))
+  t.ok(await isStarted('a.test\n', '--isolated'))
+  t.ok(await isStarted('n\n', '--isolated', '--yes'))
+  t.ok(await isStarted('n\n'))
+})
+
 t.test('a size is rounded up to the unit of its field with a warning, and refused below one unit', async t => {
   t.strictSame(read('--body', '512MB'), { bodyMiB: 489 })
   t.same(warnings, ['warning: --body counts whole MiB, so 512MB is rounded up to 489MiB\n'])

@@ -17,7 +17,7 @@ export const recordedRequest = z.object({
   method: z.string().max(32).regex(TOKEN, 'expected a method such as GET'),
   /** Without a port. */
   host: z.string().max(253).optional(),
-  /** With the query, as the client sent it. */
+  /** With the query, whose values may have been emptied. */
   path: z.string().max(8_192).regex(/^\/[!-~\x80-\xff]*$/, 'expected a path such as /orders?page=2'),
   /** By their names in small letters. */
   headers: z.record(z.string().max(256).regex(TOKEN), z.string().max(16_384).regex(/^[\t -~\x80-\xff]*$/)).optional(),

@@ -9,8 +9,9 @@ import type { BalancerState } from './route-groups.ts'
 import {
   type FieldTally, NO_ANSWER_FIELD, SHADOW_COUNTS, SHADOW_TALLIES, type ShadowCounts, type ShadowDefinition,
   type ShadowDifference, type ShadowReport, type ShadowTally, type ShadowTimes, type ShadowVerdict, shadowFactName,
-  shadowTally, timeOfClass
+  shadowTally, timeOfClass, UNPAIRED_ID
 } from './shadow.ts'
+import { coverageProblem, firstWithin, fittingPaths, slowerPathsOf } from './shadow-coverage.ts'
 import { publishersOf } from './topic.ts'
 
 export interface ReportedShadow {
@@ -25,6 +26,9 @@ const [DOUBTFUL, DIFFERENT] = [3, 10]
 const DIFFERENT_ON_PATH = 3
 /** A report must fit into its resource. */
 const ROWS_MAX = 20
+const BYTES_MAX = { differences: 5_000, noise: 1_500, unjudged: 1_200, slower: 500 }
+/** A field that differs in more than this share of a path's answers keeps the verdict open, however few they are. */
+const OPEN_SHARE = 0.25
 
 /** @param state - of a role that watches members and the topic `SHADOW_TALLIES` */
 export function shadowReport (
@@ -37,7 +41,7 @@ export function shadowReport (
   const reachable = balancers.filter(({ reachable }) => reachable)
   // What a balancer has found still counts when it is gone, but it will finish no check.
   const tallies = balancers.flatMap(({ tally, reachable }) =>
-    tally === undefined ? [] : [reachable ? tally : { ...tally, checking: 0 }]
+    tally === undefined ? [] : [reachable ? tally : { ...tally, checking: 0, waiting: 0 }]
   )
   const counts = Object.fromEntries(
     SHADOW_COUNTS.map(name => [name, sum(tallies.map(one => one[name]))])
@@ -47,8 +51,12 @@ export function shadowReport (
     ({ path }) => path
   )
   const [old, candidate] = [timesOf(tallies, 'oldTimes'), timesOf(tallies, 'candidateTimes')]
+  const paths = fittingPaths(tallies.flatMap(tally => tally.paths))
   const found = {
-    ...counts, needed: definition.answers, differences: judgeRows(rows, counts), noise: noisyFields(rows),
+    ...counts, needed: definition.answers, differences: judgeRows(rows, counts), paths,
+    noise: firstWithin(noisyFields(rows), BYTES_MAX.noise),
+    unjudgedFields: rows.filter(row => row.unjudged > 0).sort((one, other) => other.unjudged - one.unjudged),
+    slowerPaths: firstWithin(slowerPathsOf(paths), BYTES_MAX.slower),
     times: { ...old && { old }, ...candidate && { candidate } },
     balancers: balancers.filter(({ tally }) => (tally?.compared ?? 0) > 0).map(({ name }) => name).sort(),
     behind: reachable.filter(({ tally }) => (tally?.version ?? -1) < version).map(({ name }) => name).sort(),
@@ -56,7 +64,10 @@ export function shadowReport (
       .slice(0, ROWS_MAX)
   }
   const [verdict, reason] = verdictOf(found)
-  return { verdict, reason, ...found, differences: found.differences.slice(0, ROWS_MAX) }
+  return {
+    verdict, reason, ...found, differences: firstWithin(found.differences.slice(0, ROWS_MAX), BYTES_MAX.differences),
+    unjudgedFields: firstWithin(found.unjudgedFields, BYTES_MAX.unjudged)
+  }
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
@@ -66,9 +77,10 @@ export function mergeFieldTallies (rows: readonly FieldTally[], pathOf: (row: Fi
   const merged = new Map<string, FieldTally>()
   for (const row of rows) {
     const [path, { field }] = [pathOf(row), row]
-    const { differing = 0, confirmed = 0, noise = 0 } = merged.get(`${path}\n${field}`) ?? {}
+    const { differing = 0, confirmed = 0, noise = 0, unjudged = 0 } = merged.get(`${path}\n${field}`) ?? {}
     merged.set(`${path}\n${field}`, {
-      path, field, differing: differing + row.differing, confirmed: confirmed + row.confirmed, noise: noise + row.noise
+      path, field, differing: differing + row.differing, confirmed: confirmed + row.confirmed, noise: noise + row.noise,
+      unjudged: unjudged + row.unjudged
     })
   }
   return [...merged.values()]
@@ -114,7 +126,30 @@ function timesOf (tallies: readonly ShadowTally[], side: 'oldTimes' | 'candidate
   return total === 0 ? null : { medianMs: quantile(0.5), p90Ms: quantile(0.9), p99Ms: quantile(0.99) }
 }
 
-function verdictOf (report: Omit<ShadowReport, 'verdict' | 'reason'>): readonly [ShadowVerdict, string] {
+type Findings = Omit<ShadowReport, 'verdict' | 'reason'>
+
+/** Why a field that is not known to differ is not known to be the same either; null if there is no such field. */
+function openField ({ differences, unjudgedFields, paths }: Findings): string | null {
+  const unpaired = unjudgedFields.find(({ field }) => field.endsWith(UNPAIRED_ID))
+  if (unpaired !== undefined)
+    return `${unpaired.field} of ${unpaired.path} cannot be judged; if it has the IDs of new rows, use --ignore-field`
+  const open = [...differences, ...unjudgedFields].find(({ path, differing, unjudged, noise }) => {
+    const { compared = Infinity } = paths.find(row => row.path === path) ?? {}
+    const unexplained = differing + unjudged - NOISE_WEIGHT * noise
+    // If it has also differed without a race, races may not be why.
+    return unexplained > OPEN_SHARE * (compared + unjudged) || (differing > 0 && noise === 0 && unexplained >= DOUBTFUL)
+  })
+  if (open === undefined) return null
+  const why = open.unjudged > open.differing ? 'overlapping writes may be why' : 'the path has too few answers to tell'
+  return `${open.field} of ${open.path} often differs, but ${why}`
+}
+
+const sameText = ({ compared, skippedWrites, slowerPaths: [slower] }: Findings): string =>
+  `${compared} answers were compared, and differ only by noise` +
+  (skippedWrites === 0 ? '' : `; ${skippedWrites} writes were not tried`) +
+  (slower === undefined ? '' : `; but the candidate takes more than twice as long for ${slower}`)
+
+function verdictOf (report: Findings): readonly [ShadowVerdict, string] {
   const { compared, needed, dropped, lostWrites, checking, differences, problems: [problem] } = report
   const different = differences.filter(({ judgement }) => judgement === 'different')
   if (different.some(({ field }) => field === NO_ANSWER_FIELD))
@@ -131,7 +166,7 @@ function verdictOf (report: Omit<ShadowReport, 'verdict' | 'reason'>): readonly 
     [worst?.judgement === 'doubtful', `${where} has differed, but too rarely to tell`],
     [checking > 0, 'some answers have differed, and their requests are being repeated']
   ]
-  const [, doubt] = doubts.find(([applies]) => applies) ?? []
-  return doubt === undefined ? ['same', `${compared} answers were compared, and differ only by noise`]
-    : ['too little traffic', doubt]
+  const doubt = doubts.find(([applies]) => applies)?.[1] ?? openField(report) ??
+    coverageProblem(report.paths, report.skippedWrites)
+  return doubt === null ? ['same', sameText(report)] : ['too little traffic', doubt]
 }

@@ -42,7 +42,24 @@ export const shadowFactName = (id: string): string => `shadow/${id.toLowerCase()
 /** The field of a difference if the candidate did not answer in time, or at all. */
 export const NO_ANSWER_FIELD = '(no answer)'
 
+/** It follows a field that cannot be judged, because it has serial IDs that no write has answered. */
+export const UNPAIRED_ID = '(unpaired ID)'
+/** The path of a row that adds up those that did not fit. */
+export const OTHER_PATHS = '*'
+
 const count = z.number().min(0)
+/** Tallies and reports of 0.1.2 lack it. */
+const newCount = count.default(0)
+
+const pathTally = z.object({
+  path: z.string(),
+  /** Requests of clients that reached an instance, whether or not they were copied. */
+  requests: count,
+  compared: count,
+  /** Of the compared answers, those for which the candidate took more than twice as long. */
+  slower: count
+})
+export type PathTally = z.output<typeof pathTally>
 
 /** Numbers of answers. It has no value of a request or an answer. */
 const fieldTally = z.object({
@@ -55,7 +72,9 @@ const fieldTally = z.object({
   /** Of those, the ones that differed again each time the request was repeated. */
   confirmed: count,
   /** Two old answers differed. */
-  noise: count
+  noise: count,
+  /** A clone differed, but the order of overlapping writes or its own serial IDs may be why. */
+  unjudged: newCount
 })
 export type FieldTally = z.output<typeof fieldTally>
 
@@ -76,7 +95,16 @@ const counts = {
   dropped: count,
   /** Requests other than GET and HEAD that an isolated target has got, and those that it has missed. */
   writes: count,
-  lostWrites: count
+  lostWrites: count,
+  /** Writes that were not copied, because the target is not isolated. */
+  skippedWrites: newCount,
+  /** Copies that have not been sent yet. */
+  waiting: newCount,
+  /** Answers that do not count as compared: those with only unjudged differences, and equal ones to health checks. */
+  unjudged: newCount,
+  healthChecks: newCount,
+  /** Requests that the shadow has sent to the old instances. */
+  extraRequests: newCount
 }
 export type ShadowCounts = Record<keyof typeof counts, number>
 export const SHADOW_COUNTS = Object.keys(counts) as ReadonlyArray<keyof ShadowCounts>
@@ -89,6 +117,7 @@ export const shadowTally = z.object({
   ...counts,
   oldTimes: times,
   candidateTimes: times,
+  paths: z.array(pathTally).default([]),
   fields: z.array(fieldTally)
 })
 export type ShadowTally = z.output<typeof shadowTally>
@@ -109,6 +138,12 @@ const report = z.object({
   differences: z.array(fieldTally.extend({ judgement: z.enum(['different', 'doubtful', 'noise']) })),
   /** Fields in which old answers differ from each other, the most frequent first. */
   noise: texts,
+  /** Differences that count neither for nor against the candidate, the most frequent first. */
+  unjudgedFields: z.array(fieldTally).default([]),
+  /** The traffic of the route without health checks and ignored paths, the busiest first. */
+  paths: z.array(pathTally).default([]),
+  /** Paths on which the candidate is clearly slower. With any, a release is not promoted by itself. */
+  slowerPaths: texts.default([]),
   /** Until the head of the answer; absent before the first one. */
   times: z.object({ old: quantiles.optional(), candidate: quantiles.optional() }),
   /** Names of the balancers that have compared answers. */

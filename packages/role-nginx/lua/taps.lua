@@ -65,13 +65,17 @@ function M.begin(route, earlier, now)
   if text ~= decoded then decode(text) end
   local all = by_route[route]
   if not all or var.http_x_hivemind_shadow then return false end
-  local taps, reads = {}, is_read()
+  local taps, skipped_by, reads = {}, {}, is_read()
   for _, tap in ipairs(all) do
-    if wants(tap, reads) then taps[#taps + 1] = tap end
+    if wants(tap, reads) then taps[#taps + 1] = tap
+    elseif tap.skipped then skipped_by[#skipped_by + 1] = tap.id end
   end
-  if #taps == 0 then return false end
-  var.hive_tapped = '1'
-  return { taps = taps, method = ngx.req.get_method(), is_read = reads, turns = {}, parts = {}, bytes = 0 }
+  if #taps + #skipped_by == 0 then return false end
+  if #taps > 0 then var.hive_tapped = '1' end
+  return {
+    taps = taps, skipped_by = skipped_by, method = ngx.req.get_method(), is_read = reads, turns = {}, ended_before = {},
+    parts = {}, bytes = 0
+  }
 end
 
 --- rewrite_by_lua. nginx deletes the file of a large body when the answer begins, unless Lua has asked for it.
@@ -86,6 +90,8 @@ function M.sent(tapped, instance)
   for _, tap in ipairs(tapped.taps) do
     if tap.ordered and not tapped.path then
       tapped.turns[tap.id] = shared:incr('turn|' .. tap.id, 1, 0, LEASE_SECONDS)
+      tapped.ended_before[tap.id] = shared:get('ended|' .. tap.id) or 0
+      if not tapped.is_read then shared:incr('begun|' .. tap.id, 1, 0, LEASE_SECONDS) end
     end
   end
   local is_rewritten = ngx.req.is_internal()
@@ -136,13 +142,33 @@ local function record_of(tapped, ids, status, ms)
     name = path_names.of(tapped.method, var.request_uri), headers = ngx.req.get_headers(0), body = request_body(tapped),
     variables = variables, path = tapped.path, instance = tapped.instance, turns = tapped.turns, status = ngx.status,
     startMs = math.floor(ngx.req.start_time() * 1000), endMs = math.floor(ngx.now() * 1000),
+    overlapsWrite = tapped.overlaps_write,
     answer = has_answer and
       { body = tapped.is_whole and table.concat(tapped.parts) or nil, cookies = ngx.header['Set-Cookie'] } or nil
   }
 end
 
+--- A request has overlapped the writes that began before its end, and had not ended before its start.
+local function note_overlap(tapped)
+  for id, ended in pairs(tapped.ended_before) do
+    if (shared:get('begun|' .. id) or 0) - ended > (tapped.is_read and 0 or 1) then tapped.overlaps_write = true end
+    if not tapped.is_read then shared:incr('ended|' .. id, 1, 0, LEASE_SECONDS) end
+  end
+end
+
+--- A shadow reports all traffic of its route, also what it does not copy.
+local function queue_head(tapped)
+  if #tapped.skipped_by == 0 or not tapped.path or queue:free_space() <= RESERVED_BYTES then return end
+  local target = var.request_uri:match('^[^?]*')
+  queue:rpush('queue', cjson.encode({
+    skippedBy = tapped.skipped_by, isRead = tapped.is_read, target = target, name = path_names.of(tapped.method, target)
+  }))
+end
+
 --- log_by_lua. @param status and `ms` as `answers.final` gives them
 function M.finish(tapped, status, ms)
+  note_overlap(tapped)
+  queue_head(tapped)
   local ids = {}
   for _, tap in ipairs(tapped.taps) do
     if tapped.path or tap.unsent then ids[#ids + 1] = tap.id end
@@ -170,7 +196,7 @@ function M.exchange()
   if #taps == 0 then shared:delete('taps') else assert(shared:safe_set('taps', text, LEASE_SECONDS)) end
   for _, tap in ipairs(taps) do
     if not tap.unsent then shared:set('known|' .. tap.id, true, KNOWN_SECONDS) end
-    shared:expire('turn|' .. tap.id, LEASE_SECONDS)
+    for _, counter in ipairs({ 'turn|', 'begun|', 'ended|' }) do shared:expire(counter .. tap.id, LEASE_SECONDS) end
     head.dropped[tap.id] = { reads = take_count('reads|' .. tap.id), writes = take_count('writes|' .. tap.id) }
   end
   local lines, bytes = { '' }, 0

@@ -1,18 +1,25 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
-import { type Answer, compareAnswers, isIgnoredField, readAnswer, TOO_LARGE } from '../src/shadow/comparison/answers.ts'
+import { EndOrder } from '../src/shadow/clone/end-order.ts'
+import { lookGenerated, OwnIds } from '../src/shadow/clone/own-ids.ts'
+import {
+  type Answer, compareAnswers, isIgnoredField, readAnswer, TOO_LARGE, USUAL_HEADERS
+} from '../src/shadow/comparison/answers.ts'
 import { weigh } from '../src/shadow/comparison/differences.ts'
 import { areCloseTimes } from '../src/shadow/comparison/times.ts'
-import { EndOrder } from '../src/shadow/end-order.ts'
-import { lookGenerated, OwnIds } from '../src/shadow/own-ids.ts'
+import { findingOf } from '../src/shadow/finding.ts'
+import { isHealthCheck, templateOf } from '../src/shadow/paths.ts'
 import { readShadow, routeProblem } from '../src/shadow/selection.ts'
 import { Tally } from '../src/shadow/tally.ts'
+import { withMaskedQuery } from '../src/taps/credentials.ts'
 import type { TappedRequest } from '../src/taps/tap-queue.ts'
 import { route } from './nginx.ts'
 
 const OPTIONS = { seed: 1, numRuns: 200 }
 const NOW_MS = Date.parse('2027-01-05T08:00:00Z')
+const get = (target: string): TappedRequest => ({ name: `GET ${target}`, target, isRead: true }) as TappedRequest
+const finding = findingOf(get('/'), route('a', '/', 'service:a'))
 
 const answer = (body: unknown, headers: Record<string, string> = {}, cookies: readonly string[] = []): Answer =>
   readAnswer({
@@ -22,7 +29,7 @@ const answer = (body: unknown, headers: Record<string, string> = {}, cookies: re
     body: Buffer.isBuffer(body) ? body : Buffer.from(typeof body === 'string' ? body : JSON.stringify(body))
   })
 const fieldsOf = (old: Answer, candidate: Answer): readonly string[] => [
-  ...compareAnswers(old, candidate, ['location'], (one, other) => areCloseTimes(one, other, 5, NOW_MS)).keys()
+  ...compareAnswers(old, candidate, USUAL_HEADERS, (one, other) => areCloseTimes(one, other, 5, NOW_MS)).keys()
 ]
 const between = (old: unknown, candidate: unknown): readonly string[] => fieldsOf(answer(old), answer(candidate))
 
@@ -111,20 +118,75 @@ t.test('noise hides no difference that begins at it, or shares its field', async
     'a warning': (id, isBroken) => answer(`<p>for ${id} ${isBroken ? 'Warning: no such key' : ''}</p> the end`),
     'an item of a list': (id, isBroken) => answer([{ value: id }, { value: isBroken ? 'x' : 'y' }]),
     'many noisy fields': (id, isBroken) => answer({ ...Object.fromEntries(keys.map(key => [key, id])), isBroken }),
+    'an empty token': (id, isBroken) => answer(`<input name="csrf" value="${isBroken ? '' : id}"> the end`),
+    'a token that is cut off': (id, isBroken) => answer({ token: id.repeat(isBroken ? 8 : 16) }),
+    'a placeholder': (id, isBroken) => answer({ token: isBroken ? 'None' : id.repeat(2) }),
+    'a negative number': (id, isBroken) => answer({ ms: isBroken ? -1 : Number(id[1]) }),
+    'an empty list': (id, isBroken) => answer(Array(isBroken ? 0 : Number(id[1])).fill(1)),
+    'another hour': (id, isBroken) => answer({ at: `2027-01-05T0${isBroken ? 9 : 8}:0${id[1]}:00Z` }),
     'a redirect': (id, isBroken) => answer('', { location: `/${isBroken ? 'error' : 'login'}?state=${id}` }),
     'a file that is cut off': (id, isBroken) => answer(Buffer.from(id.padEnd(isBroken ? 50 : 100, '\0')))
   }
   const compare = (old: Answer, other: Answer) => compareAnswers(old, other, ['location'], () => false)
   for (const [title, make] of Object.entries(cases)) {
     const [before, after] = [make('x1', false), make('x2', false)]
-    const oddOf = (own: Answer) => weigh(compare(before, after), compare(before, own), compare(after, own)).odd.size
+    const oddOf = (own: Answer) =>
+      weigh(compare(before, after), compare(before, own), compare(after, own), NOW_MS).odd.size
     t.strictSame([oddOf(make('x3', false)), oddOf(make('x3', true))], [0, 1], title)
   }
 })
 
+t.test('names and attributes of cookies count, but not the value of a session', async t => {
+  const expiring = (time: string): string => `a=1; Expires=Tue, 05 Jan 2027 ${time} GMT`
+  for (const [old, own, ...fields] of [
+    ['sid=abcdefgh; Path=/; SameSite=Lax', 'sid=12345678;samesite=lax; path=/;'],
+    ['sid=abcdefgh; HttpOnly', 'sid=12345678', '(cookie sid) (attributes)'],
+    ['sid=abcdefgh; Max-Age=600', 'sid=12345678; Max-Age=0', '(cookie sid) (attributes)'],
+    ['sid=abcdefgh', 'sid=', '(cookie sid) (length)'],
+    ['sid=abcdefgh', 'id=abcdefgh', '(cookie id) (added)', '(cookie sid) (missing)'],
+    ['state_9f3a=en', 'state_77b1=de', '(cookie state_*)'],
+    [expiring('08:00:59'), expiring('08:01:01')],
+    [expiring('08:00:00'), expiring('09:00:00'), '(cookie a) (attributes)']
+  ] as const) t.strictSame(fieldsOf(answer('', {}, [old]), answer('', {}, [own])), fields, own)
+})
+
+t.test('any cookies can be compared, and equal themselves', async () => {
+  const part = fc.oneof(fc.string(), fc.constantFrom(';', '=', ';expires=', ';max-age='))
+  const any = fc.array(fc.array(part).map(parts => parts.join(''))).map(lines => answer('', {}, lines))
+  fc.assert(
+    fc.property(any, any, (one, other) => fieldsOf(one, other).length <= 100 && fieldsOf(one, one).length === 0),
+    OPTIONS
+  )
+})
+
+t.test('a security policy counts, but not its nonce', async t => {
+  const policy = (text: string): Answer => answer('', { 'content-security-policy': `script-src ${text}` })
+  t.strictSame(fieldsOf(policy("'nonce-ab/cd+ef=='"), policy("'nonce-12345678=='")), [])
+  t.strictSame(fieldsOf(policy("'nonce-abcdefgh'"), policy("'nonce-12345678' *")), ['(header content-security-policy)'])
+})
+
+t.test('the template of a path has no name of a user', async t => {
+  for (const [path, target, template] of [
+    ['/', '/people/bobsmith', '/people/*'],
+    ['/', '/api/v2/people/bobsmith/orders', '/api/v2/people/*/orders'],
+    ['/', '/repos/api/plans', '/repos/api/*'],
+    ['/wiki', '/wiki/people/bobsmith', '/wiki/people/*']
+  ] as const) t.equal(templateOf(get(target), { path }), `GET ${template}`)
+})
+
+t.test('a health check has a usual name, or is the test of the route', async t => {
+  const checks = (test: string): readonly string[] => ['/', '/healthz?full', '/api/health', '/alive', '/health/tips']
+    .filter(target => isHealthCheck(get(target), { path: '/', test }))
+  t.strictSame(checks('GET /'), ['/healthz?full', '/api/health'])
+  t.strictSame(checks('GET /alive 204'), ['/healthz?full', '/api/health', '/alive'])
+})
+
+t.test('a masked query keeps only the values that are named', async t => {
+  t.equal(withMaskedQuery('/a=b?page=2&email=a@b&hush&next=/c?d=e;f', ['page']), '/a=b?page=2&email=&next=')
+})
+
 t.test('a tally that is full of noise still takes a difference', async t => {
   const tally = new Tally()
-  const finding = { path: 'GET /', request: '', confirmed: [], noise: [], odd: new Map(), isUnsteady: false }
   tally.add({ ...finding, noise: Array.from({ length: 5_000 }, (_, at) => `field${at}`) })
   tally.add({ ...finding, odd: new Map([['price', { old: '', candidate: '' }]]) })
   t.match(tally.fact({ version: 1, problem: '' }).fields[0], { field: 'price', differing: 1 })
@@ -170,9 +232,9 @@ t.test('a request waits for those that went to an instance before it, but not fo
 
 t.test('a tally fits one fact, and keeps the noise of the fields that it names', async t => {
   const tally = new Tally()
-  const finding = { request: '', confirmed: [], noise: [], odd: new Map(), isUnsteady: false }
   for (let at = 0; at < 3_000; at++) {
     tally.addTimes(at, 3 * at)
+    tally.addRequest(`GET /${at}`, false)
     tally.add({ ...finding, path: `GET /${at}`, odd: new Map([['price', { old: '', candidate: '' }]]) })
     tally.add({ ...finding, path: `GET /other/${at}`, noise: ['price', `field${at % 300}`] })
   }

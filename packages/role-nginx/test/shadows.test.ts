@@ -17,7 +17,8 @@ const ROUTES = {
   forged: plain('forged'), outside: plain('outside'), hangs: plain('hangs'), broken: plain('broken'),
   real: plain('real'), large: plain('large'), recorded: plain('recorded'), cached: plain('cached', { cache: '1h' }),
   tagged: plain('tagged'), edited: plain('edited'), locked: plain('locked'), cells: plain('cells'),
-  clonedCells: plain('cloned-cells'),
+  clonedCells: plain('cloned-cells'), small: plain('small'), huge: plain('huge'), covered: plain('covered'),
+  raced: plain('raced'), sticky: plain('sticky', { sticky: 'cookie' }),
   closed: plain('closed', { allow: ['10.0.0.1'] }), limited: plain('limited', { rate: '1/h' }),
   moved: route('moved', '/api', 'service:moved/v2', {
     requestHeaders: ['X-Price: 5$', 'X-Gone:'], directives: ['proxy_set_header X-Language $cookie_language']
@@ -90,6 +91,45 @@ for (const isolated of [false, true])
     t.equal((await compared(shadowed, 3)).verdict, 'different')
     t.match(rig.shadows.examplesOf(`R-${shadowed.name}`), [{ old: /5$/, candidate: /6$/ }])
   })
+
+for (const [host, bytes] of [['small', 10], ['huge', 140_000]] as const)
+  t.test(`old instances get at most 2.2 times their GETs, although every ${host} page differs`, { skip }, async t => {
+    const page = (sign: number): Handler => (_, answer) => answer.end(Buffer.alloc(bytes).fill(sign, 1))
+    const { old } = await between(ROUTES[host], [page(1), page(2)])
+    for (let sent = 0; sent < 100; sent++) await nginx.ask(host, `/${sent}`)
+    const report = await rig.until(ROUTES[host], ({ paths, waiting, compared, extraRequests }) =>
+      paths[0]?.requests === 100 && waiting === 0 && compared * (host === 'huge' ? 2 : 1) === extraRequests)
+    t.has(report, { verdict: 'different', extraRequests: old.length - 100 })
+    t.ok(old.length <= 220, `${old.length} requests`)
+  })
+
+t.test('health checks and skipped writes give no verdict, and the report has the real traffic', { skip }, async t => {
+  await between(ROUTES.covered, [empty, empty], { answers: 1 })
+  await nginx.ask('covered', '/healthz')
+  t.match(await rig.until(ROUTES.covered, ({ healthChecks }) => healthChecks === 1), { reason: /^0 of 1 answers/ })
+  for (const method of ['POST', 'POST', 'GET']) await nginx.ask('covered', '/people/bobsmith', { method })
+  t.match(await rig.until(ROUTES.covered, ({ compared, skippedWrites }) => compared + skippedWrites === 3), {
+    verdict: 'too little traffic', reason: /only 33 % of the requests/,
+    paths: [{ path: 'POST /people/*', requests: 2, compared: 0 }, { path: 'GET /people/*', requests: 1, compared: 1 }]
+  })
+})
+
+t.test('differences in the answers to writes that overlapped are not judged', { skip }, async t => {
+  const open: ServerResponse[] = []
+  const together: Handler = (_, answer) => {
+    if (open.push(answer) === 2) for (const one of open) one.end('{"left":0}')
+  }
+  await between(ROUTES.raced, [together, (_, answer) => answer.end('{"left":1}')], { isolated: true })
+  await Promise.all([1, 2].map(async () => await nginx.ask('raced', '/buy', { method: 'POST' })))
+  t.has(await rig.until(ROUTES.raced, ({ writes }) => writes === 2),
+    { compared: 0, differing: 0, unjudgedFields: [{ path: 'POST /buy', field: 'left', unjudged: 2 }] })
+})
+
+t.test('the cookie of a sticky route is not expected of the candidate', { skip }, async t => {
+  await between(ROUTES.sticky, [empty, empty], { isolated: true })
+  t.ok((await nginx.ask('sticky', '/', { method: 'POST' })).headers['set-cookie'])
+  t.has(await compared(ROUTES.sticky, 1), { differing: 0 })
+})
 
 const tagged = (etag: string): Handler => ({ headers }, answer) => {
   const status = headers['if-none-match'] === etag ? 304 : (headers['if-match'] ?? etag) === etag ? 200 : 412
@@ -223,7 +263,7 @@ t.test('a URL gets no credentials of users unless that is asked for', { skip }, 
   const to = ['http://next.example:80']
   const { candidate, offered } = await between(ROUTES.outside, [empty, empty], { to })
   const headers = { 'cookie': 'a=hush', 'authorization': 'Basic hush', 'x-api-key': 'hush', 'accept': 'text/html' }
-  await nginx.ask('outside', '/?page=2&access_token=hush', { headers })
+  await nginx.ask('outside', '/?page=2&access_token=hush&next=%2Fa%3Ftoken%3Dhush', { headers })
   await compared(ROUTES.outside, 1)
   t.match(candidate, [{ line: 'GET /?page=2&access_token=', headers: { accept: 'text/html' } }])
   t.notMatch(JSON.stringify(candidate), /hush/)
@@ -281,9 +321,10 @@ t.test('an instance that serves clients of any route gets no writes, whatever it
 
 t.test('a recording has credentials and bodies only if they are asked for', { skip }, async t => {
   await rig.setOld(ROUTES.recorded, [await nginx.serve('old')])
-  const record = async (credentials: boolean): Promise<RecordedRequest | null> => {
+  const record = async (credentials: boolean, keepQuery: string[] = []): Promise<RecordedRequest | null> => {
     const signal = new AbortController().signal
-    for await (const value of recordRequests(rig.taps, ROUTES.recorded, { percent: 100, credentials }, signal)) {
+    const options = { percent: 100, credentials, keepQuery }
+    for await (const value of recordRequests(rig.taps, ROUTES.recorded, options, signal)) {
       if ('request' in value) return value.request
       const headers = { cookie: 'a=hush', accept: 'text/html' }
       await nginx.ask('recorded', '/login?token=hush&next=1', { method: 'POST', body: 'hush', headers })
@@ -291,7 +332,8 @@ t.test('a recording has credentials and bodies only if they are asked for', { sk
     return null
   }
   const without = await record(false)
-  t.match(without, { method: 'POST', host: 'recorded', path: '/login?token=&next=1', lacksBody: true, status: 200 })
+  t.has(await record(false, ['*']), { path: '/login?token=&next=1' })
+  t.has(without, { method: 'POST', host: 'recorded', path: '/login?token=&next=', lacksBody: true, status: 200 })
   t.strictSame([without?.headers, without?.body], [{ accept: 'text/html' }, undefined])
   t.match(await record(true), { path: '/login?token=hush&next=1', headers: { cookie: 'a=hush' }, body: btoa('hush') })
   t.notMatch(nginx.output, /lua|alert/i)

@@ -8,7 +8,7 @@ import type { ModelLog } from './model-log.ts'
 
 export type Behaviour =
   'good' | 'crashes' | 'unhealthy' | 'fails-test' | 'errors' | 'slow' | 'very-slow' | 'huge' | 'unstartable' |
-  'differs'
+  'differs' | 'lags'
 
 const TIMES_MS = { prepare: 500, young: 1_000, crash: 300, job: 2_000, stop: 500, pause: 1_000, notice: 5_000 } as const
 

@@ -1,11 +1,11 @@
 /** What the balancer of the model does with shadows: it sends copies to their candidates, and publishes its tallies. */
-import { SHADOW, type ShadowTally, shadowFactName } from '@hivemind/contracts'
+import { SHADOW, SHADOW_COUNTS, type ShadowCounts, type ShadowTally, shadowFactName } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { readRow } from '../../src/applications.ts'
 import { listOf } from '../../src/rollout/cluster.ts'
 import type { Container } from './model-node.ts'
 
-const NOTHING = { compared: 0, differing: 0, unsteady: 0, checking: 0, dropped: 0, writes: 0, lostWrites: 0 }
+const NOTHING = Object.fromEntries(SHADOW_COUNTS.map(name => [name, 0])) as ShadowCounts
 
 export class ModelShadows {
   rows: readonly ResourceRow[] = []
@@ -22,9 +22,11 @@ export class ModelShadows {
       const compared = (this.facts[shadowFactName(row.id)]?.compared ?? 0) + (held || !candidate ? 0 : requests)
       const differing = (this.facts[shadowFactName(row.id)]?.differing ?? 0) +
         (!held && candidate?.behaviour === 'differs' ? requests : 0)
-      const fields = [{ path: 'GET /', field: 'price', differing, confirmed: 0, noise: 0 }]
+      const fields = [{ path: 'GET /', field: 'price', differing, confirmed: 0, noise: 0, unjudged: 0 }]
+      const slower = candidate?.behaviour === 'lags' ? compared : 0
+      const paths = [{ path: 'GET /', requests: compared, compared, slower }]
       const problem = candidate === undefined ? 'no candidate is ready' : ''
-      const tally = { ...NOTHING, compared, differing, fields, problem, oldTimes: {}, candidateTimes: {} }
+      const tally = { ...NOTHING, compared, differing, fields, paths, problem, oldTimes: {}, candidateTimes: {} }
       return [[shadowFactName(row.id), { ...tally, version: row.version }]]
     }))
   }

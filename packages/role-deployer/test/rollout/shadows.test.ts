@@ -41,6 +41,15 @@ t.test('a release that is the same is rolled out only with promote, and after it
   t.same([reportOf(model)?.verdict, reportOf(model, 'shop.3')?.verdict, model.balancer.failed], ['same', 'same', 0])
 })
 
+t.test('a release that is the same but clearly slower is not promoted', async t => {
+  const model = await serving()
+  model.client.apply(shop({ web: { image: 'lags' } }), PROMOTE)
+  await model.reach('done')
+  t.match(model.client.app, { serving: 1, rollout: { outcome: 'shadowed', shadow: { verdict: 'same' } } })
+  await model.wait(1_000)
+  t.match(model.problems, [{ type: 'release-stopped', cause: /twice as long for GET/ }])
+})
+
 t.test('a route without requests keeps the verdict open, unless the order names the others', async t => {
   const routes = [ROUTE, { ...ROUTE, host: 'admin.example.com' }]
   const model = await serving(shop({ web: { routes } }), 0)

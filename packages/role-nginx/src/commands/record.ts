@@ -9,7 +9,8 @@ import { findRow, type RouteAsks, routeOption } from './lookup.ts'
 const input = z.strictObject({
   route: routeOption,
   percent: z.number().min(0.01).max(100).default(100),
-  credentials: z.boolean().default(false)
+  credentials: z.boolean().default(false),
+  keepQuery: z.array(z.string().min(1).max(200)).max(64).default([])
 })
 
 export const recordingAsks = (queue: TapQueue): RouteAsks => ({

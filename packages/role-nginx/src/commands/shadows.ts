@@ -118,7 +118,8 @@ export const shadowCommands: Readonly<Record<string, CommandInput>> = {
     details: 'Clients get only the old answers, and never wait for a copy. GET and HEAD go to the candidate and once ' +
       'more to an old instance. Other methods go only to a target that is isolated, and never again to an old ' +
       'instance. Reads lose conditions such as If-None-Match. Copies wait in a queue; those that do not fit are ' +
-      'dropped and counted. A copy that comes back to a balancer is not copied again, and is refused if it writes.',
+      'dropped and counted. A copy that comes back to a balancer is not copied again, and is refused if it writes. ' +
+      'On a terminal, --isolated asks first, because hivemind cannot check that the target is isolated.',
     arguments: ['route'], columns: ['name', 'to', 'copies', 'until'], notes: 'next',
     options: {
       ignorePaths: { name: 'ignore-path' }, ignoreFields: { name: 'ignore-field', split: false },

@@ -1,26 +1,26 @@
 /**
  * The order in which one balancer sends the copies of a shadow. Reads run side by side. A write runs alone, after all
- * that has ended before it, so that a clone goes through the same states as the old instances. A difference is asked
- * for again a few times, later, which tells a lasting one from chance and from a write that was still on its way.
+ * that has ended before it, so that a clone goes through the same states as the old instances. The candidate alone is
+ * asked again for a difference, which tells a lasting one from chance and from a write that was still on its way.
  */
 import { NO_ANSWER_FIELD } from '@hivemind/contracts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
-import { type Examiner, isFailure } from './examiner.ts'
-import type { Finding, Tally } from './tally.ts'
+import type { Examiner, Reading } from './examiner.ts'
+import { excusing, type Finding } from './finding.ts'
+import type { Tally } from './tally.ts'
 
 const READS_AT_ONCE = 8
 /** A read is dropped when so much waits, and a write when four times as much does. */
 const [WAITING_MAX, WAITING_BYTES_MAX] = [1_000, 8 * 1_024 * 1_024]
 const WRITES_FACTOR = 4
-/** A field that is one of two values by chance passes them once in 4,000 times. */
+/** A field that is one of two values by chance passes them once in 64 times. */
 const [REPEATS, REPEAT_MS] = [6, 200]
 const SUSPECTS_MAX = 50
-/** A write that has ended so long before a read may still have raced with it. */
-const RACE_MS = 2_000
 
 interface Suspect {
-  readonly request: TappedRequest
-  readonly finding: Finding
+  readonly finding: Reading
+  /** When the request of the client ended. */
+  readonly endMs: number
   /** The fields that have differed each time so far. */
   readonly lasting: readonly string[]
   readonly repeats: number
@@ -34,6 +34,14 @@ function sizeOf ({ body = '', answer, headers, target, variables }: TappedReques
   return texts.reduce((sum, { length }) => sum + length, 1_024)
 }
 
+/** Whether a client sent a request after the answer to another, which may have changed its session or its cookies. */
+function follows (later: TappedRequest, { headers, answer, endMs }: TappedRequest): boolean {
+  const sent = String(later.headers['cookie'] ?? '')
+  const isSent = (line: string): boolean => sent.includes(line.replace(/;.*/s, ''))
+  return sent !== '' && later.endMs >= endMs &&
+    ((sent === String(headers['cookie']) && later.startMs >= endMs) || [answer?.cookies ?? []].flat().some(isSent))
+}
+
 export class CopyQueue {
   readonly #examiner: Examiner
   readonly #tally: Tally
@@ -42,20 +50,22 @@ export class CopyQueue {
   #suspects: Suspect[] = []
   #reading = 0
   #isWriting = false
-  #lastWriteMs = 0
+  readonly #reads = new Set<TappedRequest>()
   #isOpen = false
-  /** Whether other balancers send writes to the same clone, at moments that this one does not know. */
-  hasOtherWriters = false
+  /** Whether the candidate has its own data. */
+  isIsolated = false
 
   constructor (examiner: Examiner, tally: Tally) {
     this.#examiner = examiner
     this.#tally = tally
   }
 
+  /** Copies that have not been sent yet. */
+  get length (): number { return this.#waiting.length }
+
   add (request: TappedRequest): void {
-    const { isRead, body, endMs } = request
+    const { isRead, body } = request
     const factor = isRead ? 1 : WRITES_FACTOR
-    if (!isRead) this.#lastWriteMs = endMs
     const hasRoom = this.#bytes < factor * WAITING_BYTES_MAX && (!isRead || this.#waiting.length < WAITING_MAX)
     if (body === undefined || !hasRoom) this.#tally.counts[isRead ? 'dropped' : 'lostWrites']++
     else {
@@ -76,15 +86,24 @@ export class CopyQueue {
     while (this.#isOpen && !this.#isWriting && this.#reading < READS_AT_ONCE) {
       const [next] = this.#waiting
       const [suspect] = this.#suspects
-      const isDue = suspect !== undefined && suspect.dueMs <= Date.now() && this.#waiting.every(one => one.isRead)
-      if (isDue) void this.#whileReading(this.#repeat(this.#suspects.shift() ?? suspect))
-      else if (next === undefined || (!next.isRead && this.#reading > 0)) return
+      if (suspect !== undefined && this.#isDue(suspect))
+        void this.#whileReading(this.#repeat(this.#suspects.shift() ?? suspect))
+      else if (next === undefined || this.#mustWait(next)) return
       else {
         this.#waiting.shift()
         this.#bytes -= sizeOf(next)
         void (next.isRead ? this.#whileReading(this.#read(next)) : this.#write(next))
       }
     }
+  }
+
+  /** The writes that overlapped its request come first. Later ones do not, since a busy clone always has some. */
+  #isDue ({ dueMs, endMs }: Suspect): boolean {
+    return dueMs <= Date.now() && this.#waiting.every(({ isRead, startMs }) => isRead || startMs > endMs)
+  }
+
+  #mustWait (next: TappedRequest): boolean {
+    return next.isRead ? this.isIsolated && [...this.#reads].some(read => follows(next, read)) : this.#reading > 0
   }
 
   async #whileReading (work: Promise<void>): Promise<void> {
@@ -97,42 +116,45 @@ export class CopyQueue {
   async #write (request: TappedRequest): Promise<void> {
     this.#isWriting = true
     const finding = await this.#examiner.write(request).catch(() => { this.#tally.counts.lostWrites++ })
-    if (finding != null) this.#tally.add(finding)
+    if (finding != null) this.#conclude(finding, finding.confirmed)
     this.#isWriting = false
     this.run(this.#isOpen)
   }
 
   async #read (request: TappedRequest): Promise<void> {
-    const finding = await this.#examiner.read(request, false)
-    if (finding === null) {
-      this.#tally.counts.dropped++
-      return
-    }
+    this.#reads.add(request)
+    const finding = await this.#examiner.read(request).finally(() => this.#reads.delete(request))
+    if (finding === 'dropped') this.#tally.counts.dropped++
+    if (finding === 'skipped') this.#examiner.hasSkippedReads = true
+    if (typeof finding === 'string') return
     const lasting = [...finding.odd.keys()]
       .filter(field => field !== NO_ANSWER_FIELD && !this.#tally.isNoisy(field, finding.path))
-    if (lasting.length === 0 || this.#suspects.length >= SUSPECTS_MAX) return this.#conclude(request, finding, [])
+    if (lasting.length === 0 || this.#suspects.length >= SUSPECTS_MAX) return this.#conclude(finding, [])
     const isNew = lasting.some(field => !this.#tally.isNoisy(field))
     if (isNew) this.#tally.counts.checking++
-    this.#suspects.push({ request, finding, lasting, isNew, repeats: 0, dueMs: Date.now() + REPEAT_MS })
+    await this.#schedule({ finding, lasting, isNew, repeats: 0, endMs: request.endMs })
   }
 
-  async #repeat (suspect: Suspect): Promise<void> {
-    const { request, finding, isNew } = suspect
-    const again = await this.#examiner.read(request, true).catch(() => null)
-    const lasting = suspect.lasting.filter(field => again?.odd.has(field) === true)
+  /** A clone is asked before the next write changes its data, unless that write may be what it lacks. */
+  async #schedule (suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
+    if (this.isIsolated && !suspect.finding.mayHaveRaced) await this.#repeat(suspect)
+    else this.#suspects.push({ ...suspect, dueMs: Date.now() + REPEAT_MS })
+  }
+
+  async #repeat (suspect: Omit<Suspect, 'dueMs'>): Promise<void> {
+    const { finding, isNew } = suspect
+    const again = await finding.repeat().catch(() => null)
+    // A value that chance or a later write has changed confirms nothing.
+    const isSteady = (field: string): boolean => again?.get(field)?.candidate === finding.odd.get(field)?.candidate
+    const lasting = suspect.lasting.filter(field =>
+      finding.mayHaveRaced || this.#tally.isNoisy(field) ? isSteady(field) : again?.has(field))
     const repeats = suspect.repeats + 1
-    if (lasting.length > 0 && repeats < REPEATS) {
-      this.#suspects.push({ ...suspect, lasting, repeats, dueMs: Date.now() + REPEAT_MS })
-      return
-    }
+    if (lasting.length > 0 && repeats < REPEATS) return await this.#schedule({ ...suspect, lasting, repeats })
     if (isNew) this.#tally.counts.checking--
-    this.#conclude(request, finding, lasting)
+    this.#conclude(finding, lasting)
   }
 
-  #conclude ({ startMs }: TappedRequest, finding: Finding, confirmed: readonly string[]): void {
-    const mayHaveRaced = this.hasOtherWriters || this.#lastWriteMs > startMs - RACE_MS
-    const counts = (field: string): boolean =>
-      !mayHaveRaced || confirmed.includes(field) || isFailure(field, finding.odd)
-    this.#tally.add({ ...finding, confirmed, odd: new Map([...finding.odd].filter(([field]) => counts(field))) })
+  #conclude (finding: Finding, confirmed: readonly string[]): void {
+    this.#tally.add({ ...finding.mayHaveRaced ? excusing(finding, confirmed) : finding, confirmed })
   }
 }

@@ -8,8 +8,8 @@ import type { Target } from '../routes/target.ts'
 import { headersOfClient, isConnectionHeader } from '../taps/credentials.ts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
 import { hasCertificate } from '../tls/settings.ts'
+import type { OwnIds } from './clone/own-ids.ts'
 import { type Answer, readAnswer } from './comparison/answers.ts'
-import type { OwnIds } from './own-ids.ts'
 
 /** In its texts, each character stands for one byte. */
 export interface Copy {
@@ -69,6 +69,17 @@ export function translated ({ method, path, headers, body }: Copy, ids: OwnIds):
   return { method, path: ids.translate(path), headers: Object.fromEntries(entries), body: ids.translate(body) }
 }
 
+/** The balancer adds it (`lua/sticky.lua`). */
+const STICKY_COOKIE = /^hive_[0-9a-f]{8}=/
+
+/** Whether clients get other cookies than the instance has set. A tap sees only those of the clients. */
+export const editsCookies = (route: Route): boolean => [...headerLines(route), ...route.directives]
+  .some(([directive = '', name = '']) => directive.startsWith('proxy_cookie_') || name.toLowerCase() === 'set-cookie')
+
+/** Whether the client may need something of the answer for a later write. */
+export const givesToken = ({ answer }: TappedRequest): boolean =>
+  answer?.cookies !== undefined || /csrf|token/i.test(answer?.body ?? '')
+
 /** @returns null if the client has not got the answer of an instance */
 export function answerOf (
   { answer, method, status, variables }: TappedRequest, headers: readonly string[]
@@ -78,7 +89,8 @@ export function answerOf (
   // Copies have no conditions, so what answers one cannot stand for the answer to them.
   const body = status === 304 || status === 412 ? null : sent
   return readAnswer({
-    status, cookies: [cookies].flat(), body: body === null ? null : Buffer.from(body, 'latin1'),
+    status, cookies: [cookies].flat().filter(line => !STICKY_COOKIE.test(line)),
+    body: body === null ? null : Buffer.from(body, 'latin1'),
     headers: Object.fromEntries([...READ_HEADERS, ...headers].map(name => [name, variables[variableOfHeader(name)]]))
   })
 }

@@ -2,51 +2,67 @@
  * Judges the candidate's answer to one request. An old answer is taken before it and one after it, so that whatever
  * changes with time differs between those two, and counts as noise (the method of Twitter's Diffy).
  *
+ * A clone has the data that the first old answer saw, while later writes may have changed the second. So there, a
+ * field is noise only if it also changes between two answers in a row.
+ *
  * If the candidate gets no credentials, neither do the old instances, and a copy that they refuse counts as dropped.
- * Near a write, only repeatable differences and failures count.
  */
-import { NO_ANSWER_FIELD, type ShadowDefinition } from '@hivemind/contracts'
+import { NO_ANSWER_FIELD, type ShadowDefinition, UNPAIRED_ID } from '@hivemind/contracts'
+import type { Route } from '../routes/route.ts'
 import type { TappedRequest } from '../taps/tap-queue.ts'
-import { type Answer, compareAnswers, isIgnoredField, STATUS_FIELD, USUAL_HEADERS } from './comparison/answers.ts'
-import { type Differences, weigh, withoutPlaces } from './comparison/differences.ts'
+import { lookGenerated, OwnIds } from './clone/own-ids.ts'
+import { Races } from './clone/races.ts'
+import {
+  type Answer, compareAnswers, isIgnoredField, STATUS_FIELD, TOO_LARGE, USUAL_HEADERS
+} from './comparison/answers.ts'
+import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } from './comparison/differences.ts'
 import { areCloseTimes } from './comparison/times.ts'
-import { answerOf } from './copy.ts'
-import { lookGenerated, OwnIds } from './own-ids.ts'
+import { answerOf, editsCookies } from './copy.ts'
+import { excusing, type Finding, findingOf, isBeyondRaces } from './finding.ts'
+import { isIgnoredPath } from './paths.ts'
 import type { TimedAnswer } from './sender.ts'
-import type { Finding, Tally } from './tally.ts'
+import type { Tally } from './tally.ts'
 
 /** By which the clocks of two machines, and the moments of two answers, may differ. */
 const CLOCK_SECONDS = 5
-const [CREATED, BAD_GATEWAY] = [201, 502]
+const BAD_GATEWAY = 502
+/** What frameworks answer to a wrong CSRF token. */
+const TOKEN_REFUSALS = [400, 403, 419, 422]
+/** The old instances get at most so many requests for each copied read, and so many more in all. */
+const [EXTRA_PER_READ, EXTRA_AT_FIRST] = [1.1, 10]
+const FIELDS_MAX = 2_000
+/** Of one answer. */
+const PAIRS_MAX = 200
 
-/** Each returns the answer, or why there is none. */
 export interface Sides {
   readonly definition: () => ShadowDefinition
-  readonly askOld: (request: TappedRequest) => Promise<TimedAnswer | string>
+  /** Each returns the answer, or why there is none. The turns of one request go to different old instances. */
+  readonly askOld: (request: TappedRequest, turn: number) => Promise<TimedAnswer | string>
   readonly askCandidate: (request: TappedRequest, ids: OwnIds) => Promise<TimedAnswer | string>
+  readonly route: () => Route
 }
+
+/** The finding of a read, and how to ask the candidate again where it differs from the same old answers. */
+export interface Reading extends Finding { readonly repeat: () => Promise<Differences> }
+
+interface Answers { readonly before: Answer, readonly candidate: Answer, readonly after: Answer }
 
 export const comparedHeaders = ({ headers }: ShadowDefinition): readonly string[] =>
   [...new Set([...USUAL_HEADERS, ...headers.map(name => name.toLowerCase())])]
-
-export function isIgnoredPath ({ target }: TappedRequest, { ignorePaths }: ShadowDefinition): boolean {
-  const segmentsOf = (path: string): readonly string[] => path.replace(/\?.*/s, '').split('/').filter(one => one !== '')
-  const own = segmentsOf(target)
-  return ignorePaths.some(path =>
-    segmentsOf(path).every((segment, at) => segment === own[at] || (segment === '*' && at < own.length))
-  )
-}
-
-/** Whether it is a failure, which no write that came late explains. */
-export const isFailure = (field: string, odd: Differences): boolean =>
-  field === NO_ANSWER_FIELD || (field === STATUS_FIELD && Number(odd.get(field)?.candidate) >= 500)
 
 export class Examiner {
   readonly #sides: Sides
   readonly #tally: Tally
   readonly #ids = new OwnIds()
+  readonly #races = new Races()
+  /** By field: how much more often two answers in a row have differed than agreed. */
+  readonly #variations = new Map<string, number>()
   /** The times that a clone has stored are later by as much as its writes were. */
   #lagSeconds = 0
+  /** Requests that the old instances may still get. */
+  #budget = EXTRA_AT_FIRST
+  /** Whether clients may have tokens from pages for which the clone was not asked. */
+  hasSkippedReads = false
 
   constructor (sides: Sides, tally: Tally) {
     this.#sides = sides
@@ -54,46 +70,167 @@ export class Examiner {
   }
 
   /**
-   * @param isRepeat - then the answer that the client has got is too old to count
-   * @returns null if no old instance has answered, or only with a refusal that the client has not got
+   * @returns `dropped` if no old instance has answered, or only with a refusal that the client has not got; `skipped`
+   *   if the old instances would get too many requests
    */
-  async read (request: TappedRequest, isRepeat: boolean): Promise<Finding | null> {
-    const original = isRepeat ? null : answerOf(request, comparedHeaders(this.#sides.definition()))
-    const before = original?.body == null ? await this.#sides.askOld(request) : original
+  async read (request: TappedRequest): Promise<Reading | 'dropped' | 'skipped'> {
+    const definition = this.#sides.definition()
+    const original = answerOf(request, comparedHeaders(definition))
+    this.#budget += EXTRA_PER_READ
+    if (!this.#spend(original?.body == null ? 2 : 1)) return 'skipped'
+    const before = original?.body == null ? await this.#askOld(request, 0) : original
     // Without their credentials, all copies may end at the login, which says nothing about what is behind it.
-    if (typeof before === 'string' || (!isRepeat && request.status < 300 && before.status >= 300)) return null
+    if (typeof before === 'string' || (request.status < 300 && before.status >= 300)) return 'dropped'
     const candidate = await this.#sides.askCandidate(request, this.#ids)
-    const after = await this.#sides.askOld(request)
-    if (typeof after === 'string') return null
-    if (typeof candidate === 'string') return findingOf(request, noAnswer(after, candidate))
-    if (!isRepeat) this.#tally.addTimes(after.ms, candidate.ms)
-    const [fromBefore, fromAfter] = [this.#compare(before, candidate, 'read'), this.#compare(after, candidate, 'read')]
     // Only what the client has got can come back in its next request.
-    if (original !== null) this.#learn(original, candidate, false)
-    if (this.#ids.endsWithPair(request.target)) this.#ids.serials.learnFromBody(fromAfter, request.target)
-    const between = this.#compare(before, after, 'old')
-    const weighed = weigh(between, this.#withoutJumps(fromBefore, request), this.#withoutJumps(fromAfter, request))
-    return { ...findingOf(request, weighed.odd), ...weighed }
+    if (original !== null && typeof candidate !== 'string') this.#learn(original, candidate, false)
+    const after = await this.#askOld(request, 1)
+    if (typeof after === 'string') return 'dropped'
+    const plain = findingOf(request, this.#sides.route())
+    if (typeof candidate === 'string')
+      return { ...plain, odd: noAnswer(after, candidate), repeat: async () => new Map() }
+    this.#tally.addTimes(after.ms, candidate.ms)
+    if (this.#ids.endsWithPair(request.target))
+      this.#ids.serials.learn(this.#compare(before, candidate, 'read'), request.target, request.name, true)
+    const answers = { before, candidate, after }
+    const weighed = definition.isolated && before === original
+      ? await this.#weighClone(request, answers) : this.#weigh(request, answers)
+    const finding = {
+      ...plain, ...weighed, ...before.body === TOO_LARGE && { noise: [...weighed.noise, '(body) (too large)'] },
+      isSlower: isSlower(after.status === candidate.status ? after.ms : request.endMs - request.startMs, candidate.ms),
+      // An answer that is taken now may have writes that the clone has yet to get.
+      mayHaveRaced: plain.mayHaveRaced || (definition.isolated && before !== original)
+    }
+    const repeat = async (): Promise<Differences> => await this.#repeat(request, answers)
+    return { ...this.#withoutOwnData(finding, request, before, candidate), repeat }
   }
 
   /** It never goes to an old instance again, so its noise is what reads have shown. @returns null for no verdict */
   async write (request: TappedRequest): Promise<Finding | null> {
+    const { counts } = this.#tally
     const definition = this.#sides.definition()
     const candidate = await this.#sides.askCandidate(request, this.#ids)
-    // Without an answer, nobody knows whether that side has written.
-    const isUnknown = typeof candidate === 'string' || (request.answer === undefined && request.status >= BAD_GATEWAY)
-    this.#tally.counts[isUnknown ? 'lostWrites' : 'writes']++
+    const isLost = this.#isLost(request, candidate)
+    counts[isLost ? 'lostWrites' : 'writes']++
     this.#lagSeconds = Math.max(this.#lagSeconds, (Date.now() - request.startMs) / 1_000)
     const original = answerOf(request, comparedHeaders(definition))
     if (original === null) return null
-    if (typeof candidate !== 'string') this.#learn(original, candidate, true)
-    const found = typeof candidate === 'string' ? noAnswer(original, candidate)
-      : this.#compare(original, candidate, 'write')
-    if (request.method === 'POST') this.#learnJumps(found, request)
-    if (isIgnoredPath(request, definition)) return null
-    const odd = withoutPlaces(this.#withoutJumps(found, request), field =>
-      !isFailure(field, found) && this.#tally.isNoisy(field))
-    return { ...findingOf(request, odd), confirmed: [...odd.keys()].filter(field => isFailure(field, odd)) }
+    const [plain, isIgnored] = [findingOf(request, this.#sides.route()), isIgnoredPath(request, definition)]
+    if (typeof candidate === 'string')
+      return isIgnored ? null : { ...plain, odd: noAnswer(original, candidate), confirmed: [NO_ANSWER_FIELD] }
+    this.#learn(original, candidate, true)
+    const found = this.#compare(original, candidate, 'write')
+    const { method, target, name } = request
+    const id = method === 'POST' ? this.#ids.serials.learn(found, target, name, plain.mayHaveRaced) : undefined
+    const outcome = { id, oldStatus: original.status, ownStatus: candidate.status }
+    if (plain.mayHaveRaced && this.#races.add(request, outcome)) counts.lostWrites++
+    if (isIgnored) return null
+    const odd = this.#withoutKnownNoise(this.#withoutPairs(found, request))
+    const confirmed = [...odd.keys()].filter(field => isBeyondRaces(field, odd))
+    const finding = { ...plain, odd, confirmed, isSlower: isSlower(request.endMs - request.startMs, candidate.ms) }
+    return this.#withoutOwnData(finding, request, original, candidate)
+  }
+
+  /** Without an answer, nobody knows whether that side has written. A refusal may be for a token that has no pair. */
+  #isLost ({ answer, status }: TappedRequest, candidate: Answer | string): boolean {
+    if (typeof candidate === 'string' || (answer === undefined && status >= BAD_GATEWAY)) return true
+    const mayLackToken = this.hasSkippedReads || this.#tally.counts.dropped > 0
+    return mayLackToken && status < 400 && TOKEN_REFUSALS.includes(candidate.status)
+  }
+
+  #spend (requests: number): boolean {
+    if (this.#budget < requests) return false
+    this.#budget -= requests
+    return true
+  }
+
+  async #askOld (request: TappedRequest, turn: number): Promise<TimedAnswer | string> {
+    this.#tally.counts.extraRequests++
+    return await this.#sides.askOld(request, turn)
+  }
+
+  async #repeat (request: TappedRequest, answers: Answers): Promise<Differences> {
+    const candidate = await this.#sides.askCandidate(request, this.#ids)
+    if (typeof candidate === 'string') return new Map()
+    const { odd } = this.#weigh(request, { ...answers, candidate })
+    return new Map([...this.#differences(request, answers.before, candidate), ...odd])
+  }
+
+  #weigh (request: TappedRequest, { before, candidate, after }: Answers): Weighed {
+    const from = (old: Answer): Differences => this.#differences(request, old, candidate)
+    const weighed = weigh(this.#compare(before, after, 'old'), from(before), from(after), Date.now())
+    return { ...weighed, odd: this.#withoutIgnored(weighed.odd) }
+  }
+
+  /** Where the clone agrees with neither old answer, both sides are asked again to tell noise from a change of data. */
+  async #weighClone (request: TappedRequest, answers: Answers): Promise<Weighed & Pick<Finding, 'unjudged'>> {
+    const { before, candidate, after } = answers
+    const found = this.#differences(request, before, candidate)
+    const { odd, noise: changed } = this.#weigh(request, answers)
+    const fromAfter = this.#differences(request, after, candidate)
+    const mayHaveRaced = request.overlapsWrite === true
+    const unclear = [...found.keys()].filter(field => !odd.has(field))
+    // In these, the clone agrees with the second old answer.
+    const early = unclear.filter(field => changed.includes(field) && !fromAfter.has(field))
+    const again = unclear.length === 0 ? candidate : await this.#sides.askCandidate(request, this.#ids)
+    const varying = typeof again === 'string' ? found : this.#compare(candidate, again, 'old')
+    for (const field of changed) if (varying.has(field)) this.#noteVariation(field, true)
+    const steady = unclear.filter(field => !varying.has(field) && !early.includes(field))
+    if (steady.length > 0 && after.status === before.status) await this.#probeOld(request, after, steady)
+    const open = steady.filter(field => !this.#varies(field))
+    const judged = open.filter(field => !mayHaveRaced && (this.#variations.has(field) || !this.#tally.isNoisy(field)))
+    const noise = [
+      ...unclear.filter(field => !early.includes(field) && !open.includes(field)),
+      ...early.filter(field => !mayHaveRaced || this.#varies(field)),
+      ...changed.filter(field => !found.has(field) && this.#varies(field))
+    ]
+    return {
+      odd: new Map([...odd, ...[...found].filter(([field]) => judged.includes(field))]),
+      noise: [...noise, ...changed.filter(name => noise.some(field => name.startsWith(`${field} (`)))],
+      unjudged: open.filter(field => !judged.includes(field)),
+      isUnsteady: !mayHaveRaced && early.length > 0
+    }
+  }
+
+  /** A field may be steady in one instance and differ in the next, as a host name does. */
+  async #probeOld (request: TappedRequest, after: Answer, fields: readonly string[]): Promise<void> {
+    const next = this.#spend(1) ? await this.#askOld(request, 2) : ''
+    if (typeof next === 'string') return
+    const varying = this.#compare(after, next, 'old')
+    for (const field of fields) this.#noteVariation(field, varying.has(field))
+  }
+
+  #noteVariation (field: string, hasVaried: boolean): void {
+    if (this.#variations.has(field) || this.#variations.size < FIELDS_MAX)
+      this.#variations.set(field, (this.#variations.get(field) ?? 0) + (hasVaried ? 1 : -1))
+  }
+
+  #varies (field: string): boolean { return (this.#variations.get(field) ?? 0) > 0 }
+
+  /** What reads have shown to be noise only has to keep its shape. */
+  #withoutKnownNoise (found: Differences): Differences {
+    const odd: Differences = new Map()
+    const hasEditedCookies = editsCookies(this.#sides.route())
+    for (const [field, values] of found) {
+      if (hasEditedCookies && field.startsWith('(cookie ')) continue
+      const [reshaped] = reshapedPlaces(found, field, Date.now())
+      if (field === STATUS_FIELD || !this.#tally.isNoisy(field)) odd.set(field, values)
+      else if (reshaped !== undefined && !this.#tally.isNoisy(`${field} (shape)`)) odd.set(`${field} (shape)`, reshaped)
+    }
+    return this.#withoutIgnored(odd)
+  }
+
+  /** The data of a clone may differ through no fault of its release: by the order of writes, and by serial IDs. */
+  #withoutOwnData (finding: Finding, { target }: TappedRequest, old: Answer, candidate: Answer): Finding {
+    if (finding.odd.size === 0 || this.#tally.counts.writes === 0) return finding
+    if (this.#races.showIn(old.text ?? '', candidate.text ?? '')) return excusing(finding, [])
+    const odd = withoutPlaces(finding.odd, (field, place) => this.#ids.serials.mayBeNew(field, place, target))
+    const unpaired = [...finding.odd.keys()].filter(field => !odd.has(field)).map(field => `${field} ${UNPAIRED_ID}`)
+    return { ...finding, odd, unjudged: [...finding.unjudged, ...unpaired] }
+  }
+
+  #differences (request: TappedRequest, old: Answer, candidate: Answer): Differences {
+    return this.#withoutPairs(this.#compare(old, candidate, 'read'), request)
   }
 
   #compare (
@@ -112,16 +249,14 @@ export class Examiner {
       if (isPair) pairs.push([one, own])
       return isPair
     })
-    return new Map([...found].filter(([field]) => !isIgnoredField(field, definition.ignoreFields)))
+    return this.#withoutIgnored(found)
   }
 
-  /** A row that both its `Location` and its body name must count once. */
-  #learnJumps (found: Differences, { target, name, status }: TappedRequest): void {
-    this.#ids.serials.learnFromLocation(found, target, `location of ${name}`)
-    if (status === CREATED) this.#ids.serials.learnFromBody(found, target, `body of ${name}`)
+  #withoutIgnored (found: Differences): Differences {
+    return new Map([...found].filter(([field]) => !isIgnoredField(field, this.#sides.definition().ignoreFields)))
   }
 
-  #withoutJumps (found: Differences, { target }: TappedRequest): Differences {
+  #withoutPairs (found: Differences, { target }: TappedRequest): Differences {
     return withoutPlaces(found, (field, place) => this.#ids.serials.explains(field, place, target))
   }
 
@@ -137,18 +272,8 @@ export class Examiner {
   }
 }
 
-/** Of one answer. */
-const PAIRS_MAX = 200
-const REQUEST_MAX = 300
+/** A few milliseconds are within what the balancer's own load adds. */
+const isSlower = (oldMs: number, candidateMs: number): boolean => candidateMs > Math.max(2 * oldMs, oldMs + 5)
 
 const noAnswer = ({ status }: Answer, why: string): Differences =>
   new Map([[NO_ANSWER_FIELD, { old: String(status), candidate: why }]])
-
-const findingOf = ({ name, method, target }: TappedRequest, odd: Differences): Finding => ({
-  path: name,
-  request: `${method} ${target}`.slice(0, REQUEST_MAX),
-  odd,
-  confirmed: [],
-  noise: [],
-  isUnsteady: false
-})

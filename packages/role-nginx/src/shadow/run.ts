@@ -4,14 +4,15 @@ import type { ShadowExample, ShadowTally } from '@hivemind/contracts'
 import type { Endpoint } from '@hivemind/system'
 import type { Route } from '../routes/route.ts'
 import { withoutCredentials } from '../taps/credentials.ts'
-import type { Tap, TapBatch, TappedRequest, TapQueue } from '../taps/tap-queue.ts'
+import type { RequestHead, Tap, TapBatch, TappedRequest, TapQueue } from '../taps/tap-queue.ts'
 import { encryptionOf } from '../tls/settings.ts'
 import type { Instance } from '../view.ts'
 import { Candidates } from './candidates.ts'
-import { type Copy, copyOf, lasts, translated, variablesFor } from './copy.ts'
+import { EndOrder } from './clone/end-order.ts'
+import { type Copy, copyOf, givesToken, lasts, translated, variablesFor } from './copy.ts'
 import { CopyQueue } from './copy-queue.ts'
-import { EndOrder } from './end-order.ts'
-import { comparedHeaders, Examiner, isIgnoredPath } from './examiner.ts'
+import { comparedHeaders, Examiner } from './examiner.ts'
+import { isHealthCheck, isIgnoredPath, templateOf } from './paths.ts'
 import { hasEnded, routeProblem, type SelectedShadow } from './selection.ts'
 import { CopySender, type TimedAnswer } from './sender.ts'
 import { Tally } from './tally.ts'
@@ -36,6 +37,7 @@ export class ShadowRun {
   readonly #taps: TapQueue
   readonly #tally: Tally
   readonly #order: EndOrder
+  readonly #examiner: Examiner
   readonly #queue: CopyQueue
   readonly #sender = new CopySender()
   readonly #candidates = new Candidates()
@@ -46,7 +48,7 @@ export class ShadowRun {
   /** Before that, reads that nobody can take do not count as dropped. */
   #hasBegun = false
   #isTapping = false
-  readonly #turns = { old: 0, candidate: 0 }
+  #candidateTurn = 0
 
   /** @param saved - the tally of an earlier process of the role, whose waiting writes are lost */
   constructor (taps: TapQueue, plan: ShadowPlan, saved?: ShadowTally) {
@@ -56,17 +58,20 @@ export class ShadowRun {
     this.#order = new EndOrder(plan.shadow.id)
     const { definition } = plan.shadow
     if (saved !== undefined && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
-    this.#queue = new CopyQueue(new Examiner({
+    this.#examiner = new Examiner({
       definition: () => this.#plan.shadow.definition,
-      askOld: async request => await this.#ask(request, 'old', copy => copy),
-      askCandidate: async (request, ids) => await this.#ask(request, 'candidate', copy => translated(copy, ids))
-    }, this.#tally), this.#tally)
+      route: () => this.#route,
+      askOld: async (request, turn) => await this.#ask(request, 'old', this.#oldFor(request, turn), copy => copy),
+      askCandidate: async (request, ids) =>
+        await this.#ask(request, 'candidate', this.#candidateFor(request), copy => translated(copy, ids))
+    }, this.#tally)
+    this.#queue = new CopyQueue(this.#examiner, this.#tally)
     this.update(plan)
   }
 
   update (plan: ShadowPlan): void {
     this.#plan = plan
-    const { shadow: { id, version, definition, targets, offered, hasOtherWriters }, route, old, serving } = plan
+    const { shadow: { id, version, definition, targets, offered }, route, old, serving } = plan
     if (route === undefined || routeProblem(route) !== null || hasEnded(definition, Date.now())) {
       // Writes may go on while the route cannot be copied.
       if (this.#isTapping && definition.isolated && !hasEnded(definition, Date.now())) this.#tally.counts.lostWrites++
@@ -81,10 +86,12 @@ export class ShadowRun {
     const { isolated, percent, perSecond } = definition
     // A write must not reach real data through the instance of another route either.
     this.#candidates.update(offered, { ...route, targets }, isolated ? [...old, ...serving] : old, plan.refusal)
-    this.#queue.hasOtherWriters = hasOtherWriters
+    this.#queue.isIsolated = isolated
     this.#queue.keep(request => this.#isAfterCopy(request))
     const variables = variablesFor(route, comparedHeaders(definition))
-    const tap = { id, route, percent, perSecond, writes: isolated, ordered: isolated, unsent: false, variables }
+    const tap = {
+      id, route, percent, perSecond, writes: isolated, ordered: isolated, unsent: false, skipped: true, variables
+    }
     this.#versions.set(tap, version)
     this.#isTapping = true
     this.#taps.open(tap, batch => this.#receive(batch))
@@ -97,6 +104,7 @@ export class ShadowRun {
   }
 
   get fact (): ShadowTally {
+    this.#tally.counts.waiting = this.#queue.length
     return this.#tally.fact({ version: this.#version, problem: this.problem.slice(0, PROBLEM_MAX) })
   }
 
@@ -110,6 +118,12 @@ export class ShadowRun {
     return routeProblem(route) ?? (definition.held ? '' : this.#candidates.problem)
   }
 
+  /** @throws if it was removed while a copy was on its way, which then counts as dropped */
+  get #route (): Route {
+    if (this.#plan.route === undefined) throw new Error(this.problem)
+    return this.#plan.route
+  }
+
   get #isReady (): boolean { return !this.#plan.shadow.definition.held && this.#candidates.usable.length > 0 }
 
   /** The data of the clone has the writes that have ended before it was copied. */
@@ -118,8 +132,8 @@ export class ShadowRun {
     return since === undefined || endMs >= Date.parse(since)
   }
 
-  #receive ({ tap, requests, dropped, hasGap }: TapBatch): void {
-    const { shadow: { definition, targets: [target] }, route } = this.#plan
+  #receive ({ tap, requests, skipped, dropped, hasGap }: TapBatch): void {
+    const { shadow: { definition, targets: [target], hasOtherWriters }, route } = this.#plan
     const { counts } = this.#tally
     const isReady = this.#isReady
     this.#version = this.#versions.get(tap) ?? this.#version
@@ -128,21 +142,33 @@ export class ShadowRun {
     counts.lostWrites += dropped.writes + Number(hasGap && definition.isolated)
     const isTrusted = target?.type === 'service' || definition.credentials === true
     if (hasGap) this.#order.restart()
-    for (const request of this.#order.add(requests, performance.now()).filter(request => this.#isAfterCopy(request))) {
+    for (const head of skipped) this.#count(head)
+    this.#examiner.hasSkippedReads ||= hasOtherWriters || skipped.some(({ isRead }) => isRead)
+    for (const tapped of this.#order.add(requests, performance.now()).filter(request => this.#isAfterCopy(request))) {
+      // Other balancers send their writes at moments that this one does not know.
+      const request = hasOtherWriters ? { ...tapped, overlapsWrite: true } : tapped
+      if (request.isRead && (lasts(request) || isIgnoredPath(request, definition))) continue
+      const mayWait = definition.isolated && (!request.isRead || givesToken(request))
+      if (this.#hasBegun || mayWait) this.#count(request)
       if (!request.isRead) {
         if (definition.isolated) this.#queue.add(request)
-      } else if (lasts(request) || isIgnoredPath(request, definition)) continue
-      else if (!isReady) counts.dropped += Number(this.#hasBegun)
+      } else if (!isReady && !mayWait) counts.dropped += Number(this.#hasBegun)
       else this.#queue.add(!isTrusted ? withoutCredentials(request) : route?.cache ? withoutAnswer(request) : request)
     }
     this.#queue.run(isReady)
   }
 
+  /** Add a request to the real traffic, which the compared answers must cover. */
+  #count (head: RequestHead): void {
+    const { shadow: { definition }, route } = this.#plan
+    if (route === undefined || isIgnoredPath(head, definition) || isHealthCheck(head, route)) return
+    this.#tally.addRequest(templateOf(head, route), !head.isRead && !definition.isolated)
+  }
+
   async #ask (
-    request: TappedRequest, side: 'old' | 'candidate', adapt: (copy: Copy) => Copy
+    request: TappedRequest, side: 'old' | 'candidate', instance: Instance | undefined, adapt: (copy: Copy) => Copy
   ): Promise<TimedAnswer | string> {
-    const { shadow, route, old } = this.#plan
-    const instance = this.#choose(request, side, side === 'old' ? old : this.#candidates.usable)
+    const { shadow, route } = this.#plan
     if (route === undefined || instance === undefined) return 'no instance'
     const { targets } = side === 'old' ? route : shadow
     return await this.#sender.send({
@@ -153,11 +179,15 @@ export class ShadowRun {
   }
 
   /** In turn, so that what differs between old instances is noise. On a sticky route, they have their own sessions. */
-  #choose (request: TappedRequest, side: 'old' | 'candidate', all: readonly Instance[]): Instance | undefined {
-    if (this.#plan.route?.sticky === 'none') return all[this.#turns[side]++ % all.length]
-    return side === 'old'
-      ? all.find(({ id }) => id === request.instance)
-      : all[crc32(request.instance ?? '') % all.length]
+  #oldFor ({ instance }: TappedRequest, turn: number): Instance | undefined {
+    const { route, old } = this.#plan
+    const at = old.findIndex(({ id }) => id === instance)
+    return route?.sticky === 'none' ? old.at((at + turn) % old.length) : old[at]
+  }
+
+  #candidateFor ({ instance = '' }: TappedRequest): Instance | undefined {
+    const { usable } = this.#candidates
+    return usable[(this.#plan.route?.sticky === 'none' ? this.#candidateTurn++ : crc32(instance)) % usable.length]
   }
 }
 

@@ -1,35 +1,21 @@
 /** What one balancer has found for a shadow: counts for everybody, and examples for those who may see them. Pure. */
 import {
-  evidenceOf, type FieldTally, mergeFieldTallies, SHADOW_COUNTS, type ShadowCounts, type ShadowExample,
-  type ShadowTally, timeClassOf
+  evidenceOf, type FieldTally, firstWithin, fittingPaths, jsonBytesOf, mergeFieldTallies, OTHER_PATHS, type PathTally,
+  SHADOW_COUNTS, type ShadowCounts, type ShadowExample, type ShadowTally, timeClassOf
 } from '@hivemind/contracts'
-import type { Differences } from './comparison/differences.ts'
+import type { Finding } from './finding.ts'
 
 const [ROWS_MAX, EXAMPLES_MAX] = [2_000, 100]
 /** Noise leaves room for differences, which would otherwise go unseen. */
 const [NOISY_ROWS_MAX, ODD_ROWS_MAX] = [2 * ROWS_MAX, 3 * ROWS_MAX]
 /** A fact has at most 8 KiB. */
 const FACT_BYTES_MAX = 8_000
-const ANY_PATH = '*'
-
-/** The outcome of one request. */
-export interface Finding {
-  /** As the report names it, and as the client has sent it. */
-  readonly path: string
-  readonly request: string
-  /** Where the candidate alone has differed, and where it did so again each time. */
-  readonly odd: Differences
-  readonly confirmed: readonly string[]
-  /** Where old answers have differed. */
-  readonly noise: readonly string[]
-  /** Whether the second old answer alone has differed somewhere. */
-  readonly isUnsteady: boolean
-}
 
 export class Tally {
   readonly counts: ShadowCounts
   readonly #times: Pick<ShadowTally, 'oldTimes' | 'candidateTimes'>
   readonly #rows = new Map<string, FieldTally>()
+  readonly #paths = new Map<string, PathTally>()
   readonly #noisy = new Set<string>()
   readonly #examples = new Map<string, ShadowExample>()
 
@@ -38,6 +24,7 @@ export class Tally {
     this.counts = Object.fromEntries(SHADOW_COUNTS.map(name => [name, saved?.[name] ?? 0])) as ShadowCounts
     this.counts.checking = 0
     this.#times = { oldTimes: { ...saved?.oldTimes }, candidateTimes: { ...saved?.candidateTimes } }
+    for (const row of saved?.paths ?? []) this.#paths.set(row.path, { ...row })
     for (const row of saved?.fields ?? []) Object.assign(this.#rowOf(row.path, row.field), row)
     for (const { field, noise } of saved?.fields ?? []) if (noise > 0) this.#noisy.add(field)
   }
@@ -48,8 +35,21 @@ export class Tally {
       times[timeClassOf(ms)] = (times[timeClassOf(ms)] ?? 0) + 1
   }
 
-  add ({ path, request, odd, confirmed, noise, isUnsteady }: Finding): void {
-    this.counts.compared++
+  /** Count a request of a client, whether or not it is copied. */
+  addRequest (path: string, isSkippedWrite: boolean): void {
+    this.#pathOf(path).requests++
+    if (isSkippedWrite) this.counts.skippedWrites++
+  }
+
+  add ({ path, request, odd, confirmed, noise, unjudged, isUnsteady, isHealthCheck, isSlower }: Finding): void {
+    if (odd.size === 0 && isHealthCheck) this.counts.healthChecks++
+    else if (odd.size === 0 && unjudged.length > 0) this.counts.unjudged++
+    else {
+      this.counts.compared++
+      this.#pathOf(path).compared++
+      if (isSlower) this.#pathOf(path).slower++
+    }
+    for (const field of unjudged) this.#rowOf(path, field, ODD_ROWS_MAX).unjudged++
     if (odd.size > 0) this.counts.differing++
     if (isUnsteady) this.counts.unsteady++
     for (const field of noise) {
@@ -76,8 +76,16 @@ export class Tally {
   get examples (): readonly ShadowExample[] { return [...this.#examples.values()] }
 
   fact (state: Pick<ShadowTally, 'version' | 'problem'>): ShadowTally {
-    const rest = { ...state, ...this.counts, ...structuredClone(this.#times), fields: [] }
-    return { ...rest, fields: fitting([...this.#rows.values()], FACT_BYTES_MAX - bytesOf(rest)) }
+    const paths = fittingPaths([...this.#paths.values()])
+    const rest = { ...state, ...this.counts, ...structuredClone(this.#times), paths, fields: [] }
+    return { ...rest, fields: fitting([...this.#rows.values()], FACT_BYTES_MAX - jsonBytesOf(rest)) }
+  }
+
+  #pathOf (own: string): PathTally {
+    const path = this.#paths.has(own) || this.#paths.size < ROWS_MAX ? own : OTHER_PATHS
+    const row = this.#paths.get(path) ?? { path, requests: 0, compared: 0, slower: 0 }
+    this.#paths.set(path, row)
+    return row
   }
 
   /** Beyond the limit, paths are not told apart, and then fields. */
@@ -85,14 +93,12 @@ export class Tally {
     const known = this.#rows.get(`${path}\n${field}`)
     if (known !== undefined) return known
     const { size } = this.#rows
-    if (size >= ROWS_MAX && path !== ANY_PATH) return this.#rowOf(ANY_PATH, field, rowsMax)
-    const row = { path, field, differing: 0, confirmed: 0, noise: 0 }
+    if (size >= ROWS_MAX && path !== OTHER_PATHS) return this.#rowOf(OTHER_PATHS, field, rowsMax)
+    const row = { path, field, differing: 0, confirmed: 0, noise: 0, unjudged: 0 }
     if (size < rowsMax) this.#rows.set(`${path}\n${field}`, row)
     return row
   }
 }
-
-const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value))
 
 /**
  * Half of the rows are for the paths that speak most against the candidate; the other rows are added up by field. A
@@ -100,15 +106,9 @@ const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(val
  */
 function fitting (rows: readonly FieldTally[], bytes: number): FieldTally[] {
   const byEvidence = (one: FieldTally, other: FieldTally): number =>
-    Math.sign(other.differing) - Math.sign(one.differing) || evidenceOf(other) - evidenceOf(one)
-  const within = <Item>(items: readonly Item[], room: number): readonly Item[] => {
-    let used = 0
-    return items.filter(item => {
-      used += bytesOf(item) + 1
-      return used <= room
-    })
-  }
-  const named = new Set(within(rows.toSorted(byEvidence), bytes / 2))
-  const merged = mergeFieldTallies(rows, row => named.has(row) ? row.path : ANY_PATH).sort(byEvidence)
-  return within([...Map.groupBy(merged, ({ field }) => field).values()], bytes).flat()
+    Math.sign(other.differing) - Math.sign(one.differing) ||
+    evidenceOf(other) + other.unjudged - evidenceOf(one) - one.unjudged
+  const named = new Set(firstWithin(rows.toSorted(byEvidence), bytes / 2))
+  const merged = mergeFieldTallies(rows, row => named.has(row) ? row.path : OTHER_PATHS).sort(byEvidence)
+  return firstWithin([...Map.groupBy(merged, ({ field }) => field).values()], bytes).flat()
 }

@@ -7,8 +7,27 @@ const HARMLESS = new RegExp('^(accept(-(charset|encoding|language))?|cache-contr
   'x-requested-with)$')
 const SECRET_PARAMETER = /auth|code|cred|csrf|jwt|key|nonce|otp|pass|pwd|saml|secret|sess|sig|ticket|token|sid$/i
 
-const withoutSecrets = (target: string): string => target.replace(/([?&;])([^=&;?]*)=[^&;]*/g,
-  (pair, sign: string, name: string) => SECRET_PARAMETER.test(name) ? `${sign}${name}=` : pair)
+/** A value such as that of `next` may be an address with a query of its own. */
+const hasInnerSecret = (value: string): boolean =>
+  value.split(/=|%(?:25)*3D/i).slice(0, -1).some(before => SECRET_PARAMETER.test(before))
+
+const withoutSecrets = (target: string): string => target.replace(/([?&;])([^=&;?]*)=([^&;]*)/g,
+  (pair, sign: string, name: string, value: string) =>
+    SECRET_PARAMETER.test(name) || hasInnerSecret(value) ? `${sign}${name}=` : pair)
+
+/**
+ * Empty the values of a query. A parameter without `=` may itself be a value, so it goes.
+ *
+ * @param kept - names of the parameters that stay as they are; `*` for all
+ */
+export function withMaskedQuery (target: string, kept: readonly string[]): string {
+  if (kept.includes('*')) return target
+  const mask = (parameter: string): readonly string[] => {
+    const [name = ''] = parameter.split('=')
+    return kept.includes(name) ? [parameter] : name === parameter ? [] : [`${name}=`]
+  }
+  return target.replace(/\?(.*)/s, (_, query: string) => `?${query.split('&').flatMap(mask).join('&')}`)
+}
 
 /** A body may be a form with a password, so it goes as well. */
 export function withoutCredentials (request: TappedRequest): TappedRequest {

@@ -8,7 +8,7 @@ import {
   recordedRequest
 } from '@hivemind/contracts'
 import type { Route } from '../routes/route.ts'
-import { headersOfClient, withoutCredentials } from './credentials.ts'
+import { headersOfClient, withMaskedQuery, withoutCredentials } from './credentials.ts'
 import type { TapBatch, TappedRequest, TapQueue } from './tap-queue.ts'
 
 const WAIT_MS = 100
@@ -17,7 +17,15 @@ const WAITING_CHARACTERS_MAX = 16 * 1_024 * 1_024
 /** A value of a stream has at most 300,000. */
 const REQUEST_CHARACTERS_MAX = 280_000
 
-interface RecordingOptions { readonly percent: number, readonly credentials: boolean }
+interface RecordingOptions {
+  readonly percent: number
+  readonly credentials: boolean
+  /** Names of the parameters whose values are recorded also without credentials. */
+  readonly keepQuery: readonly string[]
+}
+
+const masked = (tapped: TappedRequest, keepQuery: readonly string[]): TappedRequest =>
+  withoutCredentials({ ...tapped, target: withMaskedQuery(tapped.target, keepQuery) })
 
 /** @returns null for a request that the format cannot express */
 function recordedOf (tapped: TappedRequest): RecordedRequest | null {
@@ -32,7 +40,7 @@ function recordedOf (tapped: TappedRequest): RecordedRequest | null {
 }
 
 export async function * recordRequests (
-  queue: TapQueue, route: Route, { percent, credentials }: RecordingOptions, signal: AbortSignal
+  queue: TapQueue, route: Route, { percent, credentials, keepQuery }: RecordingOptions, signal: AbortSignal
 ): AsyncGenerator<RecordingValue, void, void> {
   let [waiting, characters, isOpen]: [RecordingValue[], number, boolean] = [[], 0, false]
   const receive = ({ requests, dropped: { reads, writes } }: TapBatch): void => {
@@ -40,7 +48,7 @@ export async function * recordRequests (
     // nginx samples only reads.
     for (const tapped of requests.filter(({ isRead }) => isRead || Math.random() * 100 < percent)) {
       const hasRoom = characters < WAITING_CHARACTERS_MAX
-      const request = hasRoom ? recordedOf(credentials ? tapped : withoutCredentials(tapped)) : null
+      const request = hasRoom ? recordedOf(credentials ? tapped : masked(tapped, keepQuery)) : null
       if (request === null) dropped++
       else waiting.push({ request })
       characters += JSON.stringify(request).length

@@ -18,16 +18,17 @@ export interface Tap {
   readonly unsent: boolean
   /** Whether its requests are numbered as they go to their instances. */
   readonly ordered?: boolean
+  /** Whether it gets the heads of the requests that reach an instance and are not chosen for it. */
+  readonly skipped?: boolean
   /** Variables of nginx whose values it gets. */
   readonly variables: readonly string[]
 }
 
 /** In its texts, each character stands for one byte. */
 export interface TappedRequest {
-  readonly taps: readonly string[]
   readonly method: string
   readonly isRead: boolean
-  /** Method and path without ids, for everybody's eyes. */
+  /** Method and path without what looks like an ID. */
   readonly name: string
   readonly host: string
   /** Path and query as the client has sent them, and as `instance` has got them, if any has. */
@@ -36,6 +37,8 @@ export interface TappedRequest {
   readonly instance?: string
   /** Its number at each tap that is ordered. */
   readonly turns: Readonly<Record<string, number>>
+  /** Whether a write other than itself ran at the same time. Only taps that are ordered find that out. */
+  readonly overlapsWrite?: boolean
   /** Those of the client, by their names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>
   /** Absent if it was too large. */
@@ -48,6 +51,10 @@ export interface TappedRequest {
   readonly answer?: { readonly body?: string, readonly cookies?: string | readonly string[] }
 }
 
+export type RequestHead = Pick<TappedRequest, 'isRead' | 'name' | 'target'>
+/** A line of the queue. One without taps has only its head. */
+interface Line extends TappedRequest { readonly taps?: readonly string[], readonly skippedBy?: readonly string[] }
+
 export interface Dropped { readonly reads: number, readonly writes: number }
 
 export interface TapBatch {
@@ -55,6 +62,7 @@ export interface TapBatch {
   readonly tap: Tap
   /** About in the order in which they have ended. */
   readonly requests: readonly TappedRequest[]
+  readonly skipped: readonly RequestHead[]
   readonly dropped: Dropped
   /** Whether nobody knows how many more are missing, as after a restart of nginx. */
   readonly hasGap: boolean
@@ -100,7 +108,8 @@ export class TapQueue {
     this.#hasFailed = taken === null
     if (taken === null) return false
     for (const tap of taps) this.#open.get(tap.id)?.receive({
-      tap, requests: taken.requests.filter(request => request.taps.includes(tap.id)),
+      tap, requests: taken.requests.filter(request => request.taps?.includes(tap.id)),
+      skipped: taken.requests.filter(request => request.skippedBy?.includes(tap.id)),
       dropped: taken.head.dropped[tap.id] ?? { reads: 0, writes: 0 }, hasGap: hasGap && this.#confirmed.has(tap.id)
     })
     this.#confirmed = new Set(taps.map(({ id }) => id))
@@ -112,10 +121,10 @@ export class TapQueue {
 const buffers = ({ streaming, directives }: Route): boolean =>
   !streaming && !directives.some(([name]) => name === 'proxy_request_buffering')
 
-async function takeRequests (taps: readonly Tap[]): Promise<{ head: Head, requests: readonly TappedRequest[] }> {
+async function takeRequests (taps: readonly Tap[]): Promise<{ head: Head, requests: readonly Line[] }> {
   const sent = taps.map(({ route, ...rest }) => ({ ...rest, route: route.name, buffers: buffers(route) }))
   const { status, text } = await askNginx('PUT', '/taps', JSON.stringify(sent), 'latin1')
   if (status !== 200) throw new Error(`nginx answers with status ${status}`)
   const [head, ...requests] = text.split('\n').map(line => JSON.parse(line) as unknown)
-  return { head: head as Head, requests: requests as TappedRequest[] }
+  return { head: head as Head, requests: requests as Line[] }
 }

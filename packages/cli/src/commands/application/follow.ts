@@ -101,8 +101,11 @@ export async function followRollout (context: Context, plan: Plan, options: Foll
   return isGood(end) && (end.outcome !== 'canary' || options.mayBeCanary === true) ? EXIT.ok : EXIT.failure
 }
 
-const isGood = ({ outcome, verdict }: Ending): boolean =>
-  ['ordered', 'serving', 'canary'].includes(outcome) || (outcome === 'shadowed' && verdict === 'same')
+/** A deployer of 0.1.2 answers without these paths. */
+const isSlower = ({ shadows = [] }: Ending): boolean => shadows.some(({ slowerPaths = [] }) => slowerPaths.length > 0)
+
+const isGood = (end: Ending): boolean => ['ordered', 'serving', 'canary'].includes(end.outcome) ||
+  (end.outcome === 'shadowed' && end.verdict === 'same' && !isSlower(end))
 
 async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promise<Ending> {
   const left = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
@@ -185,7 +188,8 @@ export function rolloutText (rollout: Rollout, style: Style): string {
     'serving': changed ? `serves, after ${seconds} s` : 'serves',
     'canary': `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
     'shadowed': verdict === 'same'
-      ? `answers the same as release ${serving}; roll it out with "hivemind apply"`
+      ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
+        'roll it out with "hivemind apply"'
       : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
     'rolled-back': `was rolled back, and release ${serving} serves: ${reason}`,
     'failed': `has failed: ${reason}`,

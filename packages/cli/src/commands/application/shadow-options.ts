@@ -8,7 +8,9 @@ export const shadowOptions = {
     kind: 'flag',
     about: 'Start a clone of the release with copies of the volumes, and compare its answers to copies of the requests.'
   },
-  promote: { kind: 'flag', about: 'With --shadow: roll the release out if the verdict is "same".' },
+  promote: {
+    kind: 'flag', about: 'With --shadow: roll the release out if the verdict is "same", and it is not clearly slower.'
+  },
   for: {
     kind: 'duration', value: 'TIME', minimum: 1_000,
     about: 'With --shadow: longest time to wait for a verdict. The default is 30m.'

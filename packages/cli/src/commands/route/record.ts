@@ -21,9 +21,10 @@ export const routeRecord = defineCommand({
   permission: shippedPermission(ROLE, ASK),
   about: 'Write the requests of a route, from all balancers, to a file of this machine.',
   details: 'Without --credentials, the file has no cookies, no bodies, only headers that are known to be harmless, ' +
-    'and no values of parameters with names such as "token". Ctrl-C ends the recording early, and keeps it.',
+    'and no values of queries. --keep-query keeps those that you name, except for names such as "token". Paths are ' +
+    'recorded as they are. Ctrl-C ends the recording early, and keeps it.',
   examples: [
-    'hivemind route record shop.example.com monday.ndjson --for 1h',
+    'hivemind route record shop.example.com monday.ndjson --for 1h --keep-query page',
     'hivemind route record shop.example.com/api api.ndjson --requests 1000 --credentials'
   ],
   operands: [
@@ -34,16 +35,19 @@ export const routeRecord = defineCommand({
     for: { kind: 'duration', value: 'TIME', default: '10m', minimum: 1_000, about: 'Time after which it ends.' },
     requests: { kind: 'count', minimum: 1, about: 'End after so many requests.' },
     percent: { kind: 'count', minimum: 1, default: '100', about: 'Share of the requests that is recorded.' },
-    credentials: { kind: 'flag', about: 'Keep cookies, passwords, all headers and bodies.' }
+    'keep-query': { kind: 'text', value: 'NAME', repeats: true, about: 'Keep the value of this parameter; * for all.' },
+    credentials: { kind: 'flag', about: 'Keep cookies, passwords, queries, all headers and bodies.' }
   },
-  async run ({ operands: [route, path = ''], options: { for: forMs, requests, percent, credentials } }, context) {
+  async run ({ operands: [route, path = ''], options }, context) {
+    const { for: forMs, requests, percent, credentials, 'keep-query': keepQuery } = options
     if (forMs > LONGEST_MS) throw usageError('--for must be at most 7d')
     if (percent > 100) throw usageError(`--percent must be at most 100; found ${percent}`)
     const file = path === STDOUT ? null : await create(path)
     const append: WriteContent =
       file === null ? standardOutput(context, 'text') : async line => await file.appendFile(line)
     const outcome: Outcome = { requests: 0, lackingBodies: 0, dropped: 0, failed: [] }
-    const order = { input: { route, percent, credentials }, forMs, requestsMax: requests ?? Number.POSITIVE_INFINITY }
+    const input = { route, percent, credentials, ...keepQuery !== undefined && { keepQuery } }
+    const order = { input, forMs, requestsMax: requests ?? Number.POSITIVE_INFINITY }
     try {
       await record(order, append, outcome, context)
     } catch (error) {

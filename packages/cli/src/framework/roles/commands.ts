@@ -30,7 +30,9 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
   const named = nameOptions(fields.filter(field => !positional.includes(field)))
   const [listed, unlisted] = [listedOptions(named), unlistedOptions(named)]
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
-  const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
+  const standard = Object.fromEntries(
+    Object.entries(standardOptions(role, command)).filter(([option]) => isFree(option))
+  )
   return {
     name, about, role, permission: commandPermission(role, command), ...details !== undefined && { details },
     examples: examples.length > 0 ? examples : [`hivemind ${name}`],
@@ -43,7 +45,8 @@ export function commandOf (role: string, declared: RoleCommand): AnyCommand {
       const dryRun = isFree('dry-run') && given['dry-run'] === true
       if (dryRun && command.dryRun !== true)
         throw usageError(`"${name}" cannot be tried with --dry-run`, 'Remove --dry-run to run it.')
-      const destroys = destructionOf(command, operands)
+      const risk = RISKY_FLAGS.get(`${role} ${command.ask}`)
+      const destroys = risk !== undefined && input[risk.flag] === true ? risk.action : destructionOf(command, operands)
       if (destroys !== null && given['dry-run'] !== true)
         await confirmOnTerminal(context, given['yes'] === true, operands[0] ?? 'yes', destroys)
       const reason = 'reason' in standard ? given['reason'] : undefined
@@ -63,10 +66,19 @@ function destructionOf (command: RoleCommand, operands: readonly string[]): stri
   return writes(command) && (verb === 'remove' || verb === 'delete') ? [verb, noun, ...operands].join(' ') : null
 }
 
-const standardOptions = (command: RoleCommand): OptionTable => ({
+/** Commands of shipped roles that are harmless without one flag, by role and ask. */
+const RISKY_FLAGS: ReadonlyMap<string, { readonly flag: string, readonly action: string }> = new Map([
+  ['nginx shadow-start', {
+    flag: 'isolated',
+    action: 'send every write of the route to a target that hivemind has not isolated. If the target reaches a real ' +
+      'database, payment service or mail server, each order, payment or mail happens twice'
+  }]
+])
+
+const standardOptions = (role: string, command: RoleCommand): OptionTable => ({
   ...command.dryRun === true && { 'dry-run': checkOption },
   ...writes(command) && !isSession(command) && { reason: reasonOption },
-  ...destructionOf(command, []) !== null && { yes: yesOption },
+  ...(destructionOf(command, []) !== null || RISKY_FLAGS.has(`${role} ${command.ask}`)) && { yes: yesOption },
   on: onOption
 })
 

@@ -54,6 +54,8 @@ export function comparisonsOf (app: string, release: number, cluster: Cluster): 
 /** A route that the order does not name only passes its writes on. */
 export const isJudged = ({ shadow }: Comparison): boolean => !shadow.ignorePaths.includes('/')
 
+export const isSlower = ({ report }: Comparison): boolean => report.slowerPaths.length > 0
+
 /** It is held: balancers keep the writes from before the volumes are copied until the clone can take them. */
 export function createShadow (route: ShadowedRoute, order: ShadowOrder, until: string, at: Situation): void {
   const { answers, percent, ignorePaths, ignoreFields, routes } = order

@@ -15,7 +15,7 @@ import { REASON_MAX, type RolloutState, type ShadowResult } from '../state.ts'
 import { LIMITS_MS } from '../timers.ts'
 import { type Clone, cloneOf, promotedScale } from './clone.ts'
 import {
-  type Comparison, changeShadow, comparisonsOf, createShadow, endShadows, isJudged, shadowedRoutes
+  type Comparison, changeShadow, comparisonsOf, createShadow, endShadows, isJudged, isSlower, shadowedRoutes
 } from './comparisons.ts'
 import { stepCopies } from './copies.ts'
 import { removeClone } from './removal.ts'
@@ -71,7 +71,10 @@ export function stepShadow (at: Situation, around: Surroundings, now: number): S
 function clear ({ app }: Application, isClear: boolean, at: Situation): ShadowStep {
   if (!isClear && !at.timers.hasLasted(`clearing ${at.name} ${app.wanted}`, LIMITS_MS.ending))
     return { note: 'the clone is being deleted' }
-  const isPromoted = app.shadow?.promote === true && app.rollout?.shadow?.verdict === 'same'
+  // Without its reports, which somebody may have deleted, nobody knows whether the release is slower.
+  const comparisons = comparisonsOf(at.name, app.wanted, at.cluster)
+  const isFastEnough = comparisons.length > 0 && !comparisons.some(isSlower)
+  const isPromoted = app.shadow?.promote === true && app.rollout?.shadow?.verdict === 'same' && isFastEnough
   return {
     change: isPromoted ? { phase: 'starting', scale: promotedScale(app) } : { phase: 'done', outcome: 'shadowed' }
   }
@@ -147,7 +150,7 @@ function compare (trial: Trial): ShadowStep {
   const judged = comparisons.filter(isJudged)
   const routes = shadowedRoutes(at.name, cloned.name, cloned.target.values(), at.cluster)
   if (judged.length === 0 || comparisons.length < routes.length) return ended('too little traffic', STOPPED)
-  const [worst = judged[0] as Comparison] = (['different', 'too little traffic'] as const)
+  const [worst = judged.find(isSlower) ?? judged[0] as Comparison] = (['different', 'too little traffic'] as const)
     .flatMap(verdict => judged.filter(({ report }) => report.verdict === verdict))
   const { verdict, reason } = worst.report
   const open = comparisons.filter(({ shadow }) => shadow.report === undefined)

@@ -1,6 +1,8 @@
-/** Compares two answers: status, chosen headers, and bodies after decompression. Pure. */
+/** Compares two answers: status, chosen headers, cookies, and bodies after decompression. Pure. */
 import { isUtf8 } from 'node:buffer'
 import { brotliDecompressSync, inflateRawSync, unzipSync, zstdDecompressSync } from 'node:zlib'
+import { UNPAIRED_ID } from '@hivemind/contracts'
+import { compareCookies } from './cookies.ts'
 import { type Alike, type Differences, note } from './differences.ts'
 import { compareJson, parseJson } from './json.ts'
 import { areTextsAlike, compareTexts } from './text.ts'
@@ -9,7 +11,9 @@ export const STATUS_FIELD = '(status)'
 /** Others say when and how an answer was made, such as `Date` and `ETag`. */
 export const USUAL_HEADERS = [
   'content-type', 'location', 'cache-control', 'content-disposition', 'content-language', 'www-authenticate',
-  'access-control-allow-origin'
+  'access-control-allow-origin', 'access-control-allow-credentials', 'content-security-policy',
+  'strict-transport-security', 'x-frame-options', 'x-content-type-options', 'referrer-policy', 'permissions-policy',
+  'cross-origin-opener-policy', 'cross-origin-embedder-policy', 'cross-origin-resource-policy'
 ]
 
 export const BODY_BYTES_MAX = 4 * 1_024 * 1_024
@@ -62,8 +66,9 @@ export function readAnswer (raw: RawAnswer): Answer {
   return { ...raw, body, text, json: mayBeJson ? parseJson(text) : undefined }
 }
 
-/** The query of a redirect often has a random state, which must not hide where it leads. */
+/** The query of a redirect often has a random state, and a policy a nonce. Neither must hide the rest. */
 function partsOf (header: string, value: string): readonly [value: string, query: string] {
+  if (header === 'content-security-policy') return [value.replace(/'nonce-[^']{8,}'/g, "'nonce'"), '']
   const at = header === 'location' ? value.indexOf('?') : -1
   return at >= 0 ? [value.slice(0, at), value.slice(at)] : [header === 'content-type' ? value.toLowerCase() : value, '']
 }
@@ -81,6 +86,7 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
     if (!areTextsAlike(value, otherValue, alike)) note(found, `(header ${name})`, one, other)
     if (!areTextsAlike(query, otherQuery, alike)) note(found, `(header ${name}) (query)`, one, other)
   }
+  compareCookies(old.cookies, candidate.cookies, alike, found)
   if (old.body === null || candidate.body === null || old.body.equals(candidate.body)) return found
   if (old.json !== undefined && candidate.json !== undefined) compareJson(old.json, candidate.json, alike, found)
   else if (old.text !== null && candidate.text !== null) compareTexts(old.text, candidate.text, alike, found)
@@ -94,7 +100,7 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
 
 /** @param patterns - fields with all below them; one that begins with `*` is at any depth */
 export const isIgnoredField = (field: string, patterns: readonly string[]): boolean => patterns.some(pattern => {
-  const start = pattern.replace(/^\*\.?/, '')
-  const ends = start === pattern ? [field] : field.split('.').map((_, at, parts) => parts.slice(at).join('.'))
+  const start = pattern.replace(/^\*\.?/, '').replace(` ${UNPAIRED_ID}`, '')
+  const ends = !pattern.startsWith('*') ? [field] : field.split('.').map((_, at, parts) => parts.slice(at).join('.'))
   return ends.some(end => end.startsWith(start) && /^($|[.[ ])/.test(end.slice(start.length)))
 })

@@ -1,7 +1,13 @@
 /** What the comparisons of answers have in common. Pure. */
+import { haveSameShape } from './shapes.ts'
 
 /** The two sides of a difference, as text. They may be the data of a user. */
-export interface Values { readonly old: string, readonly candidate: string }
+export interface Values {
+  readonly old: string
+  readonly candidate: string
+  /** Both values uncut, without the quotes or neighbouring words that are shown with them. */
+  readonly bare?: readonly [old: string, candidate: string]
+}
 
 /** `later` are the further places of the same field. */
 interface Difference extends Values { readonly later?: Values[] }
@@ -18,10 +24,14 @@ const FIELD_MAX = 160
 const OTHER_FIELDS = '(other fields)'
 
 /** The first difference of a field stands for all. */
-export function note (found: Differences, field: string, old: string, candidate: string): void {
+export function note (found: Differences, field: string, old: string, candidate: string, bare?: Values['bare']): void {
   const own = field.slice(0, FIELD_MAX)
   const name = found.has(own) || found.size < FIELDS_MAX - 1 ? own : OTHER_FIELDS
-  const values = { old: old.slice(0, VALUE_MAX), candidate: candidate.slice(0, VALUE_MAX) }
+  const values = {
+    old: old.slice(0, VALUE_MAX),
+    candidate: candidate.slice(0, VALUE_MAX),
+    bare: bare ?? ([old, candidate] as const)
+  }
   const first = found.get(name)
   if (first === undefined) found.set(name, { ...values, later: [] })
   else first.later?.push(values)
@@ -37,9 +47,14 @@ export const isWhole = ({ old, candidate }: Values): boolean => Math.max(old.len
 export function withoutPlaces (found: Differences, isLeftOut: (field: string, place: Values) => boolean): Differences {
   const rest: Differences = new Map()
   for (const [field, first] of found)
-    for (const place of placesOf(first)) if (!isLeftOut(field, place)) note(rest, field, place.old, place.candidate)
+    for (const place of placesOf(first))
+      if (!isLeftOut(field, place)) note(rest, field, place.old, place.candidate, place.bare)
   return rest
 }
+
+/** The places of a field in which the two sides do not even have the same shape. */
+export const reshapedPlaces = (found: Differences, field: string, nowMs: number): readonly Values[] =>
+  placesOf(found.get(field)).filter(({ bare }) => bare !== undefined && !haveSameShape(...bare, nowMs))
 
 export interface Weighed {
   /** Where the candidate alone differs, and where the old answers do. */
@@ -51,27 +66,29 @@ export interface Weighed {
 
 /**
  * Places share a field, as the cells of a table do, and an id in one must not hide a price in another. So the number of
- * places that differ in a noisy field is a field of its own.
+ * places that differ in a noisy field is a field of its own, and so is the number of places that change their shape.
  *
  * @param between - the two old answers @param fromBefore - the first of them and the candidate
  */
-export function weigh (between: Differences, fromBefore: Differences, fromAfter: Differences): Weighed {
+export function weigh (between: Differences, fromBefore: Differences, fromAfter: Differences, nowMs: number): Weighed {
   const odd: Differences = new Map()
   const noise = [...between.keys()]
   let isUnsteady = noise.some(field => fromAfter.has(field) && !fromBefore.has(field))
-  for (const [field, { old, candidate }] of fromAfter) {
-    if (!fromBefore.has(field)) continue
-    const [noisy, first] = [placesOf(between.get(field)), placesOf(fromBefore.get(field))]
-    const second = placesOf(fromAfter.get(field))
-    const [more, fewest] = [`${field} (more)`, Math.min(first.length, second.length)]
-    if (noisy.length === 0) odd.set(field, { old, candidate })
-    else if (noisy.length > fewest) noise.push(more)
-    else if (noisy.length < fewest) {
-      const known = new Set(noisy.map(place => place.old))
-      const example = first.find(place => !known.has(place.old)) ?? { old, candidate }
-      odd.set(more, { old: example.old, candidate: example.candidate })
-    }
+  const weighPlaces = (name: string, select: (found: Differences) => readonly Values[]): void => {
+    const [noisy, first, second] = [select(between), select(fromBefore), select(fromAfter)]
+    const fewest = Math.min(first.length, second.length)
+    const known = new Set(noisy.map(place => place.old))
+    const example = first.find(place => !known.has(place.old)) ?? first[0]
+    if (noisy.length > fewest) noise.push(name)
+    else if (noisy.length < fewest && example !== undefined) odd.set(name, example)
     isUnsteady ||= first.length < Math.min(noisy.length, second.length)
+  }
+  for (const [field, values] of fromBefore) {
+    if (!fromAfter.has(field)) continue
+    if (between.has(field)) {
+      weighPlaces(`${field} (more)`, found => placesOf(found.get(field)))
+      if (!odd.has(`${field} (more)`)) weighPlaces(`${field} (shape)`, found => reshapedPlaces(found, field, nowMs))
+    } else odd.set(field, values)
   }
   return { odd, noise, isUnsteady }
 }

@@ -42,7 +42,7 @@ function compareValues (old: unknown, candidate: unknown, path: string, depth: n
   else if (typeof old === 'string' && old.length > SHORT_STRING && /\s/.test(old))
     compareTexts(old, String(candidate), alike, found, `${path} `)
   else if (!areTextsAlike(String(old), String(candidate), alike) || spacesOf(old) !== spacesOf(candidate))
-    note(found, path || '(body)', shown(old), shown(candidate))
+    note(found, path || '(body)', shown(old), shown(candidate), [String(old), String(candidate)])
 }
 
 function compareObjects (old: Fields, candidate: Fields, path: string, depth: number, walk: Walk): void {
@@ -63,7 +63,9 @@ function compareObjects (old: Fields, candidate: Fields, path: string, depth: nu
 
 function compareLists (old: unknown[], candidate: unknown[], path: string, depth: number, walk: Walk): void {
   if (old.length !== candidate.length) {
-    note(walk.found, about(path, 'length'), String(old.length), String(candidate.length))
+    // An empty list has another shape than a list of any other length.
+    const bare = [String(old.length || ''), String(candidate.length || '')] as const
+    note(walk.found, about(path, 'length'), String(old.length), String(candidate.length), bare)
     return
   }
   const order = orderOf(old, candidate)

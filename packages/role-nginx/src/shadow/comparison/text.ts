@@ -95,7 +95,8 @@ export function compareTexts (old: string, candidate: string, alike: Alike, foun
     const shown = (own: Tokens): string =>
       [...tokens.slice(Math.max(0, at - SHOWN_BEFORE), at), ...own.slice(0, WINDOW)].join(' ')
     const name = `${field}(${extentOf(change, tokens)}${placeOf(tokens, at, changed)})`
-    note(found, name, shown(tokens.slice(at, at + length)), shown(added))
+    const removed = tokens.slice(at, at + length)
+    note(found, name, shown(removed), shown(added), [removed.join(''), added.join('')])
     for (let next = at; next < at + length; next++) changed.add(next)
   }
 }

@@ -18,6 +18,7 @@ export function areCloseTimes (one: string, other: string, toleranceSeconds: num
   if (first[5] !== second[5] || (first[1] === undefined) !== (second[1] === undefined)) return false
   const dayOf = ([, date]: RegExpExecArray): number => date === undefined ? 0 : Date.parse(`${date}00:00Z`) / 1_000
   const apart = Math.abs(dayOf(first) + secondsOf(first) - dayOf(second) - secondsOf(second))
+  const allowed = first[4] === undefined ? Math.ceil(toleranceSeconds / 60) * 60 : toleranceSeconds
   // Without a date, midnight may lie between the two.
-  return (first[1] === undefined ? Math.min(apart, Math.abs(DAY_SECONDS - apart)) : apart) <= toleranceSeconds
+  return (first[1] === undefined ? Math.min(apart, Math.abs(DAY_SECONDS - apart)) : apart) <= allowed
 }

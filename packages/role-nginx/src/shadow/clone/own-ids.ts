@@ -2,7 +2,9 @@
  * An isolated clone makes its own session cookies, tokens and ids. Clients know only those of the old instances, so
  * each is paired with the one that the clone has answered in its place, and replaced in later copies. Pure.
  */
-import type { Answer } from './comparison/answers.ts'
+import type { Answer } from '../comparison/answers.ts'
+import { readCookies, SESSION_LENGTH } from '../comparison/cookies.ts'
+import { haveSimilarLengths } from '../comparison/shapes.ts'
 import { Serials } from './serials.ts'
 
 /** The oldest pairs make room. */
@@ -23,15 +25,9 @@ const isMixed = (word: string): boolean =>
 export function lookGenerated (old: string, own: string, isWrite: boolean): boolean {
   const length = Math.min(old.length, own.length)
   if (length < (isWrite ? LIKELY_LENGTH : SURE_LENGTH) || !(isMixed(old) || isMixed(own))) return false
-  if (length >= SURE_LENGTH) return true
+  if (length >= SURE_LENGTH) return haveSimilarLengths(old, own)
   return old.length === own.length && [...old].filter((sign, at) => sign === own[at]).length < length / 2
 }
-
-const cookiesOf = ({ cookies }: Answer): ReadonlyMap<string, string> =>
-  new Map(cookies.flatMap(line => {
-    const [, name, value = ''] = /^\s*([^=;]+)=([^;]*)/.exec(line) ?? []
-    return name === undefined ? [] : [[name, value] as const]
-  }))
 
 export class OwnIds {
   readonly serials = new Serials()
@@ -59,10 +55,10 @@ export class OwnIds {
 
   /** A script may send the value of a cookie back in a header. */
   addCookies (old: Answer, candidate: Answer): void {
-    const own = cookiesOf(candidate)
-    for (const [name, value] of cookiesOf(old)) {
-      const twin = own.get(name)
-      if (twin === undefined || value.length < LIKELY_LENGTH) continue
+    const own = readCookies(candidate.cookies)
+    for (const [name, { value }] of readCookies(old.cookies)) {
+      const twin = own.get(name)?.value
+      if (twin === undefined || value.length < SESSION_LENGTH) continue
       this.add(`${name}=${value}`, `${name}=${twin}`)
       if (lookGenerated(value, twin, false)) this.add(value, twin)
     }

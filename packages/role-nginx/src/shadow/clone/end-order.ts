@@ -3,7 +3,7 @@
  * so another worker may queue the client's next request first. Each request takes a turn when it goes to its instance,
  * and waits here for those with earlier turns. Pure.
  */
-import type { TappedRequest } from '../taps/tap-queue.ts'
+import type { TappedRequest } from '../../taps/tap-queue.ts'
 
 /** One that is still missing then runs for long, and so overlaps the others; or it was dropped. */
 const WAIT_MS = 2_000
