@@ -1,10 +1,13 @@
 /**
- * Verdicts of shadows on 20 releases, 10 of them with a difference in 1 % of the answers, and the median time of
- * clients while an isolated clone hangs. Limits: no wrong verdict, 10 % from a healthy clone, no write twice at the old
- * release.
+ * Verdicts of shadows on releases of a Django shop and a Sinatra tracker with eight users, and on 20 synthetic ones, 10
+ * of them with a difference in 1 % of the answers; and the median time of clients while an isolated clone hangs.
+ * Limits: no wrong verdict, a verdict for 90 % of the real releases and all synthetic ones, 10 % from a healthy clone,
+ * no write twice at the old release.
  *
- * The first verdict counts, with the default number of answers. For the times, rounds without a shadow, with a healthy
- * clone and with a hanging one take turns; a tenth of the requests write. Needs Debian's nginx with its Lua module.
+ * The first verdict counts. The real releases are isolated clones and need `--answers 500`; the synthetic ones need the
+ * default. For the times, rounds without a shadow, with a healthy clone and with a hanging one take turns; a tenth of
+ * the requests write. Needs the Debian packages of the long suite. `--only TEXT` tries just the real releases with
+ * that text in their titles, such as `faulty/shop`, or `/` for all; `--only synthetic` runs just the rest.
  * `--rounds 4`, `--seconds 4`, `--json`.
  */
 import { once } from 'node:events'
@@ -17,6 +20,7 @@ import type { Route } from '../packages/role-nginx/src/routes/route.ts'
 import { instanceAt } from '../packages/role-nginx/src/view.ts'
 import { route } from '../packages/role-nginx/test/nginx.ts'
 import { ShadowRig } from '../packages/role-nginx/test/shadow-rig.ts'
+import { isWithinLimits, type Judged, judgeApplications, summaryOf } from './measure/shadow-applications.ts'
 import type { ClientRound } from './measure/shadow-clients.ts'
 import { RELEASES, type Release, shop } from './measure/shadow-releases.ts'
 
@@ -27,6 +31,8 @@ const [CLIENTS, ITEMS] = [5, 5_000]
 
 const { values } = parseArgs({
   options: {
+    only: { type: 'string', default: '' },
+    answers: { type: 'string', default: '500' },
     rounds: { type: 'string', default: '4' },
     seconds: { type: 'string', default: '4' },
     json: { type: 'boolean', default: false }
@@ -95,7 +101,21 @@ async function timeClients (shadowed: Route) {
   }
 }
 
-try {
+const print = (line: string): void => { if (!values.json) console.log(line) }
+
+async function measureApplications (): Promise<readonly Judged[]> {
+  const all: Judged[] = []
+  print('| release | verdict | result | reason |\n|---|---|---|---|')
+  for await (const one of judgeApplications(values.only, Number(values.answers))) {
+    print(`| ${one.title} | ${one.report.verdict} | ${one.result} | ${one.report.reason} |`)
+    all.push(one)
+  }
+  print(`\n${summaryOf(all)}\n`)
+  if (!isWithinLimits(all)) process.exitCode = 1
+  return all
+}
+
+async function measureSynthetic (): Promise<object> {
   const [timed, cases] = [routeOf('timed'), RELEASES.map((release, at) => [release, routeOf(`release-${at}`)] as const)]
   await rig.start([timed, ...cases.map(([, shadowed]) => shadowed)])
   const verdicts = []
@@ -103,23 +123,21 @@ try {
   const clients = await timeClients(timed)
   const right = verdicts.filter(({ isRight }) => isRight).length
   const { none, healthy, hanging, percent, writes, received } = clients
-  process.exitCode = right === verdicts.length && Math.abs(percent) < CHANGE_PERCENT_MAX && writes === received ? 0 : 1
-  console.log(
-    values.json
-      ? JSON.stringify({ verdicts, clients })
-      : [
-          '| release | verdict | right | reason |',
-          '|---|---|---|---|',
-          ...verdicts.map(
-            ({ name, verdict, isRight, reason }) => `| ${name} | ${verdict} | ${isRight ? 'yes' : 'NO'} | ${reason} |`
-          ),
-          '',
-          `${right} of ${verdicts.length} releases were judged rightly`,
-          `median of clients: ${none.toFixed(2)} ms without a shadow, ${healthy.toFixed(2)} ms with a healthy clone, ` +
-            `${hanging.toFixed(2)} ms with a hanging one (${percent.toFixed(1)} %, limit ${CHANGE_PERCENT_MAX} %)`,
-          `the old release got ${received} writes for the ${writes} that clients sent`
-        ].join('\n')
-  )
+  if (right < verdicts.length || Math.abs(percent) >= CHANGE_PERCENT_MAX || writes !== received) process.exitCode = 1
+  print('| release | verdict | right | reason |\n|---|---|---|---|')
+  for (const { name, verdict, isRight, reason } of verdicts)
+    print(`| ${name} | ${verdict} | ${isRight ? 'yes' : 'NO'} | ${reason} |`)
+  print(`\n${right} of ${verdicts.length} releases were judged rightly`)
+  print(`median of clients: ${none.toFixed(2)} ms without a shadow, ${healthy.toFixed(2)} ms with a healthy clone, ` +
+    `${hanging.toFixed(2)} ms with a hanging one (${percent.toFixed(1)} %, limit ${CHANGE_PERCENT_MAX} %)`)
+  print(`the old release got ${received} writes for the ${writes} that clients sent`)
+  return { verdicts, clients }
+}
+
+try {
+  const applications = values.only === 'synthetic' ? [] : await measureApplications()
+  const synthetic = ['', 'synthetic'].includes(values.only) ? await measureSynthetic() : {}
+  if (values.json) console.log(JSON.stringify({ applications, ...synthetic }))
 } finally {
   agent.destroy()
   await rig.stop()
