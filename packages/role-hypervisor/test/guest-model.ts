@@ -8,7 +8,7 @@ import { reviseVm } from '../src/placement/revise.ts'
 import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
 import type { GuestFact, MoveFact } from '../src/shared/facts.ts'
-import { restoreVm, type Vm } from '../src/shared/vm.ts'
+import { classify, restoreVm, type Vm } from '../src/shared/vm.ts'
 import { EMPTY_OFFER, isOver, Node, type Running, SHARED_OFFER, type Storage } from './model-node.ts'
 
 export type Random = () => number
@@ -64,7 +64,7 @@ export class Model {
 
   order (change: Partial<Vm>): void {
     this.say(`order ${JSON.stringify(change)}`)
-    this.vm = { ...this.vm, ...change }
+    this.vm = classify({ ...this.vm, ...change })
   }
 
   #hosts (): ReadonlyMap<string, Host> {
@@ -102,7 +102,7 @@ export class Model {
     const revision = reviseVm(vm, view, new ClusterCapacity(view))
     if (revision !== null) {
       this.say(`placement: ${JSON.stringify(revision)}`)
-      this.vm = { ...vm, ...revision.change, parent: revision.parent ?? vm.parent }
+      this.vm = classify({ ...vm, ...revision.change, parent: revision.parent ?? vm.parent })
     }
     for (const { id, isReachable, fact } of this.nodes) {
       if (!isReachable) continue

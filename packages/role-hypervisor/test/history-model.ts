@@ -6,7 +6,7 @@
 import { NO_FACT } from '../src/hypervisor/guests/guest-report.ts'
 import { type Binding, bind, bindingName, type Disks, judge } from '../src/hypervisor/kept/verdict.ts'
 import { adoptionOrder } from '../src/placement/kept/adopt.ts'
-import type { Vm } from '../src/shared/vm.ts'
+import { classify, type Vm } from '../src/shared/vm.ts'
 import { Model, type Random } from './guest-model.ts'
 import type { Node, Running, Storage } from './model-node.ts'
 
@@ -180,7 +180,7 @@ export class HistoryModel extends Model {
       (vm.wanted === 'running' || !parent.isReachable) && parent.storage.install > 0
     if (isParentBusy || (this.#isShared && nodes.some(isInWay))) return false
     const order = adoptionOrder(kept, known.saved, this.#entry.isAbsent ? undefined : vm, lineage)
-    this.vm = { ...known.saved, ...order, stamp: known.binding.stamp, parent: node.id }
+    this.vm = classify({ ...known.saved, ...order, stamp: known.binding.stamp, parent: node.id })
     this.say(`adopt on ${node.id}: ${JSON.stringify(order)}`)
     this.#note({ isAbsent: false })
     Object.assign(this.#writes[node.disk?.data ?? -1] ?? {}, { stamp: known.binding.stamp })

@@ -5,7 +5,7 @@ import { Restarts } from '../src/hypervisor/guests/restarts.ts'
 import { placementProblems } from '../src/placement/problems.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
 import { factName, type GuestFact, hypervisorFact } from '../src/shared/facts.ts'
-import { newVm, type Vm } from '../src/shared/vm.ts'
+import { classify, newVm, type Vm } from '../src/shared/vm.ts'
 import { OFFER } from './placement-cluster.ts'
 
 const NOW = 3_600_000
@@ -28,7 +28,8 @@ for (const [what, vm, fact, over, expected] of CASES) {
       guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
     }
     const view: PlacementView = {
-      vms: new Map([[VM.id, { ...VM, ...vm }]]), hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
+      vms: new Map([[VM.id, classify({ ...VM, ...vm })]]),
+      hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
       invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
     }
     t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)

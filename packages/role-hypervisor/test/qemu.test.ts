@@ -18,7 +18,7 @@ import { findProcess, processId } from '../src/hypervisor/drivers/qemu/qemu-proc
 import { snapshots } from '../src/hypervisor/drivers/qemu/snapshots.ts'
 import { role } from '../src/hypervisor/index.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
-import { restoreVm, type Vm } from '../src/shared/vm.ts'
+import { classify, restoreVm, type Vm } from '../src/shared/vm.ts'
 import { guestImage, lacksForGuests } from './guest-image.ts'
 
 const skip = lacksForGuests() || await driver.problem() || false
@@ -29,7 +29,7 @@ function makeGuest (t: Test, image: ImageFile, definition: Partial<Vm> = {}): Gu
   const [disks, directory] = [join(base, 'disks'), join(base, 'run')]
   for (const path of [disks, directory]) mkdirSync(path)
   const guest: Guest = {
-    vm: { ...restoreVm('V1', 'web, first', { memoryMiB: 128 }), install: 1, run: 1, ...definition },
+    vm: classify({ ...restoreVm('V1', 'web, first', { memoryMiB: 128 }), install: 1, run: 1, ...definition }),
     disks, directory, image, links: [], signal: AbortSignal.timeout(300_000), log: (_level, text) => t.comment(text)
   }
   t.teardown(async () => {

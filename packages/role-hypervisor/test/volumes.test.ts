@@ -14,7 +14,7 @@ import { findContainer } from '../src/hypervisor/drivers/container/runtime.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
 import { canGrowMounted, deviceOf, mountAt, unmountAt } from '../src/hypervisor/volumes/file-system.ts'
-import { restoreVm, type Vm } from '../src/shared/vm.ts'
+import { classify, restoreVm, type Vm } from '../src/shared/vm.ts'
 import { parseMount, sizeOf, volumeDefinition } from '../src/shared/volume.ts'
 import { imageFile, tarArchive } from './tar-archive.ts'
 
@@ -51,7 +51,7 @@ function guestOf (id: string, definition: Record<string, unknown>): Guest {
   return guest
 }
 
-const changed = (guest: Guest, change: Partial<Vm>): Guest => ({ ...guest, vm: { ...guest.vm, ...change } })
+const changed = (guest: Guest, change: Partial<Vm>): Guest => ({ ...guest, vm: classify({ ...guest.vm, ...change }) })
 const sized = (guest: Guest, sizeMiB: number): Guest => changed(guest, { disks: [{ name: 'root', sizeMiB }] })
 
 async function makeVolume (name: string): Promise<Guest> {

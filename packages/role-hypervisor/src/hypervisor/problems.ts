@@ -2,7 +2,6 @@
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { Vm } from '../shared/vm.ts'
-import { isVolume } from '../shared/volume.ts'
 import { MIB, NEARLY_FULL_PERCENT } from './storages.ts'
 
 export interface GuestSituation {
@@ -39,13 +38,15 @@ export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: strin
 
 /** `vm define` refuses to change a replica. */
 function remedyFor (name: string, vm: Vm | undefined): string {
-  if (vm?.grows === true && isVolume(vm))
-    return `Make space on the node, or move the volume with its containers (hivemind vm migrate ${name} --to NODE).`
-  if (vm !== undefined && isVolume(vm))
-    return 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
-  if (vm?.replica !== undefined)
-    return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and apply that again.`
-  return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
+  switch (vm?.type) {
+    case 'volume':
+      return vm.grows === true
+        ? `Make space on the node, or move the volume with its containers (hivemind vm migrate ${name} --to NODE).`
+        : 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
+    case 'replica':
+      return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and apply that again.`
+    default: return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
+  }
 }
 
 /** @param storages - why each one that cannot be used cannot, by name */

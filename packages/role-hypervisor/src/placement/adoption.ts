@@ -4,8 +4,7 @@
  * admin's `vm adopt`. Pure.
  */
 import type { ResourceRow, RoleFact } from '@hivemind/role'
-import { readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
-import { isVolume } from '../shared/volume.ts'
+import { isGuest, readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
 import { applicationProblem } from './checks/applications.ts'
 import { networkProblem } from './checks/networks.ts'
 import type { PlacementView } from './view.ts'
@@ -48,5 +47,5 @@ export function adoptions (view: PlacementView): readonly Adoption[] {
 
 /** Whether its node has its volumes already, and an operator could have given it these and its networks. */
 const takesNothing = (vm: Vm, row: ResourceRow, view: PlacementView): boolean =>
-  !isVolume(vm) && (vm.volumes ?? []).every(({ name }) => resourceOf(name, view)?.parent === vm.parent) &&
+  isGuest(vm) && (vm.volumes ?? []).every(({ name }) => resourceOf(name, view)?.parent === vm.parent) &&
   (networkProblem(row, view) ?? applicationProblem(row, view)) === null

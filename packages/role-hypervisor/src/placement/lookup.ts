@@ -3,7 +3,6 @@ import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { matcherOf } from '../shared/names.ts'
 import { readVm, type Vm } from '../shared/vm.ts'
-import { isVolume } from '../shared/volume.ts'
 import type { PlacementView } from './view.ts'
 
 export const guestName = z.string().min(1).max(128)
@@ -22,7 +21,7 @@ export function expectVm (row: ResourceRow): Vm {
 }
 
 /** Others are only found by their whole names. */
-const isOrdinary = (vm: Vm): boolean => !isVolume(vm) && vm.replica === undefined
+const isOrdinary = ({ type }: Vm): boolean => type === 'machine' || type === 'container'
 
 /** @throws for a name that no guest has, with the closest one */
 export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {

@@ -37,7 +37,7 @@ function findNode (vm: Vm, hosts: readonly Host[], capacity: ClusterCapacity): R
   if (!vm.installed || keeperOf(vm, hosts) !== undefined) return null
   if (vm.placed === vm.install) {
     // A node would get the secret of a replica by saying that it has its disks.
-    if (vm.replica !== undefined) return null
+    if (vm.type === 'replica') return null
     // All nodes have the disks, and the one that has left may still write to them.
     if (isOnShared(vm, hosts)) return null
     const owner = hosts.find(({ guests }) => {

@@ -1,12 +1,17 @@
-/** The resource kind `vm`: a virtual machine or container, as operators order it and `placement` assigns it. Pure. */
-import { GUEST_KINDS, programExit, replicaFields, volumeCopy } from '@hivemind/contracts'
+/**
+ * The resource kind `vm`, as operators order it and `placement` assigns it. Pure.
+ *
+ * The log stores four things under this kind, because they are placed, moved and kept in the same way: machines,
+ * containers, replicas and volumes. `readVm` decides once which of them a record is.
+ */
+import { GUEST_KINDS, programExit, type ReplicaFields, replicaFields, volumeCopy } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { importedFrom } from './archive.ts'
 import { exposureFields, exposureProperties } from './exposure.ts'
 import { keepingFields } from './kept.ts'
 import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
-import { volumeMount } from './volume.ts'
+import { VOLUME_DRIVER, volumeMount, volumeNameOf } from './volume.ts'
 
 export const VM_KIND = GUEST_KINDS.guest
 
@@ -92,13 +97,39 @@ export type VmFields = z.output<typeof fields>
 /** As in the log: fields with a default may be absent. */
 export type VmDefinition = z.input<typeof fields>
 
-export interface Vm extends VmFields {
+interface VmRecord extends VmFields {
   readonly id: string
   readonly name: string
   /** Id of the node that it is on; empty for none. */
   readonly parent: string
   readonly tags: Readonly<Record<string, string>>
 }
+
+/** A guest of QEMU, or of a team's own driver. */
+export interface Machine extends VmRecord { readonly type: 'machine' }
+/** A container that a person has defined. */
+export interface Container extends VmRecord { readonly type: 'container' }
+/** A container of an application, which only the deployer changes. */
+export interface Replica extends VmRecord { readonly type: 'replica', readonly replica: ReplicaFields }
+/** It never runs, and has one disk that containers mount. */
+export interface Volume extends VmRecord {
+  readonly type: 'volume'
+  /** By which containers and commands know it. */
+  readonly volumeName: string
+}
+export type Vm = Machine | Container | Replica | Volume
+
+/** Call it again after changing the name or the driver. */
+export function classify (record: VmRecord): Vm {
+  const { driver, replica } = record
+  if (driver === VOLUME_DRIVER) return { ...record, type: 'volume', volumeName: volumeNameOf(record) }
+  if (replica !== undefined) return { ...record, type: 'replica', replica }
+  return { ...record, type: driver === 'container' ? 'container' : 'machine' }
+}
+
+export const isVolume = (vm: Vm): vm is Volume => vm.type === 'volume'
+export const isGuest = (vm: Vm): vm is Exclude<Vm, Volume> => vm.type !== 'volume'
+export const isContainer = (vm: Vm): vm is Container | Replica => vm.type === 'container' || vm.type === 'replica'
 
 const text = { type: 'string' } as const
 const count = { type: 'integer', minimum: 0 } as const
@@ -168,7 +199,7 @@ export function readVm (row: ResourceRow): Vm | string {
   if (present !== undefined) return present
   const read = fields.safeParse(row.definition)
   const vm = read.success
-    ? { ...read.data, id: row.id, name: row.name, parent: row.parent, tags: row.tags }
+    ? classify({ ...read.data, id: row.id, name: row.name, parent: row.parent, tags: row.tags })
     : problemOf(read.error)
   known.set(row, vm)
   return vm
@@ -206,7 +237,7 @@ export function withDefinition (vm: Vm, definition: Readonly<Record<string, unkn
   const isKnown = Object.keys(definition).length > 0
   const known = STARTED_WITH
     .filter(field => definition[field] !== undefined || (isKnown && started[field] === undefined))
-  return { ...vm, ...Object.fromEntries(known.map(field => [field, started[field]])) }
+  return classify({ ...vm, ...Object.fromEntries(known.map(field => [field, started[field]])) })
 }
 
 export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm: Vm): boolean =>
@@ -214,7 +245,7 @@ export const isChangedSince = (definition: Readonly<Record<string, unknown>>, vm
 
 /** A guest whose resource is gone, as it was started. */
 export const restoreVm = (id: string, name: string, definition: Readonly<Record<string, unknown>>): Vm =>
-  ({ ...fields.parse(definition), id, name, parent: '', tags: {} })
+  classify({ ...fields.parse(definition), id, name, parent: '', tags: {} })
 
 /** A guest that nobody has defined yet, with the defaults. */
 export const newVm = (name: string): Vm => restoreVm('', name, {})

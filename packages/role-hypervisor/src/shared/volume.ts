@@ -29,8 +29,6 @@ export const volumeMount = z.object({
 })
 export type VolumeMount = z.output<typeof volumeMount>
 
-export const isVolume = ({ driver }: { readonly driver: string }): boolean => driver === VOLUME_DRIVER
-
 /** Name of the resource of a volume. */
 export const resourceNameOf = volumeResourceName
 export const volumeNameOf = ({ name }: { readonly name: string }): string =>

@@ -7,8 +7,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { REPLICA_DEFAULTS } from '@hivemind/contracts'
 import PQueue from 'p-queue'
 import { ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description } from '../../shared/archive.ts'
-import { definedFields, readVm, restoreVm, type Vm, withDefinition } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import {
+  definedFields, isContainer, isGuest, isVolume, readVm, restoreVm, type Vm, withDefinition
+} from '../../shared/vm.ts'
+import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -80,7 +82,7 @@ export class Archives {
       throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
     if (worker.fact.kept !== undefined)
       throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
-    if (vm.driver === 'container' || vm.driver === 'qemu') return { vm, worker }
+    if (isContainer(vm) || vm.driver === 'qemu') return { vm, worker }
     throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
   }
 
@@ -131,7 +133,7 @@ export class Archives {
   #sharing ({ id }: Vm, names: readonly string[]): ReadonlyArray<{ readonly vm: Vm, readonly worker: GuestWorker }> {
     return [...this.#node.view().here.values()].flatMap(row => {
       const [vm, worker] = [readVm(row), this.#node.worker(row.id)]
-      if (typeof vm === 'string' || worker === undefined || vm.id === id || vm.driver !== 'container') return []
+      if (typeof vm === 'string' || worker === undefined || vm.id === id || !isContainer(vm)) return []
       const mounts = [vm, withDefinition(vm, worker.startedWith)].flatMap(({ volumes = [] }) => volumes)
       return mounts.some(({ name }) => names.includes(name)) ? [{ vm, worker }] : []
     })
@@ -172,10 +174,10 @@ export class Archives {
   #check ({ definition, config, parameters, disks, volumes }: Description, name: string): void {
     const vm = readVm({ id: '', kind: '', name, definition, tags: {}, parent: '', keys: [], version: 1 })
     if (typeof vm === 'string') throw notArchive(vm)
-    const isContainer =
-      vm.driver === 'container' && config !== undefined && parameters === undefined && disks.length === 0
-    const isMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
-    if (!isContainer && !isMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
+    const fitsContainer =
+      isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
+    const fitsMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
+    if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
     if ([...this.#node.view().vms.values()].some(row => row.name === name))
       throw new Error(`there is a guest ${name} already; give the new one another name. Nothing was imported`)
   }
@@ -190,7 +192,7 @@ export class Archives {
       const users = imports.filter(vm => importOf(vm)?.id === name)
       if (users.some(({ id, installed }) => installed && this.#node.worker(id)?.fact?.install !== 1)) continue
       // Volumes are defined before their container.
-      const isDone = users.some(vm => !isVolume(vm))
+      const isDone = users.some(vm => isGuest(vm))
       if (isDone || Date.now() - statSync(path).mtimeMs > UNCLAIMED_MS) await rm(path, { recursive: true })
     }
   }

@@ -192,7 +192,7 @@ export class GuestWorker {
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: exchanged(vm, local, around), ...this.#program, ...this.keeper.marks,
-      ...vm.replica !== undefined && vm.wanted === 'stopped' && { calledOff: vm.run },
+      ...vm.type === 'replica' && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
       ...copiedAt !== undefined && { copiedAt },

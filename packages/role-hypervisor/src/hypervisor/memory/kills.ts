@@ -25,7 +25,7 @@ export const recordKill = (place: Place): void =>
 /** Record kills by the kernel that are new. Call it also between the end of a container and its next start. */
 export function noticeKills (place: Place): void {
   const { vm, directory } = place
-  if (vm.replica === undefined || countKills(cgroupOf(place)) === 0) return
+  if (vm.type !== 'replica' || countKills(cgroupOf(place)) === 0) return
   const isKnown = lastKillMs(directory) !== undefined && readFileSync(markOf(directory), 'utf8') === tallyOf(place)
   if (!isKnown) recordKill(place)
 }

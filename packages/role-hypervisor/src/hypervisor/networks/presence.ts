@@ -48,7 +48,7 @@ export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGues
   .map(({ vm, isConfirmed, health }) => ({
     id: vm.id, names: namesOf(vm), addresses: addressesOf(vm),
     // So the names of a service lead to other replicas only while none is ready.
-    isConfirmed: isConfirmed && (vm.replica === undefined || (vm.ready === true && health === 'passing'))
+    isConfirmed: isConfirmed && (vm.type !== 'replica' || (vm.ready === true && health === 'passing'))
   }))
   .filter(({ addresses }) => addresses.length > 0)
 

@@ -108,7 +108,7 @@ export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB
     return { sizeMiB, ...problem && { problem } }
   }
   if (usedPercent < FULL_PERCENT) return {}
-  if (place.vm.replica !== undefined)
+  if (place.vm.type === 'replica')
     return { problem: 'its disk is full; give its service a volume for that data, or a larger disk' }
   return { problem: `its disk is full; enlarge it (hivemind vm define ${place.vm.name} --disk SIZE), and reboot it` }
 }

@@ -8,8 +8,8 @@ import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
-import type { Vm } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, volumeNameOf } from '../../shared/volume.ts'
+import { isVolume, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
 import { DisksBusyError } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -65,7 +65,7 @@ export class GrowthWatch {
     this.#disks = new Map(staying.filter(({ grows }) => grows === true).map(owner => {
       const users = staying.filter(vm => vm.wanted === 'running' && uses(vm, owner))
       const points = users.map(({ id }) => ({ directory: this.#guests.directoryOf(id) }))
-        .map(place => isVolume(owner) ? volumePointOf(place, volumeNameOf(owner)) : rootOf(place))
+        .map(place => isVolume(owner) ? volumePointOf(place, owner.volumeName) : rootOf(place))
       return [owner.id, { owner, users, points }]
     }))
     for (const id of this.#attempts.keys()) if (!this.#disks.has(id)) this.#attempts.delete(id)
@@ -80,7 +80,7 @@ export class GrowthWatch {
     return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
       const { failure = '' } = this.#attempts.get(owner.id) ?? {}
       if (failure === '' || !points.some(point => this.#needsSpace(point))) return []
-      const what = isVolume(owner) ? `the volume ${volumeNameOf(owner)}` : `the disk of ${owner.name}`
+      const what = isVolume(owner) ? `the volume ${owner.volumeName}` : `the disk of ${owner.name}`
       return [{
         type: 'growth-fails', object: `vm/${owner.name}`, severity: 'warning',
         cause: `${what} on ${node} needs more space: ${failure}`,
@@ -133,7 +133,7 @@ export class GrowthWatch {
   #fileOf (owner: Vm): string {
     if (!this.#disks.has(owner.id) || this.#guests.get(owner.id)?.fact?.kept !== undefined)
       throw new DisksBusyError('it moves, or is kept as it is')
-    if (isVolume(owner)) return this.#node.volume(volumeNameOf(owner)).file
+    if (isVolume(owner)) return this.#node.volume(owner.volumeName).file
     return join(this.#node.storage(owner.storage).path, owner.id, ROOT_FILE)
   }
 

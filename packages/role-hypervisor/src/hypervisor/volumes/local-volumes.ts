@@ -1,7 +1,7 @@
 /** Finds the volumes that a container of this node may mount. */
 import type { ResourceRow } from '@hivemind/role'
-import { readVm, type Vm } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import { isVolume, readVm, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'

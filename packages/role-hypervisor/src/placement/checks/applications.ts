@@ -2,8 +2,8 @@
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
-import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { isVolume, volumeNameOf } from '../../shared/volume.ts'
+import { isVolume, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { volumeNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'rows'>
@@ -17,8 +17,8 @@ function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined>
   const guests = [...vms.values()]
   return new Map([
     ...networks.map(({ name, tags }) => [`network ${name}`, tags[APPLICATION_TAG]] as const),
-    ...guests.filter(isVolume).map(volume => [`volume ${volumeNameOf(volume)}`, volume.tags[APPLICATION_TAG]] as const),
-    ...guests.flatMap(vm => vm.replica === undefined
+    ...guests.filter(isVolume).map(volume => [`volume ${volume.volumeName}`, volume.tags[APPLICATION_TAG]] as const),
+    ...guests.flatMap(vm => vm.type !== 'replica'
       ? []
       : partsOf(vm).map(part => [part, vm.replica?.application] as const))
   ])
@@ -27,7 +27,7 @@ function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined>
 /** What a guest has already is not checked again. @returns null unless it takes a part of an application */
 export function applicationProblem (row: ResourceRow, view: View): string | null {
   const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
-  if (typeof vm === 'string' || vm.replica !== undefined) return null
+  if (typeof vm === 'string' || vm.type === 'replica') return null
   const before = view.vms.get(vm.id)
   if (before !== undefined && isVolume(before)) return volumeProblem(before, vm)
   const added = partsOf(vm).filter(part => before === undefined || !partsOf(before).includes(part))

@@ -7,7 +7,7 @@ import type { Host, PlacementView } from '../view.ts'
 
 /** Why a node cannot have a guest; nothing if it can. */
 export function runRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
-  if (vm.replica !== undefined && offer !== null && offer.features?.includes(REPLICAS_FEATURE) !== true)
+  if (vm.type === 'replica' && offer !== null && offer.features?.includes(REPLICAS_FEATURE) !== true)
     return ['a replica needs a newer release, and: hivemind upgrade finish']
   const field = RUN_FIELDS.find(name => vm[name] !== undefined)
   return field === undefined || offer === null || offer.features?.includes(RUN_OPTIONS) === true

@@ -1,7 +1,7 @@
 /** The options of `hivemind vm define`, and the definition that they make. Pure. */
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
-import { newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+import { classify, newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
 import { exposureLists, exposureOptions, readExposure } from './options/exposure-options.ts'
 import { dataDisks, machineOptions } from './options/machine-options.ts'
@@ -73,7 +73,7 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
     image, cpus, memory, disk, network, command, environment, driver, storage, hint,
     'user-data': userData, 'when-lost': whenLost, 'node-tags': nodeTags
   } = options
-  const vm = { ...present ?? newVm(''), ...driver === undefined ? {} : { driver } }
+  const vm = classify({ ...present ?? newVm(''), ...driver === undefined ? {} : { driver } })
   const [root = { name: 'root', sizeMiB: 0 }] = vm.disks
   const all = {
     processor: options.processor, firmware: options.firmware,

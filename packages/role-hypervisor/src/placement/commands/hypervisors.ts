@@ -1,7 +1,7 @@
 /** `hivemind vm nodes`: the nodes that run guests, and what they have left; and what `doctor` warns of. */
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
-import { isVolume } from '../../shared/volume.ts'
+import { isGuest } from '../../shared/vm.ts'
 import { runcWarnings } from '../checks/runc.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import { sizeText } from '../scoring/scoring.ts'
@@ -14,7 +14,7 @@ const stateOf = ({ reachable, isDraining, offer }: Host): string =>
 export const hypervisorAsks: Asks = {
   'vm-nodes': defineAsk(z.strictObject({}), (_, { view }) => {
     const capacity = capacityOf(view)
-    const guests = Map.groupBy([...view.vms.values()].filter(vm => !isVolume(vm)), ({ parent }) => parent)
+    const guests = Map.groupBy([...view.vms.values()].filter(isGuest), ({ parent }) => parent)
     return [...view.hosts.values()].sort((one, other) => one.name < other.name ? -1 : 1).map(host => {
       const { id, name, offer } = host
       const freeMemoryMiB = offer === null ? null : Math.max(0, capacity.freeMemoryMiB(id) ?? 0)

@@ -5,8 +5,8 @@ import * as z from 'zod'
 import { factName, type GuestFact } from '../../shared/facts.ts'
 import { matcherOf } from '../../shared/names.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
-import { newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { formatMount, isVolume } from '../../shared/volume.ts'
+import { isGuest, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { formatMount } from '../../shared/volume.ts'
 import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
 import { findVm, guestName } from '../lookup.ts'
 import { problemOf } from '../problems.ts'
@@ -55,7 +55,7 @@ export const queryAsks: Asks = {
         .filter(one => isNamed(one.name) && selector.length === 0 && node === undefined)
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
-        .filter(vm => !isVolume(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
+        .filter(vm => isGuest(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
         .map(vm => ({ ...describe(vm, context), ...measuresOf(factOf(vm, context)) }))
         .filter(one => state === undefined || one.state === state)
       return [...valid, ...(state === undefined ? invalid : [])].sort((one, other) => one.name < other.name ? -1 : 1)

@@ -1,7 +1,7 @@
 /** Writes orders for many guests in few requests. */
 
 import type { Context, ResourceRow } from '@hivemind/role'
-import type { Vm } from '../../shared/vm.ts'
+import { classify, type Vm } from '../../shared/vm.ts'
 import { expectVm } from '../lookup.ts'
 import { orderText } from './causes.ts'
 import type { Order } from './orders.ts'
@@ -41,5 +41,5 @@ export async function giveOrder (
     ordered.set(row.id, expectVm(present))
   }
   if (changed.length > 0) await refresh()
-  return [...ordered.values()]
+  return [...ordered.values()].map(classify)
 }

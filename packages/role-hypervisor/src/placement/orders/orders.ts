@@ -5,8 +5,7 @@
  */
 import { notFound } from '@hivemind/role'
 import { newStamp } from '../../shared/kept.ts'
-import type { Vm, VmFields } from '../../shared/vm.ts'
-import { isVolume } from '../../shared/volume.ts'
+import { isVolume, type Vm, type VmFields } from '../../shared/vm.ts'
 import { NOT_MOVED } from '../revise.ts'
 import type { ClusterCapacity } from '../scoring/rank.ts'
 import type { PlacementView } from '../view.ts'

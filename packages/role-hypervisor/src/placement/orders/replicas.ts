@@ -23,7 +23,7 @@ export function expectNoPendingJob (vm: Vm, view: Pick<PlacementView, 'vms'>): v
 
 /** @returns null when it is revised like other guests */
 export function reviseReplica (vm: Vm, fact: GuestFact | undefined, { isDraining }: Host): Revision | null {
-  if (vm.replica === undefined || fact?.state !== 'stopped' || vm.run === 0) return null
+  if (vm.type !== 'replica' || fact?.state !== 'stopped' || vm.run === 0) return null
   // In the log, so that the result of a job outlives its node.
   if (vm.wanted === 'running' && fact.ended === vm.run)
     return { change: { wanted: 'stopped', ready: false, ...fact.exit && { exit: fact.exit } }, reason: 'it has ended' }
@@ -36,7 +36,7 @@ const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, '')
 
 /** The deployer reads in the log why a replica gets no node. Free space changes all the time, and is no news. */
 export function noteRefusal (vm: Vm, explain: () => string): Revision | null {
-  if (vm.replica === undefined) return null
+  if (vm.type !== 'replica') return null
   const problem = `no node can run it: ${explain()}`.slice(0, 500)
   const isKnown = withoutNumbers(problem).slice(0, 300) === withoutNumbers(vm.problem).slice(0, 300)
   return isKnown ? null : { change: { problem }, reason: problem }

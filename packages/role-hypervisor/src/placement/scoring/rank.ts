@@ -45,7 +45,7 @@ type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, '
 const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
 
 /** Guests that have one in common are spread over the nodes. */
-const spreadTags = (vm: Vm): readonly string[] => vm.replica === undefined
+const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
   ? Object.entries(vm.tags).map(([key, value]) => `${key}=${value}`)
   : [`revision ${serviceOf(vm)}/${vm.replica.revision}`]
 
@@ -135,7 +135,7 @@ export class ClusterCapacity {
     let related = { share: 0, count: 0, tag: '' }
     for (const tag of spreadTags(vm)) {
       const count = tags.get(tag) ?? 0
-      const share = vm.replica === undefined ? count / Math.max(1, this.#tags.get(tag) ?? 0) : count
+      const share = vm.type !== 'replica' ? count / Math.max(1, this.#tags.get(tag) ?? 0) : count
       if (share > related.share) related = { share, count, tag }
     }
     return {

@@ -2,8 +2,8 @@
  * A container is adopted with its volumes: without them it would not start, or start with the data of another. Pure.
  */
 import { readSaved } from '../../shared/kept.ts'
-import { newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, volumeName, volumeNameOf } from '../../shared/volume.ts'
+import { isGuest, isVolume, newVm, readVm, type Vm, type VmFields } from '../../shared/vm.ts'
+import { resourceNameOf, volumeName, volumeNameOf } from '../../shared/volume.ts'
 import { allKept, type Kept } from '../kept/kept-disks.ts'
 import type { PlacementView } from '../view.ts'
 import { resourceOf } from './checks.ts'
@@ -32,7 +32,7 @@ export function planAdoptions (named: readonly Kept[], as: string | undefined, v
   const saved = named.map(kept => ({ kept, vm: savedVm(kept) }))
   for (const { kept } of saved.filter(({ vm }) => isVolume(vm)))
     volumes.set(kept.id, { kept, name: as === undefined ? as : checkedName(volumeNameOf({ name: as })) })
-  for (const { kept, vm } of saved.filter(({ vm }) => !isVolume(vm))) {
+  for (const { kept, vm } of saved.filter(({ vm }) => isGuest(vm))) {
     const mounts = vm.volumes?.map(mount => {
       const own = ownVolume(kept, mount.name, all, view)
       if (own === undefined) return mount

@@ -2,8 +2,8 @@
 import { posix } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { ResourceRow } from '@hivemind/role'
-import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, SIZE_MIN_MIB, sizeOf, VOLUME_DRIVER, volumeNameOf } from '../../shared/volume.ts'
+import { isContainer, isGuest, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
+import { resourceNameOf, SIZE_MIN_MIB, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf, isPlaced, leaderOf } from './groups.ts'
 
@@ -11,8 +11,8 @@ import { groupOf, isPlaced, leaderOf } from './groups.ts'
 export const resourceOf = (volume: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
   [...vms.values()].find(({ name }) => name === resourceNameOf(volume))
 
-export const containersOf = (volume: Vm, view: Pick<PlacementView, 'vms'>): readonly Vm[] =>
-  groupOf(volume, view).filter(({ volumes = [] }) => volumes.some(({ name }) => name === volumeNameOf(volume)))
+export const containersOf = (volume: Volume, view: Pick<PlacementView, 'vms'>): readonly Vm[] =>
+  groupOf(volume, view).filter(({ volumes = [] }) => volumes.some(({ name }) => name === volume.volumeName))
 
 /** @throws when one of them is the volume of a container that is not removed with it */
 export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
@@ -20,7 +20,7 @@ export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 
   for (const volume of removed.filter(isVolume)) {
     const users = containersOf(volume, view).filter(({ id }) => !ids.has(id)).slice(0, 10).map(({ name }) => name)
     if (users.length > 0)
-      throw new Error(`the volume ${volumeNameOf(volume)} is used by ${users.join(', ')}. Nothing was changed`)
+      throw new Error(`the volume ${volume.volumeName} is used by ${users.join(', ')}. Nothing was changed`)
   }
 }
 
@@ -32,15 +32,15 @@ export function volumeProblem (row: ResourceRow, view: PlacementView): string | 
   if (typeof vm === 'string') return null
   const before = view.vms.get(vm.id)
   if (CHECKED.every(field => isDeepStrictEqual(before?.[field], vm[field]))) return null
-  if (vm.driver === 'container' || isVolume(vm)) {
+  if (vm.type !== 'machine') {
     if (vm.disks.length > 1) return 'a container has one disk; give it volumes instead: --volume NAME:PATH'
     if (sizeOf(vm) < SIZE_MIN_MIB && (isVolume(vm) || sizeOf(vm) > 0))
       return `expected a size of at least ${SIZE_MIN_MIB}M`
   }
-  if (isVolume(vm) && vm.name !== resourceNameOf(volumeNameOf(vm))) return 'make a volume with: hivemind volume define'
+  if (isVolume(vm) && vm.name !== resourceNameOf(vm.volumeName)) return 'make a volume with: hivemind volume define'
   const { volumes = [] } = vm
   if (volumes.length === 0) return null
-  if (vm.driver !== 'container') return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
+  if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
   const twice = volumes.find(({ path }, at) => volumes.findIndex(one => one.path === path) !== at)
   if (twice !== undefined) return `two volumes have the path ${twice.path}`
   return olderNode(view) ?? volumes.map(({ name }) => useProblem(vm, name, view)).find(found => found !== null) ?? null
@@ -56,7 +56,7 @@ function olderNode ({ hosts }: PlacementView): string | null {
 function useProblem (vm: Vm, name: string, view: PlacementView): string | null {
   const volume = resourceOf(name, view)
   if (volume === undefined) return null
-  if (!isVolume(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
+  if (isGuest(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
   if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
     return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`
   const group = groupOf(volume, view)

@@ -5,8 +5,7 @@
  * arrives only when all are copied: until then, a failure leaves the whole group where it was.
  */
 import { mayRestartElsewhere } from '../../shared/fence.ts'
-import type { Vm } from '../../shared/vm.ts'
-import { isVolume } from '../../shared/volume.ts'
+import { isGuest, isVolume, type Vm } from '../../shared/vm.ts'
 import { keeperOf } from '../kept/kept-disks.ts'
 import { nextInstallation } from '../orders/orders.ts'
 import { isPendingJob } from '../orders/replicas.ts'
@@ -32,7 +31,7 @@ export function reviseWithGroup (vm: Vm, view: View, capacity: ClusterCapacity):
   const leader = leaderOf(group, view)
   if (leader === undefined) {
     // Two containers could get different nodes.
-    const first = group.find(one => !isVolume(one) && one.installed)
+    const first = group.find(one => isGuest(one) && one.installed)
     return vm.parent !== '' || vm.id === first?.id ? alone(vm) : null
   }
   const situation = { group, view, alone }

@@ -1,6 +1,6 @@
 /** Containers that share volumes or a network namespace form a group with those volumes, on one node. Pure. */
-import type { Vm } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf } from '../../shared/volume.ts'
+import { isGuest, isVolume, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'hosts'>
@@ -54,7 +54,7 @@ export const isOff = (node: string, { hosts }: Pick<View, 'hosts'>): boolean =>
  * with a volume. Undefined while no container has a node.
  */
 export function leaderOf (group: Group, view: View): Vm | undefined {
-  const placed = group.filter(vm => !isVolume(vm) && isPlaced(vm))
+  const placed = group.filter(vm => isGuest(vm) && isPlaced(vm))
   const working = placed.filter(({ parent }) => !isOff(parent, view))
   const containers = working.length > 0 ? working : placed
   return containers.find(vm => vm.moveTo !== '' && !isFollowing(vm)) ??

@@ -1,6 +1,6 @@
 /** Why a node cannot have a guest because of its volumes, and the containers that share them. Pure. */
-import type { Vm } from '../../shared/vm.ts'
-import { isVolume, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
+import { isContainer, isVolume, type Vm } from '../../shared/vm.ts'
+import { sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
 import { diskMiB, type NodeCapacity, refusalsOf } from '../scoring/scoring.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf, isLost, isPlaced, leaderOf, namespaceOf } from './groups.ts'
@@ -11,7 +11,7 @@ export function groupRefusals (
   vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>, more: (other: Vm) => readonly string[]
 ): readonly string[] {
   const { id: node, offer } = capacity.host
-  const needsFileSystem = vm.driver === 'container' && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
+  const needsFileSystem = isContainer(vm) && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
   if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
     return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
   const others = groupOf(vm, view).filter(({ id }) => id !== vm.id).map(other => withRealSize(other, view.hosts))

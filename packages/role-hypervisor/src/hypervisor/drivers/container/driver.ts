@@ -46,7 +46,7 @@ export const container: Driver = {
     if (guest.vm.disks.length > 1) throw new Error(`a container has one disk; remove the others of ${guest.vm.name}`)
     mkdirSync(bundleOf(guest), { recursive: true, mode: 0o700 })
     await createDisk(guest)
-    if (guest.vm.replica !== undefined) await prepareReplica(guest)
+    if (guest.vm.type === 'replica') await prepareReplica(guest)
   },
   async deprovision (place) {
     await unmount(place)

@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { archivedGuest } from '../../../shared/archive.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
-import { definedFields, newVm, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { definedFields, isContainer, newVm, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeDefinition } from '../../../shared/volume.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName } from '../../lookup.ts'
@@ -50,7 +50,7 @@ const volumeIn = (volume: string, guest: string, isClone: boolean): string => is
 function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: string, isNew: boolean } {
   const named = images.find(({ name }) => name === vm.image)
   if (image?.format !== 'kernel')
-    return { name: vm.driver === 'container' && named?.format === 'rootfs' ? vm.image : '', isNew: false }
+    return { name: isContainer(vm) && named?.format === 'rootfs' ? vm.image : '', isNew: false }
   const same = images.find(({ sha256, parameters }) => sha256 === image.sha256 && parameters === image.parameters)
   const free = named === undefined ? vm.image : `${vm.image.slice(0, 50)}-${image.sha256.slice(0, 12)}`
   return { name: same?.name ?? free, isNew: same === undefined }

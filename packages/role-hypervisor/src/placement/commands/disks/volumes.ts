@@ -3,10 +3,8 @@ import { defineAsk, didYouMean, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { factName } from '../../../shared/facts.ts'
-import { newVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
-import {
-  isVolume, resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName, volumeNameOf
-} from '../../../shared/volume.ts'
+import { isVolume, newVm, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
+import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { guestState, stateWithoutHolder } from '../../guest-state.ts'
 import { allKept } from '../../kept/kept-disks.ts'
@@ -22,12 +20,12 @@ const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
 const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
-const volumesIn = ({ vms }: PlacementView): readonly Vm[] => [...vms.values()].filter(isVolume)
+const volumesIn = ({ vms }: PlacementView): readonly Volume[] => [...vms.values()].filter(isVolume)
 
-function find (name: string, view: PlacementView): Vm {
+function find (name: string, view: PlacementView): Volume {
   const found = resourceOf(name, view)
-  if (found !== undefined && isVolume(found)) return found
-  const hint = didYouMean(name, volumesIn(view).map(volumeNameOf)) || '; hivemind volume list shows all'
+  if (found?.type === 'volume') return found
+  const hint = didYouMean(name, volumesIn(view).map(one => one.volumeName)) || '; hivemind volume list shows all'
   throw notFound(`there is no volume "${name}"${hint}`)
 }
 
@@ -56,12 +54,12 @@ export async function createMissingVolumes (
   return made
 }
 
-function describe (volume: Vm, { view, isHolder }: PlacementAskContext) {
+function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
   return {
-    name: volumeNameOf(volume), state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
+    name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true }
