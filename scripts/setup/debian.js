@@ -14,12 +14,13 @@ const words = text => text.trim().split(/\s+/)
  * What `npm test` needs.
  *
  * - Run by roles: nginx with its modules and lua-cjson, openssh, runc, conmon, dnsmasq-base, wireguard, iproute2,
- *   nftables, mount, e2fsprogs (volumes), bzip2 (layers of images), openssl, tini (`init: true`).
+ *   nftables, mount, e2fsprogs and btrfs-progs (volumes), restic (backups), bzip2 (layers of images), openssl,
+ *   tini (`init: true`).
  * - Other parties: pebble (a certificate authority), busybox-static (an application), buildah (its image), curl.
  */
 export const QUICK_PACKAGES = words(`
   nginx libnginx-mod-http-lua libnginx-mod-stream lua-cjson openssh-client openssh-server runc conmon dnsmasq-base
-  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs bzip2 openssl tini
+  wireguard-go wireguard-tools iproute2 nftables mount e2fsprogs btrfs-progs restic bzip2 openssl tini
   pebble busybox-static buildah curl
 `)
 
@@ -31,7 +32,7 @@ export const QUICK_PACKAGES = words(`
  * - Other parties: knot (a secondary name server), unbound (a resolver), prometheus, docker-registry.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts).
- * - Faults: xfsprogs and btrfs-progs (power cuts, full disks), faketime (wrong clocks), strace (failing syncs).
+ * - Faults: xfsprogs (power cuts, full disks), faketime (wrong clocks), strace (failing syncs).
  * - Machines with systemd: mmdebstrap and systemd-container, for a Debian that is kept in node_modules/.cache.
  */
 export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
@@ -39,7 +40,7 @@ export const LONG_PACKAGES = [...QUICK_PACKAGES, KERNEL, ...words(`
   postgresql python3-django gunicorn haproxy python3-grpcio
   knot unbound prometheus docker-registry
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh
-  xfsprogs btrfs-progs faketime strace
+  xfsprogs faketime strace
   mmdebstrap systemd-container
 `)]
 

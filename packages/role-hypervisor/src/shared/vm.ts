@@ -4,7 +4,9 @@
  * The log stores four things under this kind, because they are placed, moved and kept in the same way: machines,
  * containers, replicas and volumes. `readVm` decides once which of them a record is.
  */
-import { GUEST_KINDS, programExit, type ReplicaFields, replicaFields, volumeCopy } from '@hivemind/contracts'
+import {
+  backupSchedule, GUEST_KINDS, programExit, type ReplicaFields, replicaFields, restoredFrom, volumeCopy
+} from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { importedFrom } from './archive.ts'
@@ -55,6 +57,7 @@ const fields = z.object({
     .describe('For containers: variables besides those of the image.'),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
+  backup: backupSchedule.optional().describe('For a volume or a virtual machine: how often it is backed up.'),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
@@ -79,6 +82,7 @@ const fields = z.object({
   moved: z.int().min(0).default(0)
     .describe('Number of the last move that is complete: the node before it deletes its copy.'),
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
+  restored: restoredFrom.optional().describe('The backup that its first installation comes from.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
