@@ -1,10 +1,11 @@
 /**
  * The first step of `npm start` and `npm test`: installs what is missing, and prints nothing if all is there. With
- * --tests or --long-tests that includes the packages of Debian for that suite. Starts npm and apt.
+ * --tests or --long-tests that includes the packages of Debian for that suite. Starts npm, apt and micromamba.
  *
  * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
  */
 // @ts-check
+import { installS3Server } from './setup/conda.js'
 import { installLine, installPackages, LONG_PACKAGES, missingPackages, QUICK_PACKAGES } from './setup/debian.js'
 import { installModules, missingModules } from './setup/npm.js'
 
@@ -19,9 +20,16 @@ async function setUpDebian (wanted) {
   else console.error(`Tests that need missing packages are skipped. To install them:\n  ${installLine(missing)}`)
 }
 
+/** @returns {Promise<void>} */
+async function setUpModules () {
+  if (missingModules('.').length > 0) await installModules()
+  // It is kept in node_modules, which npm empties.
+  if (process.argv.includes('--long-tests')) await installS3Server()
+}
+
 // Side by side: npm mostly waits for its registry, and then builds on one core.
 const results = await Promise.allSettled([
-  missingModules('.').length > 0 && installModules(),
+  setUpModules(),
   process.argv.includes('--tests') && setUpDebian(QUICK_PACKAGES),
   process.argv.includes('--long-tests') && setUpDebian(LONG_PACKAGES)
 ])
