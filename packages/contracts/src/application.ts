@@ -4,6 +4,7 @@
  */
 import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
+import { backupSchedule } from './backup.ts'
 import { isStream, matchProblem } from './route-match.ts'
 import { parseTestRequest } from './route-test.ts'
 import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
@@ -105,6 +106,8 @@ const volume = z.strictObject({
   path: mountPath,
   readOnly: z.boolean().default(false),
   sizeMiB: z.int().min(16).max(MIB_MAX).optional(),
+  /** A revision keeps the schedule that it began with. The one that counts is in the release. */
+  backup: backupSchedule.optional(),
   external: z.literal(true).optional(),
   /** The deployer has added it for a `VOLUME` of the image. */
   ofImage: z.literal(true).optional()

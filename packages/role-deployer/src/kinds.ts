@@ -40,7 +40,8 @@ export const RELEASE = defineKind('hivemind-release', {
   author: z.string().describe('Who ordered it.'),
   at: count('When, in milliseconds since 1970.'),
   services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
-    .describe('By service, the number of its revision and of its replicas.')
+    .describe('By service, the number of its revision and of its replicas.'),
+  backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.')
 })
 export type Release = DefinitionOf<typeof RELEASE>
 

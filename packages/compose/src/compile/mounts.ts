@@ -2,7 +2,8 @@
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
-  type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, TMPFS_OPTION, volumeNameAt
+  backupSchedule, type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, TMPFS_OPTION,
+  volumeNameAt
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/quantities.ts'
@@ -110,9 +111,7 @@ export class MountCompiler {
       if (device !== undefined) addHostPath(mounts, target, resolve(this.#surroundings.directory, device), image)
       return
     }
-    const size = definition.get('x-hivemind').get('size')
-    const schema = serviceDraft.shape.volumes.unwrap().element.pick({ sizeMiB: true })
-    addVolume(mounts, target, source, size.checked(schema, { sizeMiB: size.mebibytes() })?.sizeMiB)
+    addVolume(mounts, target, source, volumeSettingsOf(definition.get('x-hivemind')))
   }
 
   #addBind (mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
@@ -196,8 +195,18 @@ function targetsOf (list: Value): readonly Target[] {
   return [...targets.values()]
 }
 
-function addVolume ({ volumes }: Mounts, { item, path, readOnly }: Target, name: string, sizeMiB?: number): void {
-  volumes.push(...item.checked(serviceDraft.shape.volumes, [present({ name, path, readOnly, sizeMiB })]) ?? [])
+type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup'>
+
+function volumeSettingsOf (extension: Value): VolumeSettings {
+  const [size, backup] = [extension.get('size'), extension.get('backup')]
+  const schema = serviceDraft.shape.volumes.unwrap().element.pick({ sizeMiB: true })
+  const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
+  return { sizeMiB, backup: backup.checked(backupSchedule, backup.text()) }
+}
+
+function addVolume ({ volumes }: Mounts, target: Target, name: string, settings: VolumeSettings = {}): void {
+  const { item, path, readOnly } = target
+  volumes.push(...item.checked(serviceDraft.shape.volumes, [present({ name, path, readOnly, ...settings })]) ?? [])
 }
 
 /** Older files have its name below `external`. */

@@ -16,11 +16,12 @@ import { clashesOf, TAGS } from '../rollout/index.ts'
 import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from './history.ts'
 import { type Inventory, inventoryOf } from './inventory.ts'
 import { changeApp, type OrderContext } from './order.ts'
+import { presentSchedules, repeatedSchedules, schedulesIn } from './plan/backups.ts'
 import { someOf } from './plan/changes.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
 import type { WantedService } from './plan/draft.ts'
 import { readPrivateParts } from './private-parts.ts'
-import { carryOut, orderRelease, stateRefusals, withReplicas } from './release-order.ts'
+import { carryOut, orderRelease, type ReleaseRequest, stateRefusals, withReplicas } from './release-order.ts'
 import { adminReasons } from './rights.ts'
 
 export function findApplication (name: string, applications: Inventory['applications']): Application {
@@ -44,7 +45,8 @@ export async function apply (request: z.output<typeof applyRequest>, context: Or
   const inventory = inventoryOf(context.view)
   const wanted = services
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
-  return await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted }, inventory, context)
+  const backups = schedulesIn(services)
+  return await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, backups }, inventory, context)
 }
 
 export async function rollBack (
@@ -66,7 +68,7 @@ export async function rollBack (
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
   if (hasNotServed && services.some(one => one.spec.job))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
-  return await orderRelease({ app, origin: 'rollback', restores: sourceOf(release), at, services }, inventory, context)
+  return await orderRelease({ ...repeating(release, application), origin: 'rollback', at, services }, inventory, context)
 }
 
 export async function restart (
@@ -82,7 +84,13 @@ export async function restart (
   for (const name of names) refuseJob(findService(name, all, app))
   const chosen = new Set(names)
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
-  return await orderRelease({ app, origin: 'restart', restores: sourceOf(release), at, services }, inventory, context)
+  return await orderRelease({ ...repeating(release, application), origin: 'restart', at, services }, inventory, context)
+}
+
+function repeating (release: Release, application: Application): Pick<ReleaseRequest, 'app' | 'restores' | 'backups'> {
+  const present = servicesOf(application, currentOf(application.app))
+  const backups = repeatedSchedules(release.backups ?? {}, presentSchedules(application), present)
+  return { app: release.app, restores: sourceOf(release), backups }
 }
 
 function refuseJob ({ name, spec }: Pick<ReleasedService, 'name' | 'spec'>): void {

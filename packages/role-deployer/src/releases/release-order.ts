@@ -7,6 +7,7 @@ import { clashesOf, withDependencies } from '../rollout/index.ts'
 import { currentOf, isUnderway, stateOf } from './history.ts'
 import type { Inventory } from './inventory.ts'
 import { changeApp, type OrderContext, orderOf, overtaken, type Terms, writeOrder } from './order.ts'
+import { backupNotes, backupRefusals, presentSchedules, type Schedules } from './plan/backups.ts'
 import { someOf } from './plan/changes.ts'
 import {
   exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
@@ -19,6 +20,7 @@ import { adminReasons } from './rights.ts'
 
 export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at'>, Terms {
   readonly services: readonly WantedService[]
+  readonly backups: Schedules
   /** Of the application, as the caller has seen it. */
   readonly version?: number | undefined
 }
@@ -31,8 +33,8 @@ function draftFor (request: ReleaseRequest, application: Application | undefined
   const { unscaled: _unscaled, ...terms } = app?.shadow ?? {}
   const isRepeated = app !== undefined && stateOf(app, app.wanted) === 'shadow' &&
     isDeepStrictEqual(terms, request.shadow) && app.canaryPercent === request.canaryPercent
-  const repeated = isRepeated ? draftOf(application, request.services, parts, app.wanted) : undefined
-  return repeated?.changed === false ? repeated : draftOf(application, request.services, parts)
+  const repeated = isRepeated ? draftOf(application, request, parts, app.wanted) : undefined
+  return repeated?.changed === false ? repeated : draftOf(application, request, parts)
 }
 
 const servicesIn = (application: Application | undefined, releasesOf: (app: App) => readonly number[]) =>
@@ -43,7 +45,7 @@ export async function orderRelease (
   inventory: Inventory,
   context: OrderContext
 ): Promise<Plan> {
-  const { services: filed, version, canaryPercent, shadow, ...head } = request
+  const { services: filed, version, canaryPercent, shadow, backups, ...head } = request
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
   const present = servicesIn(application, app => [currentOf(app), app.serving])
@@ -70,6 +72,7 @@ export async function orderRelease (
     exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
+      ...backupNotes(services, backups, present, presentSchedules(application)),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]
   }, context, async () => {
@@ -103,6 +106,7 @@ export function stateRefusals (name: string, { applications, rows }: Inventory):
 const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),
   ...imageVolumeRefusals(draft),
+  ...backupRefusals(draft.backups, view),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
   ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))

@@ -33,8 +33,12 @@ function settingsOf (spec: ServiceSpec): Readonly<Record<string, unknown>> {
     runtime: _runtime,
     ...fields
   } = spec
-  return { ...fields, ...container }
+  return { ...fields, ...container, volumes: spec.volumes.map(({ backup: _backup, ...volume }) => volume) }
 }
+
+/** A volume is converted for its first backup, which its node can do only while nothing has mounted it. */
+const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(({ name, backup }) =>
+  backup !== undefined && before.volumes.some(one => one.name === name && one.backup === undefined))
 
 /** A spec of release 0.1.2 does not tell whether its file had the keys that were ignored then. */
 const runtimeChanges = ({ runtime: before }: ServiceSpec, { runtime: after }: ServiceSpec): string[] =>
@@ -61,6 +65,7 @@ export function changesOf (before: Content, after: Content): string[] {
     ...imageDiffers(before, after, 'image') ? ['image'] : [],
     ...imageDiffers(before, after, 'filesImage') ? ['files'] : [],
     ...differing(settingsOf(before.spec), settingsOf(after.spec)),
+    ...needsConversion(before.spec, after.spec) ? ['volumes'] : [],
     ...runtimeChanges(before.spec, after.spec),
     ...privateChanges(before.private, after.private)
   ])]

@@ -1,8 +1,10 @@
 /** Works out the next release of an application: which services keep their revision, and which get a new one. Pure. */
+import { isDeepStrictEqual } from 'node:util'
 import { type PrivatePart, type ServiceChange, startOrder } from '@hivemind/contracts'
 import { type Application, ownValue, type ReleasedService, scaleMaxOf, servicesOf } from '../../applications.ts'
 import type { App } from '../../kinds.ts'
 import { currentOf } from '../history.ts'
+import type { Schedules } from './backups.ts'
 import { type Content, changesOf } from './changes.ts'
 
 export interface WantedService extends Content {
@@ -25,6 +27,7 @@ export interface Draft {
   readonly removed: readonly ReleasedService[]
   /** What stays of `app scale`: it lasts until the file has another number. */
   readonly scale: App['scale']
+  readonly backups: Schedules
   /** Whether a new release is needed. */
   readonly changed: boolean
 }
@@ -37,7 +40,7 @@ type Known = ReleasedService & Content
 /** @param number - of the release that it is compared with */
 export function draftOf (
   application: Application | undefined,
-  wanted: readonly WantedService[],
+  { services: wanted, backups }: { readonly services: readonly WantedService[], readonly backups: Schedules },
   parts: PrivateParts,
   number = application === undefined ? 0 : currentOf(application.app)
 ): Draft {
@@ -59,8 +62,9 @@ export function draftOf (
   const removed = [...current.values()].filter(({ name }) => !byName.has(name))
   // After a failure, or with a shadow, even the same services are a new release: that ends it.
   const changed = app?.wanted !== number || removed.length > 0 ||
+    !isDeepStrictEqual(backups, releases?.get(number)?.backups ?? {}) ||
     services.some(one => one.change.action !== 'keep' || !hasSameCount(one))
-  return { services, removed, scale, changed }
+  return { services, removed, scale, backups, changed }
 }
 
 /** Draft services, and restart those that follow one that changes, directly or not. */

@@ -4,6 +4,8 @@
  * A pool that no service names any more loses its `--sizes`, and shrinks to its minimum.
  */
 import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { ownValue } from '../../applications.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
@@ -48,22 +50,35 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
 export function stepVolumes (at: Situation): void {
   const mounts = [...at.target.values()].flatMap(({ spec: { volumes, runtime } }) =>
     volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: runtime !== undefined })))
-  for (const [name, uses] of Map.groupBy(mounts, volume => volumeResource(at.name, volume))) {
-    const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
+  const { backups = {} } = at.application?.releases.get(at.release) ?? {}
+  for (const [volume, uses] of Map.groupBy(mounts, ({ name }) => name)) {
+    const name = volumeResource(at.name, { name: volume })
     const row = at.cluster.find(GUEST_KINDS.guest, name)
-    const [disk] = listOf<{ readonly sizeMiB: number }>(row?.definition['disks'])
-    const { grows: grew = false, ...present } = row?.definition ?? {}
-    const grows = sizeMiB === 0 && (grew === true || uses.some(({ mayGrow }) => mayGrow))
+    const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
+    const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
+    const backup = ownValue(backups, volume)
+    const settings = { ...grows && { grows }, ...backup !== undefined && { backup } }
     if (row === undefined) {
-      const definition = { ...volumeDefinition(sizeMiB || undefined), ...grows && { grows } }
+      const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
       const fields = { definition, tags: { [TAGS.app]: at.name } }
       at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')
-    } else if (row.tags[TAGS.app] === at.name && disk !== undefined && (disk.sizeMiB < sizeMiB || grows !== grew)) {
-      const disks = [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }]
-      const why = grows ? 'it may grow' : disk.sizeMiB < sizeMiB ? 'it grows' : 'it has a size now'
-      at.write({ type: 'change', row, fields: { definition: { ...present, disks, ...grows && { grows } } } }, why)
-    }
+    } else if (row.tags[TAGS.app] === at.name) updateVolume(row, sizeMiB, settings, at)
   }
+}
+
+interface VolumeSettings { readonly grows?: true, readonly backup?: string }
+
+function updateVolume (row: ResourceRow, sizeMiB: number, settings: VolumeSettings, at: Situation): void {
+  const { grows, backup, ...present } = row.definition
+  const [disk] = listOf<{ readonly sizeMiB: number }>(present['disks'])
+  if (disk === undefined) return
+  const why = [
+    disk.sizeMiB < sizeMiB && 'it grows',
+    Boolean(grows) !== Boolean(settings.grows) && (settings.grows ? 'it may grow' : 'it has a size now'),
+    backup !== settings.backup && 'its backup schedule has changed'
+  ].find(reason => reason !== false)
+  const definition = { ...present, disks: [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }], ...settings }
+  if (why !== undefined) at.write({ type: 'change', row, fields: { definition } }, why)
 }
 
 /**
