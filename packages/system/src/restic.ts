@@ -1,0 +1,147 @@
+/**
+ * Runs restic (0.14 or later) on one repository. It runs at low priority, gets its secrets through the environment, and
+ * is killed when its parent ends.
+ */
+import { spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { findProgram } from './programs.ts'
+
+export interface ResticAccess {
+  readonly repository: string
+  readonly password: string
+  /** Only those in `S3_VARIABLES` reach restic. */
+  readonly keys: Readonly<Record<string, string>>
+}
+
+export interface ResticOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly cwd?: string
+  /** Where restic keeps encrypted metadata between runs. By default it keeps none. */
+  readonly cacheDir?: string
+  /** Its standard input. If reading fails, restic is killed, so that it does not take a part for the whole. */
+  readonly input?: Iterable<string | Uint8Array> | AsyncIterable<Uint8Array>
+  /** A command that executes restic in its own process, such as `unshare --mount`. */
+  readonly through?: readonly string[]
+}
+
+const S3_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']
+export const S3_VARIABLES: readonly string[] = [...S3_KEYS, 'AWS_SESSION_TOKEN', 'AWS_DEFAULT_REGION']
+
+const INHERITED = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|SSH_AUTH_SOCK|(HTTPS?|NO)_PROXY)$/i
+/** Not the idle class, in which a busy disk would keep a backup from ever ending. */
+const LOW_PRIORITY = ['nice', '-n', '10', 'ionice', '--ignore', '--class', '2', '--classdata', '7']
+/** After an interrupt, restic gets this time to remove its lock. */
+const GRACE_MS = 5_000
+const STDERR_MAX = 16_384
+const COMPLAINT_MAX = 300
+
+/** restic 0.14 exits with 1 for all of these, so only its words tell them apart. The first match counts. */
+const FAILURES = [
+  ['password', /wrong password or no key found/, 'the password does not open the repository'],
+  ['locked', /repository is already locked/, 'the repository is locked'],
+  ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
+  ['missing', /unable to open config file.*(does not exist|no such file)/, 'there is no repository']
+] as const
+
+export class ResticError extends Error {
+  readonly reason: typeof FAILURES[number][0] | 'other'
+  /** The end of what restic has printed there. */
+  readonly stderr: string
+
+  constructor (message: string, reason: ResticError['reason'] = 'other', stderr = '') {
+    super(message)
+    this.reason = reason
+    this.stderr = stderr
+  }
+}
+
+/**
+ * Why restic must not be started; null if it may. Without keys, its clients for S3 and other clouds would ask the
+ * metadata service for the credentials of the machine.
+ */
+export function accessProblem ({ repository, keys }: Omit<ResticAccess, 'password'>): string | null {
+  if (!/^(s3:|sftp:|\/)/.test(repository))
+    return 'a repository is s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
+  const missing = repository.startsWith('s3:') ? S3_KEYS.filter(name => (keys[name] ?? '').trim() === '') : []
+  return missing.length === 0 ? null : `a repository on S3 needs ${missing.join(' and ')}`
+}
+
+/**
+ * Run restic, and hand its standard output to `read`, which must read all of it. When the call ends, restic has ended.
+ *
+ * @throws {ResticError} unless it exits with 0; the reason of `signal`; what `read` or `input` throws
+ */
+export async function resticStream<Result> (
+  access: ResticAccess, args: readonly string[], read: (output: Readable) => Promise<Result>,
+  { signal, cwd, cacheDir, input = [], through = [] }: ResticOptions = {}
+): Promise<Result> {
+  signal?.throwIfAborted()
+  const problem = accessProblem(access)
+  if (problem !== null) throw new ResticError(problem)
+  if (findProgram('restic') === undefined) throw new ResticError('restic is not installed: apt-get install restic')
+  const cache = cacheDir === undefined ? ['--no-cache'] : ['--cache-dir', cacheDir, '--cleanup-cache']
+  const words = ['--pdeathsig', 'KILL', ...LOW_PRIORITY, ...through, 'restic', ...cache, ...args]
+  const child = spawn('setpriv', words, { cwd, env: environmentFor(access) })
+  let stderr = ''
+  child.stderr.setEncoding('utf8').on('data', (more: string) => { stderr = (stderr + more).slice(-STDERR_MAX) })
+  const errors: unknown[] = []
+  const fail = (error: unknown): void => {
+    errors.push(error)
+    child.kill('SIGKILL')
+    child.stdout.destroy()
+  }
+  const closed = new Promise(resolve => child.on('error', fail).once('close', resolve))
+  let grace: NodeJS.Timeout | undefined
+  const interrupt = (): void => {
+    child.kill('SIGINT')
+    grace = setTimeout(fail, GRACE_MS, signal?.reason)
+  }
+  signal?.addEventListener('abort', interrupt)
+  const source = async function * () { try { yield * input } catch (error) { fail(error) } }
+  pipeline(source, child.stdin).catch(() => {}) // It has ended before it read all: its exit code says why.
+  const [result] = await Promise.all([read(child.stdout).catch(fail), closed])
+  signal?.removeEventListener('abort', interrupt)
+  clearTimeout(grace)
+  signal?.throwIfAborted()
+  if ((child.exitCode ?? 0) > 0) throw failureOf(`exited with ${child.exitCode}`, stderr)
+  if (errors.length > 0) throw errors[0]
+  if (child.signalCode !== null) throw failureOf(`was ended by ${child.signalCode}`, stderr)
+  return result as Result
+}
+
+/** @returns all that it has printed, so use it only where that is little */
+export const restic = async (access: ResticAccess, args: readonly string[], options?: ResticOptions): Promise<string> =>
+  await resticStream(access, args, text, options)
+
+/** Run it with `--json`, and pass on each object as it is printed. `backup` reports its progress once a second. */
+export async function resticMessages (
+  access: ResticAccess, args: readonly string[], onMessage: (message: Readonly<Record<string, unknown>>) => void,
+  options?: ResticOptions
+): Promise<void> {
+  await resticStream(access, ['--json', ...args], async output => {
+    const lines = createInterface({ input: output })
+    output.once('close', () => lines.close())
+    for await (const line of lines) {
+      // restic 0.14 may put terminal codes before an object, and plain notes between objects.
+      const start = line.indexOf('{"')
+      if (start >= 0 && line.endsWith('}')) onMessage(JSON.parse(line.slice(start)))
+    }
+  }, options)
+}
+
+const environmentFor = ({ repository, password, keys }: ResticAccess): NodeJS.ProcessEnv => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => INHERITED.test(name))),
+  ...Object.fromEntries(Object.entries(keys).filter(([name]) => S3_VARIABLES.includes(name))),
+  RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, RESTIC_PROGRESS_FPS: '1'
+})
+
+function failureOf (ending: string, stderr: string): ResticError {
+  const [reason, , meaning = `restic ${ending}`] = FAILURES.find(([, pattern]) => pattern.test(stderr)) ?? []
+  const isStackTrace = (line: string): boolean => /^(\t|github\.com\/|golang\.org\/|main\.|runtime\.)/.test(line)
+  const lines = stderr.replace(/^Is there a repository at.*/ms, '').split('\n').filter(line => !isStackTrace(line))
+  const complaint = lines.join('\n').trim().replace(/\s*\n\s*/g, '; ').replaceAll('Fatal: ', '').slice(-COMPLAINT_MAX)
+  return new ResticError(complaint === '' ? meaning : `${meaning}: ${complaint}`, reason, stderr)
+}
