@@ -53,6 +53,7 @@ export class MovingNode {
     await this.transfer.serve(HOST, 0)
     this.offered = {
       directory: from.disks,
+      guestDirectory: from.directory,
       isRunning: false,
       fileSystem: isOldSender ? undefined : driver.fileSystem?.name
     }
@@ -62,8 +63,10 @@ export class MovingNode {
 }
 
 /** Work with the files of a volume, as root on its node can. */
-export async function inVolume<Result> (volume: Guest, work: (root: string) => Result): Promise<Result> {
+export async function inVolume<Result> (
+  volume: Pick<Guest, 'disks' | 'directory'>, work: (root: string) => Result | Promise<Result>
+): Promise<Result> {
   const point = join(volume.directory, 'by-hand')
   await mountAt(volumeFile(volume), point)
-  try { return work(point) } finally { await unmountAt(point) }
+  try { return await work(point) } finally { await unmountAt(point) }
 }

@@ -146,7 +146,7 @@ t.test('a container with traps in its image, its changes and its volume stays in
     const from = node.guest({
       driver: 'container', run: 1, command: [BUSYBOX, 'sh', '-c', `${script}; echo has-run`], workdir: '/srv',
       volumes: [{ name: 'data', path: '/in' }]
-    }, { image, volume: () => ({ file: volumeFile(moved), sizeMiB: 16 }) })
+    }, { image, volume: () => ({ file: volumeFile(moved), directory: moved.directory, sizeMiB: 16 }) })
     await container.provision(from)
     for (const name of chosen.filter(name => !inImage.includes(name)))
       traps.plant(join(from.disks, 'root/upper', name), traps.pick(TRAPS))

@@ -24,16 +24,23 @@ writeFileSync(image, imageData)
 let isStopped = true
 let isRunning = false
 
-const transfer = (self: string, more: Partial<TransferNeeds> = {}): PeerTransfer => new PeerTransfer({
-  self: () => self, secret: async () => Buffer.from('secret'),
-  imageFile: hash => hash === sha256 ? image : null,
-  imageSources: () => [
-    { name: 'lost', host: HOST, port: 1 }, { name: 'a', host: HOST, port: source.port }
-  ],
-  disksOf: ({ vm, install, move, node }) =>
-    isStopped && vm === 'V1' && install === 1 && move === 3 && node === 'B' ? { directory: present, isRunning } : null,
-  log: () => {}, changed: () => {}, ...more
-})
+const transfer = (self: string, more: Partial<TransferNeeds> = {}): PeerTransfer =>
+  new PeerTransfer({
+    self: () => self,
+    secret: async () => Buffer.from('secret'),
+    imageFile: hash => (hash === sha256 ? image : null),
+    imageSources: () => [
+      { name: 'lost', host: HOST, port: 1 },
+      { name: 'a', host: HOST, port: source.port }
+    ],
+    disksOf: ({ vm, install, move, node }) =>
+      isStopped && vm === 'V1' && install === 1 && move === 3 && node === 'B'
+        ? { directory: present, guestDirectory: directory, isRunning }
+        : null,
+    log: () => {},
+    changed: () => {},
+    ...more
+  })
 
 const source = transfer('A')
 const next = transfer('B')

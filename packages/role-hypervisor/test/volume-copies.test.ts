@@ -1,4 +1,5 @@
 /** Copies of volumes that are being written, with real file systems. Two nodes tell each other their facts at once. */
+
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,12 +9,13 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import type { GuestPlace } from '../src/hypervisor/drivers/driver.ts'
+import type { GuestPlace, VolumeFile } from '../src/hypervisor/drivers/driver.ts'
 import type { OtherNode } from '../src/hypervisor/view.ts'
 import { VolumeCopies } from '../src/hypervisor/volumes/copies.ts'
 import { makeVolume, volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
 import { fileSystemProblem, mountAt, unmountAt } from '../src/hypervisor/volumes/file-system.ts'
 import { whileFrozen } from '../src/hypervisor/volumes/freeze.ts'
+import { type PauseUsers, pauseUsers } from '../src/hypervisor/volumes/users.ts'
 import { readVm, type Vm } from '../src/shared/vm.ts'
 import { volumeDefinition } from '../src/shared/volume.ts'
 
@@ -52,9 +54,11 @@ const originals = { one: define('one', 'a'), two: define('two', 'a'), far: defin
 for (const place of Object.values(originals)) await makeVolume(place, async () => {})
 const [one = '', two = '', far = ''] = await Promise.all(Object.values(originals).map(mount))
 
+const fileOf = (place: GuestPlace): VolumeFile => ({ file: volumeFile(place), directory: place.directory, sizeMiB: 16 })
+const pauseNobody: PauseUsers = async (_names, seconds, work) => await pauseUsers([], seconds, work)
 const nodeOf = (others: () => readonly OtherNode[] = () => []): VolumeCopies => new VolumeCopies({
   view: () => ({ vms, get others () { return others() } }), changed: () => {},
-  volume: name => ({ file: volumeFile(originals[name as keyof typeof originals]), sizeMiB: 16 })
+  volume: name => fileOf(originals[name as keyof typeof originals]), pauseUsers: pauseNobody
 })
 const seen = (id: string, node: VolumeCopies): OtherNode => ({ id, moves: node.facts() }) as OtherNode
 
@@ -91,7 +95,7 @@ t.test('a node whose peer never freezes thaws its volumes, leaves no copy, and d
 t.test('a copy that is called off while its original is frozen ends at once', async t => {
   const place = define('one-3', 'a', { set: '3', count: 1, of: 'one', freezeSeconds: 600 })
   const node: VolumeCopies = new VolumeCopies({
-    view: () => ({ vms, others: [] }), volume: () => ({ file: volumeFile(originals.one), sizeMiB: 16 }),
+    view: () => ({ vms, others: [] }), volume: () => fileOf(originals.one), pauseUsers: pauseNobody,
     changed: () => { if (node.facts()['copy-one-3']?.copying === 'frozen') vms.delete('one-3') }
   })
   await t.rejects(node.take(place, signal), /no longer wanted/)

@@ -1,5 +1,5 @@
 /** A volume moves as files, with real file systems: nothing of them is lost, and the next node makes its own ext4. */
-import { execFileSync } from 'node:child_process'
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,6 +12,7 @@ import { deviceOf, inTurn } from '../src/hypervisor/volumes/file-system.ts'
 import { volumeDefinition } from '../src/shared/volume.ts'
 import { until } from './container-node.ts'
 import { HOST, inVolume, MovingNode } from './moving-node.ts'
+import { ATTRIBUTES, addAttributes, debugfs, FILES, LISTING, shell } from './odd-files.ts'
 
 const skip = await volume.problem()
 if (skip !== null) {
@@ -26,10 +27,6 @@ t.teardown(() => {
   rmSync(directory, { recursive: true })
 })
 
-const shell = (script: string, cwd: string): string => execFileSync('sh', ['-ec', script], { cwd, encoding: 'latin1' })
-const debugfs = (guest: Guest, ...commands: readonly string[]): string => execFileSync(
-  'debugfs', ['-w', '-f', '-', volumeFile(guest)], { input: commands.join('\n'), encoding: 'latin1', stdio: 'pipe' }
-)
 const uuidOf = (guest: Guest): string | undefined => /UUID: +(\S+)/.exec(debugfs(guest, 'stats -h'))?.[1]
 
 async function volumeWith (script: string, sizeMiB = 16): Promise<Guest> {
@@ -39,36 +36,13 @@ async function volumeWith (script: string, sizeMiB = 16): Promise<Guest> {
   return made
 }
 
-const LONG = 'n'.repeat(200)
-const FILES = `mkdir -m 2770 db shared; chown 70:71 db; mkdir -m 1777 tmp; mkdir opaque
-  echo row > db/table; chown 4000000000:71 db/table; chmod 4750 db/table; ln db/table same
-  echo older > shared/older; echo text > "$(printf 'odd \\377\\n\\303\\244\\\\name')"
-  truncate -s 20G ${LONG}; echo end >> ${LONG}; touch -d 2200-01-01 future; touch -d 1960-01-01 past
-  ln -s /etc/passwd absolute; ln -s ../../.. up; chown -h 5:6 up; ln -s db/table relative
-  mknod whiteout c 0 0; mknod null c 1 3; mkfifo pipe`
-const LISTING = `find . -printf '%p %y %m %U:%G %n %T@ %l\\n' | sort
-  find . -type f -size -1000 -exec sha256sum {} + | sort; stat -c '%t:%T' whiteout null
-  stat -c %s ${LONG}; tail -c 4 ${LONG}`
-
-/** As setxattr(2) takes them: an ACL that names the user 1, and the capability to bind low ports. */
-const ACL =
-  '02000000' + '01000700ffffffff' + '0200060001000000' + '04000500ffffffff' + '10000700ffffffff' + '20000000ffffffff'
-const ATTRIBUTES = [
-  ['db/table', 'user.checksum', '00ff0a3d'], ['db/table', 'security.capability', '0100000200040000'.padEnd(40, '0')],
-  ['opaque', 'trusted.overlay.opaque', '79'], ['shared', 'system.posix_acl_default', ACL],
-  ['shared', 'system.posix_acl_access', ACL]
-] as const
-
 const attributesOf = (guest: Guest): readonly string[] => ['db/table', 'opaque', 'shared', 'shared/older']
   .flatMap(path => debugfs(guest, `ea_list data/${path}`).split('\n').filter(line => /^ {2}\S/.test(line))
     .map(line => `${path} ${line}`).sort())
 
 t.test('owners, modes, times, attributes, links, holes and whiteouts arrive in a new file system', async t => {
   const from = await volumeWith(FILES)
-  debugfs(from, ...ATTRIBUTES.map(([path, name, hex]) => {
-    writeFileSync(join(directory, name), Buffer.from(hex, 'hex'))
-    return `ea_set -f ${join(directory, name)} data/${path} ${name}`
-  }))
+  addAttributes(from)
   const to = node.next(from)
   writeFileSync(join(to.disks, 'volume.ext4.part'), 'from a sender that has been upgraded since')
   await node.move(from, to, volume)
@@ -112,7 +86,7 @@ t.test('a whole file system, as release 0.1.2 sends it, is checked, and refused 
 t.test('a node that reads slowly holds a volume only until the move is called off', async t => {
   const from = await volumeWith('head -c 40000000 /dev/urandom > all', 64)
   await node.transfer.serve(HOST, 0)
-  node.offered = { directory: from.disks, isRunning: false, fileSystem: 'volume.ext4' }
+  node.offered = { directory: from.disks, guestDirectory: from.directory, isRunning: false, fileSystem: 'volume.ext4' }
   const client = new FileClient(
     { host: HOST, port: node.transfer.port },
     await node.transfer.keyFor('files'),

@@ -45,7 +45,10 @@ function guestOf (id: string, definition: Record<string, unknown>): Guest {
   const guest: Guest = {
     vm: restoreVm(id, id, definition), image, links: [], log: () => {}, signal: AbortSignal.timeout(120_000),
     disks: join(directory, 'disks', id), directory: join(directory, 'guests', id),
-    volume: name => ({ file: volumeFile(volumes.get(name)!), sizeMiB: sizeOf(volumes.get(name)!.vm) })
+    volume (name) {
+      const found = volumes.get(name)!
+      return { file: volumeFile(found), directory: found.directory, sizeMiB: sizeOf(found.vm) }
+    }
   }
   for (const path of [guest.disks, guest.directory]) mkdirSync(path, { recursive: true })
   return guest

@@ -6,9 +6,9 @@ export const hypervisor: ShippedRole = {
   about: "Runs virtual machines and containers. They go on when the agent or the role stops.",
   module: "@hivemind/role-hypervisor",
   holders: "every",
-  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools","tini"],
-  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services"],
-  secrets: ["placement.transfer","registry-credentials","hivemind-deployer.*"],
+  systemPackages: ["qemu-kvm","qemu-utils","genisoimage","e2fsprogs","runc","conmon","iproute2","nftables","dnsmasq-base","wireguard-tools","tini","btrfs-progs","restic"],
+  topics: ["guests","hypervisors","guest-moves","hivemind-guest-networks","services","hivemind-backup-jobs"],
+  secrets: ["placement.transfer","registry-credentials","hivemind-deployer.*","hivemind-backup.*"],
   settings: [
     {"name":"directory","type":"text","about":"Directory of guests, disks and images; by default in the data directory. A node keeps its present one until it has no guests.","required":false},
     {"name":"storages","type":"object","about":"More places for disks, by name, for `vm define --storage`.","required":false,"default":"{}"},

@@ -1,16 +1,18 @@
 /** Connects the guests of this node with what the role is told and tells others. */
+
 import { mkdirSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { REPLICAS_FEATURE } from '@hivemind/contracts'
+import { BACKUP_JOBS, REPLICAS_FEATURE } from '@hivemind/contracts'
 import type { Context, Metric, Problem } from '@hivemind/role'
 import { factName, GUESTS, HYPERVISORS, type HypervisorFact, MOVES, storageProblem } from '../shared/facts.ts'
 import { LAYERS_FEATURE } from '../shared/image.ts'
 import { RUN_OPTIONS } from '../shared/run-options.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { readVm, type Vm } from '../shared/vm.ts'
-import { Archives } from './archives/archives.ts'
+import { type ArchiveNeeds, Archives } from './archives/archives.ts'
+import { BackupJobs } from './backups/jobs.ts'
 import type { Config } from './config.ts'
 import { RuncProgram } from './drivers/container/runc/program.ts'
 import { Drivers } from './drivers/drivers.ts'
@@ -33,6 +35,8 @@ import { imageFacts, PORT_FACT, type View } from './view.ts'
 import { VolumeCopies } from './volumes/copies.ts'
 import { GrowthWatch } from './volumes/growth-watch.ts'
 import { areVolumesPrepared, findVolume } from './volumes/local-volumes.ts'
+import { Conversions } from './volumes/protected/conversions.ts'
+import { type PauseUsers, pauseUsers, usersOf } from './volumes/users.ts'
 
 export type HypervisorContext = Context<Config, View>
 
@@ -84,12 +88,16 @@ export class Hypervisor {
     storage: name => this.#storage(name),
     changed: () => this.#tell()
   })
-  readonly archives = new Archives({
+  readonly #archiveNeeds: ArchiveNeeds = {
     directory: () => this.#directory, view: () => this.#now.view, worker: id => this.#guests?.get(id),
     services: () => this.#services(), lookup: this.lookup, images: this.images
-  })
+  }
+  readonly archives = new Archives(this.#archiveNeeds)
+  readonly #pauseUsers: PauseUsers = async (names, seconds, work) =>
+    await pauseUsers(usersOf(names, this.#now.view, id => this.#guests?.get(id)), seconds, work)
   readonly #copies = new VolumeCopies({
-    view: () => this.#now.view, volume: name => this.#services().volume(name), changed: () => this.#tell()
+    view: () => this.#now.view, volume: name => this.#services().volume(name), changed: () => this.#tell(),
+    pauseUsers: this.#pauseUsers
   })
   readonly #memory = new SharedMemory({
     directory: () => join(this.#directory, 'guests'), offeredMiB: () => offeredMiB(this.#now.config),
@@ -100,6 +108,8 @@ export class Hypervisor {
   #directories: Directories | null = null
   #guests: Guests | null = null
   #growth: GrowthWatch | null = null
+  #conversions: Conversions | null = null
+  #backups: BackupJobs | null = null
   /** Ends the work of `#guests`. */
   #signal: AbortSignal | null = null
   /** Whether the log was read since this process has begun. */
@@ -116,9 +126,11 @@ export class Hypervisor {
     this.#serveFiles(context)
     if (isNew || view.here !== context.before?.here) {
       this.#growth?.update(this.#vms)
+      this.#conversions?.update(this.#vms)
       await this.#memory.adjust() // Before a guest with a limit starts, so that it finds its memory free.
     }
     guests.update(view, context.before)
+    this.#backups?.update(view.backupJobs)
     const isUpgradeNews = view.net.isUpgraded !== context.before?.net.isUpgraded
     if (isUpgradeNews || runsReplicas(view) !== this.#runsReplicas) this.publishOffer(context)
     await this.#networks.update(isNew)
@@ -130,7 +142,7 @@ export class Hypervisor {
     const { config, signal } = context
     // After an update of the role on all nodes, this process goes on with another signal. Nothing is done twice at
     // once.
-    await this.#guests?.ended()
+    await Promise.all([this.#guests?.ended(), this.#conversions?.ended(), this.#backups?.ended()])
     this.#findDirectory(view, context)
     saveSettings(config)
     await this.#runc.check(config.runc)
@@ -138,6 +150,12 @@ export class Hypervisor {
     this.images.clean()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
     this.#growth = new GrowthWatch(this.#services(), this.#guests, signal)
+    const conversions = new Conversions(this.#services(), this.#guests, signal)
+    this.#conversions = conversions
+    this.#backups = new BackupJobs(
+      { ...this.#archiveNeeds, pauseUsers: this.#pauseUsers, conversionFailure: one => conversions.failureOf(one) },
+      facts => this.#now.publish(BACKUP_JOBS, facts), signal
+    )
     this.#signal = signal
     this.publishOffer(context)
     signal.addEventListener('abort', () => this.#transfer.close(), { once: true })
@@ -201,7 +219,7 @@ export class Hypervisor {
     const { full } = measureStorages(this.#storageNames, name => this.#storage(name))
     return [
       ...hypervisorProblems(guests, this.#storageProblems, self.name), ...this.#memory.problems(self.name),
-      ...this.#growth?.problems(self.name) ?? [],
+      ...this.#growth?.problems(self.name) ?? [], ...this.#conversions?.problems(self.name) ?? [],
       ...fullStorageProblems(full, self.name), ...this.#networks.problems(), ...this.#runc.problems(self.name)
     ]
   }
@@ -260,7 +278,7 @@ export class Hypervisor {
 
   #services (): NodeServices {
     const pace = new StartPace(this.#now.view.here.values(), availableParallelism())
-    const awaitsGrowth = (vm: Vm): boolean => this.#growth?.needsStopped(vm) === true
+    const mustUnmount = (vm: Vm): boolean => [this.#growth, this.#conversions].some(one => one?.needsStopped(vm))
     return {
       self: this.#now.self.id,
       images: this.images, networks: this.#networks.node, transfer: this.#transfer,
@@ -274,8 +292,8 @@ export class Hypervisor {
       peerOf: vm => this.lookup.peerOf(vm),
       // Even one that waits for its node may have got another one by now: the log of this node can be old.
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
-      awaitsGrowth,
-      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !awaitsGrowth(vm) &&
+      mustUnmount,
+      mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !mustUnmount(vm) &&
         pace.mayStart(vm, performance.now()),
       isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),

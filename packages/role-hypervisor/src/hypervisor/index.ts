@@ -1,6 +1,14 @@
 /** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
 
-import { DEPLOYER, GUEST_NETWORKS, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import {
+  BACKUP_JOB,
+  BACKUP_JOBS,
+  BACKUP_ROLE,
+  DEPLOYER,
+  GUEST_NETWORKS,
+  PROTECTED_VOLUMES,
+  RUNTIME_OPTIONS
+} from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { GUESTS, HYPERVISORS, MOVES } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
@@ -35,17 +43,17 @@ export const role = defineRole({
   about: 'Runs virtual machines and containers. They go on when the agent or the role stops.',
   holders: 'every',
   degraded: 'continue',
-  performs: [FILE_MOVES, RUNTIME_OPTIONS],
+  performs: [FILE_MOVES, RUNTIME_OPTIONS, PROTECTED_VOLUMES],
   watches: {
-    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND],
+    members: true, resources: [VM_KIND, NETWORK_KIND, NODE_ADDRESS_KIND, IMAGE_KIND, FENCE_KIND, BACKUP_JOB.name],
     feeds: [MOVES, GUEST_NETWORKS.name, SERVICES]
   },
-  observes: [VM_KIND],
+  observes: [VM_KIND, BACKUP_JOB.name],
   publishes: {
     [GUESTS]: { kiB: 1_024 }, [HYPERVISORS]: {}, [MOVES]: { kiB: 1_024 }, [GUEST_NETWORKS.name]: { kiB: 1_024 },
-    [SERVICES]: { kiB: 256 }
+    [SERVICES]: { kiB: 256 }, [BACKUP_JOBS]: { kiB: 256 }
   },
-  secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`],
+  secrets: [TRANSFER_SECRET, REGISTRY_SECRET, `${DEPLOYER}.*`, `${BACKUP_ROLE}.*`],
   config,
   systemPackages: SYSTEM_PACKAGES,
   // Not that of the VXLAN, which must be open only between the nodes.

@@ -1,5 +1,4 @@
 /** Finds the guests of this node for those who ask for one: commands, and the other node of a move. */
-import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { factName, type GuestFact } from '../shared/facts.ts'
 import { readVm, type Vm, withDefinition } from '../shared/vm.ts'
@@ -120,7 +119,8 @@ export class GuestLookup {
     const isReady = isRunning || guest.fact?.exchanged === `files-${move}`
     if (!isReady) return null
     const fileSystem = this.#node.driver(vm.driver).fileSystem?.name
-    return { directory: join(this.#node.storage(vm.storage).path, id), isRunning, fileSystem }
+    const { disks, directory } = guest.placeOf(vm)
+    return { directory: disks, guestDirectory: directory, isRunning, fileSystem }
   }
 
   peerOf ({ id, parent, moveTo }: Vm): MovePeer | null {

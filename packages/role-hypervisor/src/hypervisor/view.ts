@@ -3,6 +3,7 @@
  *
  * Pure. There may be thousands of guests, of which few concern a node, so only changes are looked at.
  */
+import { BACKUP_JOB } from '@hivemind/contracts'
 import { addressesOf, type MemberRow, type ResourceRow, type StateChanges, type StateTracker } from '@hivemind/role'
 import { MOVES, type MoveFact, moveFact } from '../shared/facts.ts'
 import { FENCE_KIND } from '../shared/fence.ts'
@@ -55,6 +56,8 @@ export interface View {
   readonly net: NetworkView
   readonly images: readonly Image[]
   readonly others: readonly OtherNode[]
+  /** Those for this node. */
+  readonly backupJobs: readonly ResourceRow[]
   /** Whether others take this node for switched off: its guests may have other nodes by now. */
   readonly isFenced: boolean
   /** Whether the log has a manifest with `FILE_MOVES`. */
@@ -67,7 +70,7 @@ export const trackView = (): StateTracker<View> => new ViewTracker()
 
 class ViewTracker implements StateTracker<View> {
   readonly #vms = new Map<string, ResourceRow>()
-  /** Networks and images. */
+  /** Networks, images, fences and backup jobs. */
   readonly #rest = new Map<string, ResourceRow>()
   readonly #members = new Map<string, MemberRow>()
   readonly #facts = new Map<string, Readonly<Record<string, unknown>>>()
@@ -76,8 +79,18 @@ class ViewTracker implements StateTracker<View> {
   #capabilities: readonly string[] = []
   #isStale = true
   #view: View = {
-    addresses: [], vms: this.#vms, here: new Map(), networks: [], networkNodes: [], images: [], others: [],
-    net: NO_NETWORK_VIEW, tracked: new TrackedLog(), isFenced: false, movesFiles: false
+    addresses: [],
+    vms: this.#vms,
+    here: new Map(),
+    networks: [],
+    networkNodes: [],
+    images: [],
+    others: [],
+    backupJobs: [],
+    net: NO_NETWORK_VIEW,
+    tracked: new TrackedLog(),
+    isFenced: false,
+    movesFiles: false
   }
 
   apply ({ members, resources, feeds, lineage, capabilities }: StateChanges): void {
@@ -123,6 +136,7 @@ class ViewTracker implements StateTracker<View> {
       networkNodes: validRows(rest, NODE_ADDRESS_KIND, readNodeAddress)
         .map(one => ({ ...one, hosts: addressesOf(this.#members.get(one.node) ?? { addresses: [] }) })),
       images: validRows(rest, IMAGE_KIND, readImage),
+      backupJobs: rest.filter(({ kind, parent }) => kind === BACKUP_JOB.name && parent === self.id),
       isFenced: rest.some(({ kind, definition }) => kind === FENCE_KIND && definition['node'] === self.id),
       movesFiles: this.#capabilities.includes(FILE_MOVES),
       others: [...this.#members.values()]

@@ -40,6 +40,8 @@ export const guestFact = z.object({
   usedPercent: z.int().optional(),
   /** The real size of a volume, or of a disk that grows. Absent up to release 0.1.2. */
   sizeMiB: z.int().min(0).optional(),
+  /** For a volume: whether it has btrfs, and so takes `protectedFileMiB`. It keeps that when `backup` is removed. */
+  isProtected: z.boolean().optional(),
   copiedAt,
   ...programFacts.shape,
   usage: usageFact.optional(),

@@ -1,4 +1,5 @@
 /** Exports the guests of this node, and unpacks the archives of those that are imported. */
+
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -6,9 +7,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { REPLICA_DEFAULTS } from '@hivemind/contracts'
 import PQueue from 'p-queue'
-import { ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description } from '../../shared/archive.ts'
 import {
-  definedFields, isContainer, isGuest, isVolume, readVm, restoreVm, type Vm, withDefinition
+  ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
+} from '../../shared/archive.ts'
+import {
+  definedFields, isContainer, isGuest, isVolume, readVm, restoreVm, type Vm
 } from '../../shared/vm.ts'
 import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
@@ -18,8 +21,11 @@ import { syncFile } from '../images/copy-file.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import type { ImageFacts } from '../images/import-image.ts'
 import type { GuestLookup } from '../lookup.ts'
+import { MIB } from '../storages.ts'
 import type { View } from '../view.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/protected/btrfs.ts'
+import { holding, usersOf } from '../volumes/users.ts'
 import { notArchive, packArchive, unpackArchive } from './archive-file.ts'
 import { copyContainer, makeImage } from './containers.ts'
 import { checkDisks, copyMachine } from './machines.ts'
@@ -45,6 +51,10 @@ export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, 
 /** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
 const definitionOf = (vm: Vm): Description['definition'] =>
   definedFields(vm.replica?.sharesMemory === true ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
+
+/** A protected volume can hold more than its size, in the room for its snapshots. */
+const neededMiB = (file: string, archive: string): number =>
+  Math.max(sizeMiBOf(file), isProtected(file) ? Math.ceil(statSync(archive).size / MIB) : 0)
 
 export class Archives {
   readonly #node: ArchiveNeeds
@@ -102,13 +112,14 @@ export class Archives {
       )
     } else {
       const names = volumes.map(({ name }) => name)
-      const others = this.#sharing(vm, names)
-      content = await holding([worker, ...others.map(other => other.worker)], async () => {
+      const others = usersOf(names, this.#node.view(), this.#node.worker).filter(one => one.vm.id !== id)
+      content = await holding([{ vm, worker }, ...others], async () => {
         this.#find(id) // It may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
         const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
         // Only now, because a volume may grow until its containers pause.
-        volumes = volumes.map(one => ({ ...one, sizeMiB: Math.max(one.sizeMiB, sizeMiBOf(volume(one.name).file)) }))
+        volumes = volumes.map(({ name, sizeMiB }) =>
+          ({ name, sizeMiB: Math.max(sizeMiB, neededMiB(volume(name).file, join(directory, volumeEntry(name)))) }))
         return copied
       })
     }
@@ -126,16 +137,6 @@ export class Archives {
       const volume = row === undefined ? 'missing' : readVm(row)
       if (typeof volume === 'string') throw new Error(`there is no volume "${name}"`)
       return volume.installed ? [{ name, sizeMiB: sizeOf(volume) }] : []
-    })
-  }
-
-  /** The other containers of this node that have one of these volumes, or still run with it. */
-  #sharing ({ id }: Vm, names: readonly string[]): ReadonlyArray<{ readonly vm: Vm, readonly worker: GuestWorker }> {
-    return [...this.#node.view().here.values()].flatMap(row => {
-      const [vm, worker] = [readVm(row), this.#node.worker(row.id)]
-      if (typeof vm === 'string' || worker === undefined || vm.id === id || !isContainer(vm)) return []
-      const mounts = [vm, withDefinition(vm, worker.startedWith)].flatMap(({ volumes = [] }) => volumes)
-      return mounts.some(({ name }) => names.includes(name)) ? [{ vm, worker }] : []
     })
   }
 
@@ -206,10 +207,3 @@ export class Archives {
     return path
   }
 }
-
-/** No step of these guests runs at the same time as the work. */
-const holding = async <Result>(
-  [first, ...rest]: readonly GuestWorker[],
-  work: () => Promise<Result>
-): Promise<Result> =>
-  first === undefined ? await work() : await first.exclusively(async () => await holding(rest, work))

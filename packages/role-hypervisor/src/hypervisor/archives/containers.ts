@@ -2,20 +2,34 @@
  * The files of containers in archives. Those of the image and the changes are one tar file, which becomes an image when
  * it is imported. Volumes are tar files too: the kernel must not mount a file system that a stranger has made.
  */
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { run } from '@hivemind/system'
 import { ARCHIVE_FILES, type ArchivedContent, volumeEntry } from '../../shared/archive.ts'
 import { filesOf } from '../drivers/container/bundle.ts'
-import { container } from '../drivers/container/driver.ts'
-import { configOf, mountFiles, unmount } from '../drivers/container/files.ts'
+import { configOf, mountFiles, overlayOf, unmount } from '../drivers/container/files.ts'
 import type { ImageConfig } from '../drivers/container/images/image-config.ts'
 import type { Guest, GuestPlace } from '../drivers/driver.ts'
-import { copyToFile } from '../images/copy-file.ts'
-import { packFiles, packTree } from '../transfer/tree.ts'
-import { mountVolume } from '../volumes/container-mounts.ts'
+import { usedBytes } from '../guests/moves/preparation.ts'
+import { checkSpace, copyToFile, removeTree } from '../images/copy-file.ts'
+import { packFiles, packTree, packTreeInto } from '../transfer/tree.ts'
+import { findVolume, mountVolume } from '../volumes/container-mounts.ts'
 import { contentOf } from '../volumes/driver.ts'
+import { isProtected } from '../volumes/protected/btrfs.ts'
+import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { runningOf } from '../volumes/users.ts'
 import { whilePaused } from './pause.ts'
+
+/** How one tar file is made. */
+interface Capture {
+  /** What `during` writes to the disk, about. */
+  readonly bytes: number
+  /** While the containers pause: only what secures the files that can change. */
+  readonly during?: () => Promise<void>
+  readonly after?: (signal: AbortSignal) => Promise<unknown>
+}
 
 /**
  * Copy its files and volumes as they are at one moment. Nobody else may start or stop these containers meanwhile.
@@ -25,18 +39,72 @@ import { whilePaused } from './pause.ts'
 export async function copyContainer (
   guest: Guest, volumes: readonly string[], others: readonly GuestPlace[], directory: string
 ): Promise<ArchivedContent> {
-  const running: GuestPlace[] = []
-  for (const one of [guest, ...others]) if ((await container.status(one)).process === 'running') running.push(one)
+  const running = await runningOf([guest, ...others])
+  const snapshots: VolumeSnapshot[] = []
+  const captures: Capture[] = []
   try {
-    const root = running.includes(guest) ? filesOf(guest) : (await mountFiles(guest)).path
-    if (!existsSync(root) || readdirSync(root).length === 0) throw new Error('its files are not mounted; reboot it')
-    const trees = new Map<string, string>([[ARCHIVE_FILES.root, root]])
-    for (const name of volumes) trees.set(volumeEntry(name), contentOf(await mountVolume(guest, name)))
-    await whilePaused(running, async () => {
-      for (const [name, tree] of trees) await copyToFile(packTree(tree, guest.signal), join(directory, name))
-    })
+    const root = await captureRoot(guest, running.includes(guest), join(directory, ARCHIVE_FILES.root))
+    for (const name of volumes) {
+      const [point, path] = [await mountVolume(guest, name), join(directory, volumeEntry(name))]
+      if (isProtected(findVolume(guest, name).file)) {
+        const snapshot = await openSnapshot(() => findVolume(guest, name), 'export')
+        snapshots.push(snapshot)
+        captures.push(captureSnapshot(snapshot, path))
+      } else captures.push(await captureTree(contentOf(point), path, guest.signal))
+    }
+    captures.push(root) // Last, so that the snapshots are released sooner.
+    await checkSpace(join(directory, ARCHIVE_FILES.root), captures.reduce((sum, { bytes }) => sum + bytes, 0))
+    for (const snapshot of snapshots) await snapshot.flush()
+    await whilePaused(running, async () => { for (const { during } of captures) await during?.() })
+    const signal = AbortSignal.any([guest.signal, ...snapshots.map(one => one.signal)])
+    for (const { after } of captures) await after?.(signal)
     return { disks: [], config: ociConfig(await configOf(guest)) }
-  } finally { if (!running.includes(guest)) await unmount(guest) }
+  } finally {
+    for (const snapshot of snapshots) await snapshot.release()
+    if (!running.includes(guest)) await unmount(guest)
+  }
+}
+
+const captureTree = async (tree: string, path: string, signal: AbortSignal): Promise<Capture> =>
+  ({ bytes: await usedBytes(tree), during: async () => await packTreeInto(path, tree, signal) })
+
+const captureSnapshot = (snapshot: VolumeSnapshot, path: string): Capture => ({
+  bytes: 0,
+  during: async () => await snapshot.take(),
+  async after (signal) {
+    await copyToFile(packTree(contentOf(snapshot.path), signal), path)
+    await snapshot.release()
+  }
+})
+
+/** The image cannot change, so only the changes of a running container are copied, and laid over it later. */
+async function captureRoot (guest: Guest, isRunning: boolean, path: string): Promise<Capture> {
+  const root = isRunning ? filesOf(guest) : (await mountFiles(guest)).path
+  if (!existsSync(root) || readdirSync(root).length === 0) throw new Error('its files are not mounted; reboot it')
+  if (!isRunning) return { bytes: 0, after: async signal => await copyToFile(packTree(root, signal), path) }
+  const overlay = await overlayOf(guest, root)
+  if (overlay === null) return await captureTree(root, path, guest.signal)
+  const work = `${path}.layers`
+  mkdirSync(join(work, 'all'), { recursive: true })
+  for (const [at, layer] of overlay.lower.entries()) symlinkSync(layer, join(work, String(at)))
+  // Nobody else sees that mount, and it ends with tar. `mountOverlay` explains the short names and the variable.
+  const options = `ro,nodev,lowerdir=${['changes', ...overlay.lower.keys()].join(':')}`
+  const script = `cd "$1" && LIBMOUNT_FORCE_MOUNT2=always mount -t overlay -o ${options} overlay all && shift && exec "$@"`
+  return {
+    bytes: await usedBytes(overlay.upper),
+    async during () {
+      // Without --preserve, cp would not mind losing the attributes that hide directories of the image.
+      const words = ['--archive', '--preserve=xattr', '--reflink=auto', '--', overlay.upper, join(work, 'changes')]
+      await run('cp', words, { signal: guest.signal })
+    },
+    async after (signal) {
+      await copyToFile(
+        packTree(join(work, 'all'), signal, ['unshare', '--mount', 'sh', '-c', script, 'sh', work]),
+        path
+      )
+      await removeTree(work)
+    }
+  }
 }
 
 function ociConfig (config: ImageConfig): Readonly<Record<string, unknown>> {

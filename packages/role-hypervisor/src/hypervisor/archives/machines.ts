@@ -51,18 +51,18 @@ export async function copyMachine (
  * @throws for a disk that is damaged, or refers to another file, which could be any file of this node
  */
 export async function checkDisks (
-  vm: Vm, { disks }: Description, directory: string, signal: AbortSignal
+  vm: Vm, { disks }: Pick<Description, 'disks'>, directory: string, signal: AbortSignal, refusal = notArchive
 ): Promise<readonly Disk[]> {
   const sizes = new Map<string, number>()
   for (const disk of disks) {
     const path = join(directory, diskEntry(disk))
-    const found = await examine(path).catch((error: Error) => { throw notArchive(`disk ${disk}: ${error.message}`) })
-    if (found.type !== 'qcow2') throw notArchive(`the disk ${disk} is no qcow2 file`)
+    const found = await examine(path).catch((error: Error) => { throw refusal(`disk ${disk}: ${error.message}`) })
+    if (found.type !== 'qcow2') throw refusal(`the disk ${disk} is no qcow2 file`)
     // 3: clusters that are not used, which harms nobody.
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
     sizes.set(disk, found.sizeMiB)
   }
-  if (vm.disks[0] !== undefined && !sizes.has(vm.disks[0].name)) throw notArchive('it lacks the first disk')
+  if (vm.disks[0] !== undefined && !sizes.has(vm.disks[0].name)) throw refusal('it lacks the first disk')
   return vm.disks.map(({ name, sizeMiB }) => ({ name, sizeMiB: Math.max(sizeMiB, sizes.get(name) ?? 0) }))
 }
 

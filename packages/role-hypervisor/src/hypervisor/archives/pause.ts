@@ -2,23 +2,45 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bundleOf } from '../drivers/container/paths.ts'
-import { findContainer, pauseContainer, resumeContainer } from '../drivers/container/runtime.ts'
+import { CONTAINER_NAME, findContainer, resumeContainer, runcOptions } from '../drivers/container/runtime.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
+import { type Holder, startHolder } from '../holder.ts'
 
-/** It is written first, so that the container goes on also if this process crashes. */
+/** It exits with 0 only if the container was paused until its input has ended. */
+const PAUSER = `seconds=$1; shift
+runc "$@" pause ${CONTAINER_NAME} || exit
+echo paused
+timeout --foreground --signal=KILL "$seconds" cat
+held=$?
+runc "$@" resume ${CONTAINER_NAME} && exit $held`
+
+/** It is written first, so that the container goes on also if this process and the holder are both killed. */
 const markOf = (place: GuestPlace): string => join(bundleOf(place), 'paused')
 
-/** @throws when one of them went on before the work was done */
-export async function whilePaused (places: readonly GuestPlace[], work: () => Promise<void>): Promise<void> {
+/** @param resume - lets the containers go on before the work is done */
+export type PausedWork = (resume: () => Promise<void>) => Promise<void>
+
+/**
+ * @param seconds - after which they go on in any case; 0 for no limit
+ * @throws when one of them went on too early
+ */
+export async function whilePaused (places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
+  for (const place of places) writeFileSync(markOf(place), '')
+  const pausers: readonly Holder[] = places.map(place =>
+    startHolder(PAUSER, [String(seconds), ...runcOptions(place)], `${place.vm.name} cannot be paused`))
+  const release = async (): Promise<readonly boolean[]> => await Promise.all(pausers.map(one => one.release()))
+  const resume = async (): Promise<void> => {
+    const early = places[(await release()).indexOf(false)]
+    if (early !== undefined) throw new Error(`${early.vm.name} went on while its files were copied; try again`)
+  }
   try {
-    for (const place of places) {
-      writeFileSync(markOf(place), '')
-      await pauseContainer(place)
-    }
-    await work()
-    const resumed = places.find(place => !existsSync(markOf(place)))
-    if (resumed !== undefined) throw new Error(`${resumed.vm.name} went on while its files were copied; try again`)
-  } finally { await Promise.all(places.map(endPause)) }
+    await Promise.all(pausers.map(({ ready }) => ready))
+    await work(resume)
+    await resume()
+  } finally {
+    await release()
+    await Promise.all(places.map(endPause))
+  }
 }
 
 export async function endPause (place: GuestPlace): Promise<void> {

@@ -48,7 +48,13 @@ export interface ImageLayer {
 }
 
 /** A file of this node with the file system of a volume. */
-export interface VolumeFile { readonly file: string, readonly sizeMiB: number, readonly grows?: boolean | undefined }
+export interface VolumeFile {
+  readonly file: string
+  /** Of the volume on this node, for its mount points. */
+  readonly directory: string
+  readonly sizeMiB: number
+  readonly grows?: boolean | undefined
+}
 
 export interface Guest {
   readonly vm: Vm
@@ -71,7 +77,8 @@ export interface Guest {
 /** What is known before anything of the guest was prepared. */
 export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 
-export interface Process extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent' | 'sizeMiB'> {
+export interface Process
+  extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent' | 'sizeMiB' | 'isProtected'> {
   /** Why a guest that runs does not go on. */
   readonly problem?: string
   readonly program?: ProgramFacts
@@ -133,7 +140,7 @@ export interface Driver {
    */
   readonly imageOf?: (place: Pick<GuestPlace, 'disks'>) => string | null
   /**
-   * The file among its disks that may have an ext4 file system which this node mounts, and a place for that during a
+   * The file among its disks that may have a file system which this node mounts, and a place for that during a
    * move. It arrives as files.
    */
   readonly fileSystem?: { readonly name: string, readonly pointOf: (place: GuestPlace) => string }

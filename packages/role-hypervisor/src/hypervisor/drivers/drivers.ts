@@ -1,7 +1,10 @@
 /** The drivers of this node: the built-in ones, and modules that a team names in the settings. */
+
 import { pathToFileURL } from 'node:url'
+import { PROTECTION_FEATURE } from '../../shared/protection.ts'
 import { VOLUME_DRIVER } from '../../shared/volume.ts'
 import { volume } from '../volumes/driver.ts'
+import { protectionProblem } from '../volumes/protected/btrfs.ts'
 import { container } from './container/driver.ts'
 import type { Driver } from './driver.ts'
 import { driver as qemu } from './qemu/driver.ts'
@@ -10,7 +13,7 @@ const BUILT_IN: Readonly<Record<string, Driver>> = { container, qemu, [VOLUME_DR
 
 export class Drivers {
   readonly #drivers = new Map<string, Driver>()
-  /** Why drivers do not work here. */
+  /** Why drivers, or protected volumes, do not work here. */
   readonly problems: Record<string, string> = {}
   /** What the guests of those that work can ask for. */
   features: readonly string[] = []
@@ -44,7 +47,10 @@ export class Drivers {
         delete this.problems[name]
       } catch (error) { this.problems[name] = (error as Error).message }
     }
-    this.features = features
+    const lack = this.problems[VOLUME_DRIVER] ?? await protectionProblem()
+    if (lack === null) delete this.problems[PROTECTION_FEATURE]
+    else this.problems[PROTECTION_FEATURE] = lack
+    this.features = lack === null ? [...features, PROTECTION_FEATURE] : features
   }
 
   get working (): readonly string[] {

@@ -1,8 +1,10 @@
 /** Does the steps that `step.ts` chooses for one guest. Each can be interrupted at any moment, and repeated. */
+
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
+import { backupOf, restoreGuest } from '../backups/restore.ts'
 import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
 import { unlessFull } from '../full-disk.ts'
 import type { GuestReport } from './guest-report.ts'
@@ -84,7 +86,14 @@ export class GuestActions {
       const copiedAt = await this.#node.copyVolume(place, this.#signal)
       return this.#setInstalled(place, place.vm.install, { copiedAt })
     }
-    await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
+    const backup = backupOf(place.vm)
+    if (backup === undefined) await provision(await this.#prepare(place, driver, importOf(place.vm)?.image), driver)
+    else {
+      await restoreGuest(place, backup, this.#node, this.#signal, progress => {
+        this.#report.solve() // So that the same failure is shown again.
+        this.#report.show(progress)
+      })
+    }
     this.#setInstalled(place, place.vm.install)
   }
 
@@ -100,7 +109,8 @@ export class GuestActions {
     const { vm } = place
     const guest = await this.#prepare(place, driver)
     this.file.write(vm, { definition: startDefinition(vm), copy: '' })
-    await driver.define(vm.secret === undefined ? guest : { ...guest, secret: await this.#node.secret(vm.secret) })
+    const secret = vm.restored === undefined ? vm.secret : undefined // Otherwise it opens the repository.
+    await driver.define(secret === undefined ? guest : { ...guest, secret: await this.#node.secret(secret) })
     await startOnce(vm, this.file, async () => await driver.start(guest))
     this.restarts.started(vm, performance.now())
     // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.

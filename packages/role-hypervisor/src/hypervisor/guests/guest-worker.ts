@@ -107,7 +107,7 @@ export class GuestWorker {
     const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
     const around: Surroundings = {
       self: this.#node.self, isLive: driver.migration !== undefined, isShared: storage.isShared,
-      isCurrent, awaitsGrowth: vm.replica?.job === false && this.#node.awaitsGrowth(vm),
+      isCurrent, mustUnmount: vm.replica?.job === false && this.#node.mustUnmount(vm),
       peer:
         peer?.fact.move === vm.move && this.keeper.isOfSameLog(peer.fact)
           ? this.#actions.mover.withoutOldPorts(peer.fact)
@@ -195,6 +195,7 @@ export class GuestWorker {
       ...vm.type === 'replica' && vm.wanted === 'stopped' && { calledOff: vm.run },
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
+      ...local.isProtected === true && { isProtected: true },
       ...copiedAt !== undefined && { copiedAt },
       refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)

@@ -77,8 +77,8 @@ export interface NodeServices {
   readonly secret: (name: string) => Promise<string>
   /** Whether it is its turn: after the node has booted, or behind a replica that had its volumes. */
   readonly mayStart: (vm: Vm) => boolean
-  /** Whether one of its disks waits to grow, which on this node needs it stopped. */
-  readonly awaitsGrowth: (vm: Vm) => boolean
+  /** Whether one of its disks waits to grow or to be converted, for which it must be stopped. */
+  readonly mustUnmount: (vm: Vm) => boolean
   /** What happens with a running guest that no resource describes. */
   readonly unknownGuests: () => 'adopt' | 'warn' | 'ignore'
   readonly shutdownMs: () => number

@@ -33,6 +33,8 @@ export interface LocalGuest {
   readonly usedPercent?: number
   /** The real size of a volume, or of a disk that grows. */
   readonly sizeMiB?: number
+  /** For a volume: whether it has btrfs. */
+  readonly isProtected?: boolean
 }
 
 /** What else the decision depends on. */
@@ -51,8 +53,8 @@ export interface Surroundings {
   readonly peer: MoveFact | null
   /** Number of the last move that this node has given up. */
   readonly refused: number
-  /** Whether it has to shut down for a moment, so that one of its disks can grow. */
-  readonly awaitsGrowth?: boolean
+  /** Whether it has to shut down for a moment, so that one of its disks can grow or be converted. */
+  readonly mustUnmount?: boolean
 }
 
 export type Action =
@@ -86,7 +88,7 @@ export function nextStep (vm: Vm, local: LocalGuest, around: Surroundings): Step
 }
 
 function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
-  const { isLive, isShared, peer, refused, awaitsGrowth = false } = around
+  const { isLive, isShared, peer, refused, mustUnmount = false } = around
   const { process, install } = local
   const isMoving = vm.moveTo !== ''
   if (!vm.installed) {
@@ -111,7 +113,7 @@ function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
     if (isMoving && install !== vm.install) return step('reboot', 'restarting')
     if (isMoving && !isLive) return step('shutdown', 'migrating')
     if (isMoving) return step(peer?.ports === undefined || refused === vm.move ? 'rest' : 'send', 'migrating')
-    return vm.run === local.run && !awaitsGrowth ? step('rest', 'running') : step('reboot', 'restarting')
+    return vm.run === local.run && !mustUnmount ? step('rest', 'running') : step('reboot', 'restarting')
   }
   if (install !== vm.install) {
     if (lacksDisks(vm, local)) return step(isMoving && refused !== vm.move ? 'refuse' : 'rest', 'stopped')

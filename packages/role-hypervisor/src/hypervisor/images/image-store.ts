@@ -42,6 +42,7 @@ export interface ImageNeeds {
   readonly changed: () => void
 }
 
+type Fetch = ImageNeeds['fetch']
 type Progress = NonNullable<ImageRequest['progress']>
 interface Fetching { readonly done: Promise<void>, readonly listeners: Set<(percent: number) => void> }
 
@@ -97,6 +98,12 @@ export class ImageStore implements Images {
     const path = format === 'kernel' ? `${file}${UNPACKED}` : file
     if (format === 'kernel') await unpackKernel(file, path, signal)
     return { sha256, format, parameters, path }
+  }
+
+  /** Get an image from somewhere else than another node. @param fetch - writes one file, and checks its hash */
+  async restore (sha256: string, signal: AbortSignal, fetch: Fetch): Promise<void> {
+    while (this.#fetching.has(sha256)) await this.#fetching.get(sha256)?.done.catch(() => {})
+    if (!this.hashes.includes(sha256)) await this.#begin(sha256, signal, fetch).done
   }
 
   /** Add an image from a file or a URL. */
@@ -184,7 +191,7 @@ export class ImageStore implements Images {
     try { await fetching.done } finally { fetching.listeners.delete(listener) }
   }
 
-  #begin (sha256: string, signal: AbortSignal): Fetching {
+  #begin (sha256: string, signal: AbortSignal, fetch = this.#node.fetch): Fetching {
     const listeners = new Set<(percent: number) => void>()
     let last = -1
     const progress = (doneBytes: number, bytes: number): void => {
@@ -192,20 +199,20 @@ export class ImageStore implements Images {
       if (percent !== last) for (const listener of listeners) listener(percent)
       last = percent
     }
-    const fetching = { listeners, done: this.#receive(sha256, signal, progress) }
+    const fetching = { listeners, done: this.#receive(sha256, signal, progress, fetch) }
     this.#fetching.set(sha256, fetching)
     const end = (): void => { this.#fetching.delete(sha256) }
     fetching.done.then(end, end)
     return fetching
   }
 
-  async #receive (sha256: string, signal: AbortSignal, progress: Progress): Promise<void> {
+  async #receive (sha256: string, signal: AbortSignal, progress: Progress, fetch: Fetch): Promise<void> {
     // Not under its name before it was examined.
     const path = join(this.#directory, `${sha256}.new`)
     const { bytes = 0, layers } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
     const begun = statSync(`${path}${PARTIAL_SUFFIX}`, { throwIfNoEntry: false })?.size ?? 0
     if (layers === undefined) await checkSpace(path, Math.max(0, bytes - begun))
-    await this.#node.fetch({ sha256, path, signal, ...layers === undefined && { progress } })
+    await fetch({ sha256, path, signal, ...layers === undefined && { progress } })
     let manifest: Manifest | null
     try {
       manifest = await manifestIn(path)
@@ -214,16 +221,18 @@ export class ImageStore implements Images {
       rmSync(path, { force: true })
       throw new Error(`image ${sha256} is not usable: ${(error as Error).message}`)
     }
-    if (manifest !== null) await this.#receiveLayers(sha256, manifest, signal, progress)
+    if (manifest !== null) await this.#receiveLayers(sha256, manifest, signal, progress, fetch)
     await this.#add(path, sha256)
   }
 
-  async #receiveLayers (image: string, { layers }: Manifest, signal: AbortSignal, progress: Progress): Promise<void> {
+  async #receiveLayers (
+    image: string, { layers }: Manifest, signal: AbortSignal, progress: Progress, fetch: Fetch
+  ): Promise<void> {
     const total = layers.reduce((sum, { bytes }) => sum + bytes, 0)
     let done = 0
     for (const layer of layers) {
       const partOf = [image, ...this.#imagesWith(layer.sha256)]
-      await this.#layers.fetch(layer, { partOf, signal, progress: bytes => progress(done + bytes, total) })
+      await this.#layers.fetch(layer, { partOf, signal, progress: bytes => progress(done + bytes, total) }, fetch)
       done += layer.bytes
     }
   }

@@ -20,7 +20,7 @@ export async function fetchDisks (
   const disks = await client.json(source, diskList)
   await removeOthers(directory, disks.flatMap(resumableNames))
   const present = new Set(await readdir(directory))
-  for (const { name, isTree, fileSystemMiB } of disks) {
+  for (const { name, isTree, fileSystemMiB, isProtected } of disks) {
     if (present.has(name)) continue // It appeared when it was complete.
     const path = join(directory, name)
     const from = `${source}/${encodeURIComponent(name)}`
@@ -30,7 +30,8 @@ export async function fetchDisks (
     }
     // What the other node calls it does not count: this node will mount the file of that name.
     const target = { path, point: fileSystem.point, signal }
-    if (fileSystemMiB !== undefined) await fetchFileSystem(client, from, fileSystemMiB, target)
+    if (fileSystemMiB !== undefined)
+      await fetchFileSystem(client, from, { sizeMiB: fileSystemMiB, isProtected }, target)
     else if (fileSystem.mayBeWhole) await fetchWholeFileSystem(client, from, target)
     else {
       throw new MoveRefusedError(`the other node sends ${name} as release 0.1.2 did, and not as files. That has ended ` +

@@ -1,4 +1,5 @@
 /** Serves images, and the disks of guests that move, to other hypervisors. */
+
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { sizeMiBOf } from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/protected/btrfs.ts'
 import { dataRanges } from './data-ranges.ts'
 import { sendFileSystem } from './file-systems.ts'
 import type { OfferedDisks, TransferNeeds } from './peer-transfer.ts'
@@ -65,10 +67,12 @@ async function sendFilesIn (
   const isOffered = (): boolean => {
     try { return copy !== null && files.disksOf(copy)?.fileSystem === name } catch { return false }
   }
-  if (!isOffered()) throw new NotHere(`${pathname} is no file system`)
+  const directory = copy === null ? undefined : files.disksOf(copy)?.guestDirectory
+  if (directory === undefined || !isOffered()) throw new NotHere(`${pathname} is no file system`)
   const watch = setInterval(() => { if (!isOffered()) response.destroy() }, OFFER_MS)
   try {
-    await sendFileSystem(file, signal, async archive => await sendHashed(response, Readable.from(archive)))
+    await sendFileSystem({ file, directory }, signal, async archive =>
+      await sendHashed(response, Readable.from(archive)))
   } catch (error) {
     // The other node only sees a broken connection.
     files.log('warn', `the files of ${file} were not sent: ${(error as Error).message}`)
@@ -96,7 +100,9 @@ async function listDisks ({ directory, isRunning, fileSystem }: OfferedDisks): P
     .filter(({ name }) => !name.endsWith(PARTIAL_SUFFIX))
     .map(entry => ({
       name: entry.name, isTree: entry.isDirectory(),
-      ...entry.name === fileSystem && { fileSystemMiB: sizeMiBOf(join(directory, entry.name)) }
+      ...entry.name === fileSystem && {
+        fileSystemMiB: sizeMiBOf(join(directory, entry.name)), isProtected: isProtected(join(directory, entry.name))
+      }
     }))
 }
 

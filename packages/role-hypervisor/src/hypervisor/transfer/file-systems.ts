@@ -1,14 +1,26 @@
 /**
- * Moves a file system in a file, such as a volume. Its files travel as a tar archive, into a file system that the next
- * node makes: the kernel is not safe against a file system that a stranger has prepared.
+ * Moves a file system in a file, such as a volume. Its files travel as a tar archive or a stream of btrfs, into a file
+ * system that the next node makes: the kernel is not safe against a file system that a stranger has prepared.
  */
+
 import { existsSync } from 'node:fs'
 import { rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory } from '@hivemind/system'
 import { MoveRefusedError } from '../drivers/driver.ts'
 import { ownEntries } from '../own-paths.ts'
-import { inTurn, makeFileSystem, mountAt, repairFileSystem, unmountAt, withOwnMount } from '../volumes/file-system.ts'
+import {
+  type Format,
+  inTurn,
+  makeFileSystem,
+  mountAt,
+  repairFileSystem,
+  unmountAt,
+  withOwnMount
+} from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/protected/btrfs.ts'
+import { type VolumePlace, VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { receiveSnapshot, sendSnapshot } from '../volumes/protected/streams.ts'
 import { fetchFile } from './fetch-file.ts'
 import type { FileClient } from './file-client.ts'
 import { packExactly, UnpackError, unpackExactly } from './tree.ts'
@@ -33,28 +45,37 @@ export async function withEnoughRoom (sizeMiB: number, make: (sizeMiB: number) =
   })
 }
 
-/** No container mounts it until tar has ended. */
+/** No container mounts it until its files are sent. */
 export async function sendFileSystem (
-  file: string, signal: AbortSignal, send: (archive: AsyncIterable<Buffer>) => Promise<void>
+  volume: VolumePlace, signal: AbortSignal, send: (archive: AsyncIterable<Buffer>) => Promise<void>
 ): Promise<void> {
-  await inTurn(file, async () => {
-    const archive = packExactly(dirname(file), withOwnMount(file, dirname(file)), signal)
+  const { file } = volume
+  const sendAll = async (archive: AsyncGenerator<Buffer, void, void>): Promise<void> => {
     try { await send(archive) } finally { await archive.return() }
+  }
+  await inTurn(file, async () => {
+    if (!isProtected(file)) return await sendAll(packExactly(dirname(file), withOwnMount(file, dirname(file)), signal))
+    const snapshot = await VolumeSnapshot.open(volume, 'move')
+    try {
+      await snapshot.take()
+      await sendAll(sendSnapshot(snapshot, signal))
+    } finally { await snapshot.release() }
   })
 }
 
 /** The file appears when it is complete. An interrupted copy begins again. */
 export async function fetchFileSystem (
-  client: FileClient, source: string, sizeMiB: number, { path, point, signal }: FileSystemTarget
+  client: FileClient, source: string, format: Format, { path, point, signal }: FileSystemTarget
 ): Promise<void> {
   // Release 0.1.2 would take `PATH.part` for the beginning of the other node's file, and go on with it.
   const made = `${path}.files`
   const make = async (sizeMiB: number): Promise<void> => await client.retry(async () =>
-    await makeFileSystem(made, sizeMiB, point, async () => {
-      await unpackExactly(await client.stream(`${source}?tree`), point, signal)
-      ownEntries(point)
+    await makeFileSystem(made, { ...format, sizeMiB }, point, async root => {
+      const unpack = format.isProtected === true ? receiveSnapshot : unpackExactly
+      await unpack(await client.stream(`${source}?tree`), root, signal)
+      ownEntries(root)
     }))
-  await withEnoughRoom(sizeMiB, make)
+  await withEnoughRoom(format.sizeMiB, make)
   await rename(made, path)
   syncDirectory(dirname(path))
 }

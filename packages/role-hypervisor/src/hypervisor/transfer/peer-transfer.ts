@@ -38,6 +38,8 @@ export interface DiskCopy {
 
 export interface OfferedDisks {
   readonly directory: string
+  /** Of the guest on this node, for mount points. */
+  readonly guestDirectory: string
   /** Then the disks change, and only the directories beside them can be read. */
   readonly isRunning: boolean
   /** Name of the file that is also offered as the files in it. */

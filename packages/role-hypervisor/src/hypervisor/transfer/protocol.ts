@@ -43,6 +43,8 @@ export const diskList = z.array(z.object({
   name: z.string().min(1).max(255).refine(isEntry, 'expected the name of a file'),
   isTree: z.boolean(),
   /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
-  fileSystemMiB: z.int().min(0).optional()
+  fileSystemMiB: z.int().min(0).optional(),
+  /** Then that tree is a stream of `btrfs send`. */
+  isProtected: z.boolean().optional()
 })).max(10_000)
 export type DiskList = z.output<typeof diskList>

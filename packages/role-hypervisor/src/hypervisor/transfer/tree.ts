@@ -22,32 +22,51 @@ const env = { ...process.env, LC_ALL: 'C' }
 
 type Archive = AsyncGenerator<Buffer, void, void>
 
-/** tar has refused an archive, or has not found room for it. */
+/** tar or btrfs has refused an archive, or has not found room for it. */
 export class UnpackError extends RefusedError {}
 
-const treeOptions = (directory: string): readonly string[] => ['--sparse', `--directory=${directory}`, '--file=-', '.']
+const treeOptions = (directory: string, file = '-'): readonly string[] =>
+  ['--sparse', `--directory=${directory}`, `--file=${file}`, '.']
 
-/** @returns the archive; it fails when tar does */
-export const packTree = (directory: string, signal: AbortSignal): Archive =>
-  pack([...ATTRIBUTES, ...treeOptions(directory)], signal)
+/** @param prefix - a command that runs tar. @returns the archive; it fails when tar does */
+export const packTree = (directory: string, signal: AbortSignal, prefix: readonly string[] = []): Archive =>
+  pack([...ATTRIBUTES, ...treeOptions(directory)], signal, prefix)
 
 /** For `unpackExactly`. @param prefix - a command that runs tar */
 export const packExactly = (directory: string, prefix: readonly string[], signal: AbortSignal): Archive =>
   pack([...EXACT, ...treeOptions(directory)], signal, prefix)
 
+/** The same for the paths in a list, each of which ends with a zero byte. */
+export const packListed = (directory: string, list: string, signal: AbortSignal): Archive =>
+  pack([...EXACT, '--sparse', `--directory=${directory}`, '--file=-', '--null', `--files-from=${list}`], signal)
+
+/** Like `packTree`, as fast as it can be: the file is neither hashed nor synced. */
+export async function packTreeInto (path: string, directory: string, signal: AbortSignal): Promise<void> {
+  await run('tar', ['--create', '--blocking-factor=512', ...ATTRIBUTES, ...treeOptions(directory, path)], {
+    signal,
+    env
+  })
+}
+
 /** Only the content of some plain files of a directory, in this order. */
 export const packFiles = (directory: string, names: readonly string[], signal: AbortSignal): Archive =>
   pack([`--directory=${directory}`, '--file=-', '--', ...names], signal)
 
-/** Ends when tar has. */
-async function * pack (options: readonly string[], signal: AbortSignal, prefix: readonly string[] = []): Archive {
-  const [program = '', ...words] = [...prefix, 'tar', '--create', ...options]
-  const tar = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
-  const ended = endOf(tar)
-  try { yield * tar.stdout } finally { await ended }
+const pack = (options: readonly string[], signal: AbortSignal, prefix: readonly string[] = []): Archive =>
+  outputOf(['tar', '--create', ...options], signal, prefix)
+
+/** What a program writes. It ends when the program has. */
+export async function * outputOf (
+  command: readonly string[], signal: AbortSignal, prefix: readonly string[] = []
+): Archive {
+  const [program = '', ...words] = [...prefix, ...command]
+  const child = spawn(program, words, { stdio: ['ignore', 'pipe', 'pipe'], signal, env })
+  const ended = endOf(child)
+  try { yield * child.stdout } finally { await ended }
   const { error, code, said } = await ended
+  signal.throwIfAborted()
   if (error !== undefined) throw error
-  if (code !== 0) throw new Error(`tar ended with ${code}: ${said}`)
+  if (code !== 0) throw new Error(`${command[0]} ended with ${code}: ${said}`)
 }
 
 /** Attributes that the disk cannot store are left out. */
@@ -61,17 +80,22 @@ export async function unpackExactly (archive: Readable, directory: string, signa
   if (said !== '') throw new UnpackError(`cannot unpack all files as they were: ${said}`)
 }
 
-/** Ends when tar has: until then it writes to the directory. @returns its warnings */
-async function unpack (archive: Readable, options: readonly string[], signal: AbortSignal): Promise<string> {
-  // With --ignore-zeros it reads to the end of the stream, and does not close it while we still write.
-  const tar = spawn('tar', ['--extract', '--ignore-zeros', '--preserve-permissions', ...options], {
-    stdio: ['pipe', 'ignore', 'pipe'], signal, env
-  })
-  const fed = pipeline(archive, tar.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
-  const [{ error, code, said }, failure] = await Promise.all([endOf(tar), fed])
+/** With --ignore-zeros it reads to the end of the stream, and does not close it while we still write. */
+const unpack = async (archive: Readable, options: readonly string[], signal: AbortSignal): Promise<string> =>
+  await feed(['tar', '--extract', '--ignore-zeros', '--preserve-permissions', ...options], archive, signal)
+
+/** Give an archive to a program. It ends when the program has, which writes until then. @returns its warnings */
+export async function feed (
+  [program = '', ...words]: readonly string[], archive: Readable, signal: AbortSignal
+): Promise<string> {
+  const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
+  const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
+  const [{ error, code, said }, failure] = await Promise.all([endOf(child), fed])
+  signal.throwIfAborted()
   if (error !== undefined) throw error
   const hasGivenUp = failure?.code === 'EPIPE' || failure?.code === 'ERR_STREAM_PREMATURE_CLOSE'
-  if (code !== 0 && (failure === undefined || hasGivenUp)) throw new UnpackError(`tar ended with ${code}: ${said}`)
+  if (code !== 0 && (failure === undefined || hasGivenUp))
+    throw new UnpackError(`${program} ended with ${code}: ${said}`)
   if (failure !== undefined) throw failure
   return said
 }
@@ -88,11 +112,12 @@ interface End {
   readonly said: string
 }
 
-async function endOf (tar: ChildProcess): Promise<End> {
+async function endOf (child: ChildProcess): Promise<End> {
   let said = ''
   let error: Error | undefined
-  tar.stderr?.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-MESSAGE_MAX) })
-  tar.on('error', cause => { error = cause })
-  const code = await new Promise<End['code']>(resolve => tar.once('close', (code, signal) => resolve(code ?? signal)))
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => { said = (said + text).slice(-MESSAGE_MAX) })
+  child.on('error', cause => { error = cause })
+  const code = await new Promise<End['code']>(resolve =>
+    child.once('close', (code, signal) => resolve(code ?? signal)))
   return { error, code, said: said.trim() }
 }

@@ -9,7 +9,7 @@ import { bundleOf, diskOf } from '../drivers/container/paths.ts'
 import { DisksBusyError, type Guest, type GuestPlace, type Process, type VolumeFile } from '../drivers/driver.ts'
 import { exists, ownDirectory } from '../own-paths.ts'
 import { contentOf } from './driver.ts'
-import { inTurn, makeFileSystem, mountFileSystem, percentUsedAt, sizeMiBOf, unmountAt } from './file-system.ts'
+import { fillAt, inTurn, makeFileSystem, mountFileSystem, sizeMiBOf, unmountAt } from './file-system.ts'
 import { floorProblem, sizeToMount } from './growth.ts'
 import { seedVolume } from './seed.ts'
 
@@ -57,7 +57,7 @@ export async function mountVolume (
   return point
 }
 
-function findVolume ({ volume }: Guest, name: string): VolumeFile {
+export function findVolume ({ volume }: Guest, name: string): VolumeFile {
   if (volume === undefined) throw new Error('this node has no volumes')
   return volume(name)
 }
@@ -84,7 +84,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
   const unlimited = readdirSync(disk, { withFileTypes: true })
     .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
   if (!existsSync(file)) {
-    await makeFileSystem(file, sizeMiB, point, async () => {
+    await makeFileSystem(file, { sizeMiB }, point, async () => {
       await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
     }).catch((cause: Error) => {
       throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
@@ -100,7 +100,7 @@ export async function mountChanges (guest: Guest): Promise<string> {
 /** @returns what to add to the status of a container that runs */
 export function fullDisk (place: GuestPlace): Pick<Process, 'problem' | 'sizeMiB'> {
   if (!existsSync(rootOf(place))) return {}
-  const usedPercent = percentUsedAt(rootOf(place))
+  const { usedPercent } = fillAt(rootOf(place))
   if (place.vm.grows === true) {
     const file = join(place.disks, ROOT_FILE)
     const sizeMiB = sizeMiBOf(file)

@@ -4,7 +4,10 @@
  * Each node reserves the space, and waits until the others have. Then it freezes its originals, copies them, and thaws
  * them once it knows that the others have frozen theirs. So there is an instant at which all were frozen. That holds
  * only if no node does it twice: a copy that was begun and has failed is never tried again.
+ *
+ * A protected original is not frozen. Its containers pause for that instant, and it is copied from a snapshot later.
  */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -16,17 +19,23 @@ import type { View } from '../view.ts'
 import { FileCopy } from './copy-file.ts'
 import { volumeFile } from './driver.ts'
 import { whileFrozen } from './freeze.ts'
+import { isProtected } from './protected/btrfs.ts'
+import { SnapshotCopy } from './protected/snapshot-copy.ts'
+import { openSnapshot } from './protected/snapshots.ts'
+import type { PauseUsers } from './users.ts'
 
 const LOOK_MS = 20
 /** A role that has just begun has not looked at the originals yet. */
 const ORIGINAL_MS = 10_000
 
 type Stage = NonNullable<MoveFact['copying']>
+type Copy = FileCopy | SnapshotCopy
 
 export interface CopyNeeds {
   readonly view: () => Pick<View, 'vms' | 'others'>
   /** @throws unless it is complete on this node */
   readonly volume: (name: string) => VolumeFile
+  readonly pauseUsers: PauseUsers
   /** What `facts` gives has changed. */
   readonly changed: () => void
 }
@@ -77,28 +86,22 @@ export class VolumeCopies {
   }
 
   async #attempt (first: Vm, places: ReadonlyMap<string, GuestPlace>, signal: AbortSignal): Promise<number> {
-    const { count = 0, freezeSeconds = 0 } = first.copy ?? {}
+    const { count = 0 } = first.copy ?? {}
     await this.#until(first, signal, () => this.#setOf(first).length >= count)
     const members = this.#setOf(first).filter(({ copy }) => copy?.of !== undefined)
     const elsewhere = members.filter(({ parent }) => parent !== first.parent)
     await this.#until(first, signal, () => places.size + elsewhere.length >= members.length)
-    const copies: FileCopy[] = []
-    let frozenAt = 0
+    const copies: Copy[] = []
     try {
-      for (const place of places.values())
-        copies.push(new FileCopy(await this.#find(place.vm, signal), volumeFile(place)))
+      for (const place of places.values()) copies.push(await this.#begin(place, signal))
       for (const copy of copies) await copy.reserve()
       this.#tell(places.keys(), 'ready')
       await this.#until(first, signal, () => this.#haveReached(elsewhere, ['ready', 'frozen']))
       for (const place of places.values()) writeFileSync(markOf(place), 'its copy was interrupted', { flush: true })
-      await whileFrozen(copies.map(({ original }) => original), freezeSeconds, async thawed => {
-        frozenAt = Date.now()
-        const either = AbortSignal.any([signal, thawed])
-        this.#tell(places.keys(), 'frozen')
-        for (const copy of copies) await copy.fill(() => this.#expectUseful(first, elsewhere, either))
-        await this.#until(first, either, () => this.#haveReached(elsewhere, ['frozen']))
-      })
-      for (const copy of copies) await copy.complete()
+      const snapshots = copies.filter(copy => copy instanceof SnapshotCopy).map(({ snapshot }) => snapshot.signal)
+      const wanted = AbortSignal.any([signal, ...snapshots])
+      const frozenAt = await this.#capture(first, copies, elsewhere, wanted, () => this.#tell(places.keys(), 'frozen'))
+      for (const copy of copies) await copy.complete(wanted)
       return frozenAt
     } catch (error) {
       for (const copy of copies) await copy.discard()
@@ -107,6 +110,39 @@ export class VolumeCopies {
       this.#tell(places.keys(), 'failed')
       throw error
     }
+  }
+
+  async #begin (place: GuestPlace, signal: AbortSignal): Promise<Copy> {
+    const original = await this.#find(place.vm, signal)
+    if (!isProtected(original)) return new FileCopy(original, volumeFile(place))
+    return new SnapshotCopy(await openSnapshot(() => this.#node.volume(place.vm.copy?.of ?? ''), 'copy'), place)
+  }
+
+  /** The part for which writes wait. @returns when they began to */
+  async #capture (
+    first: Vm, copies: readonly Copy[], elsewhere: readonly Vm[], signal: AbortSignal, tellFrozen: () => void
+  ): Promise<number> {
+    const { freezeSeconds = 0 } = first.copy ?? {}
+    const files = copies.filter(copy => copy instanceof FileCopy)
+    const snapshots = copies.filter(copy => copy instanceof SnapshotCopy)
+    // A single snapshot is an instant by itself.
+    const paused = snapshots.length + elsewhere.length > 1 ? snapshots.map(({ place }) => place.vm.copy?.of ?? '') : []
+    let frozenAt = 0
+    // In this order, because a process that waits for a frozen file system cannot be paused.
+    await this.#node.pauseUsers(paused, freezeSeconds, async resume => {
+      await whileFrozen(files.map(({ original }) => original), freezeSeconds, async thawed => {
+        frozenAt = Date.now()
+        const either = AbortSignal.any([signal, thawed])
+        const allFrozen = async (): Promise<void> =>
+          await this.#until(first, either, () => this.#haveReached(elsewhere, ['frozen']))
+        tellFrozen()
+        await Promise.all(snapshots.map(({ snapshot }) => snapshot.take()))
+        if (paused.length > 0) await allFrozen().then(resume)
+        for (const copy of files) await copy.fill(() => this.#expectUseful(first, elsewhere, either))
+        await allFrozen()
+      })
+    })
+    return frozenAt
   }
 
   #setOf ({ copy }: Vm): readonly Vm[] {

@@ -1,11 +1,13 @@
 /** Copies the file of a volume as a whole, so that no link in it is followed, and nothing of its files is lost. */
+
 import { constants, copyFile, type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { syncDirectory } from '@hivemind/system'
 import { syncFile } from '../images/copy-file.ts'
 import { dataRanges } from '../transfer/data-ranges.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
-import { reserve } from './file-system.ts'
+import { reserveFor } from './file-system.ts'
+import { isProtected } from './protected/btrfs.ts'
 
 const CHUNK_BYTES = 4 * 1_048_576
 const ZEROS = Buffer.alloc(CHUNK_BYTES)
@@ -29,13 +31,13 @@ export class FileCopy {
 
   /** @throws when it does not fit the disk */
   async reserve (): Promise<void> {
-    await (await open(this.#begun, 'w', 0o600)).close()
-    await reserve(this.#begun, (await stat(this.original)).size)
+    await reserveFor(this.#target, (await stat(this.original)).size)
   }
 
   /** @param expectWanted - is called again and again, and throws to end it */
   async fill (expectWanted: () => void): Promise<void> {
     expectWanted()
+    if (isProtected(this.original)) throw new Error('its original has just been converted; try again')
     // XFS and Btrfs share the blocks, in no time. A failure removes the file, so it is another one.
     const shared = `${this.#begun}.shared`
     const isShared = await copyFile(this.original, shared, constants.COPYFILE_FICLONE_FORCE).then(

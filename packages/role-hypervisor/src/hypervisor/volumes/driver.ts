@@ -1,4 +1,5 @@
 /** The driver of volumes: guests that never run, and whose disk is a file system that containers mount. */
+
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,35 +7,54 @@ import type { Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
 import {
-  deviceOf, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
+  deviceOf,
+  expectUnmounted,
+  type Fill,
+  fileSystemProblem,
+  growFileSystem,
+  inTurn,
+  makeFileSystem,
+  percentUsed,
+  sizeMiBOf,
+  unmountAt
 } from './file-system.ts'
 import { thawLeftOver } from './freeze.ts'
-import { type Fill, floorProblem } from './growth.ts'
+import { floorProblem } from './growth.ts'
+import { isProtected } from './protected/btrfs.ts'
+import { unmountConversion } from './protected/convert.ts'
+import { giveUpSnapshots, hasSnapshots, sweepSnapshots, type VolumePlace } from './protected/snapshots.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 const FULL_PERCENT = 95
 const MEASURE_MS = 15_000
+/** A protected volume has this name too, so that one rename completes its conversion. */
 const FILE = 'volume.ext4'
 
 export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, FILE)
 /** What containers see. It is below the root, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
-const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
+const volumePlaceOf = (place: GuestPlace): VolumePlace => ({ file: volumeFile(place), directory: place.directory })
+export const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
 
 /** @param fill - writes its first content into a directory */
 export async function makeVolume (
   place: GuestPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
 ): Promise<void> {
-  const point = pointOf(place)
-  await makeFileSystem(volumeFile(place), sizeMiB, point, async () => {
-    mkdirSync(contentOf(point))
-    chmodSync(contentOf(point), 0o755) // Whatever the umask of the agent is.
-    await fill(contentOf(point))
+  const format = { sizeMiB, isProtected: place.vm.backup !== undefined }
+  await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
+    mkdirSync(contentOf(root))
+    chmodSync(contentOf(root), 0o755) // Whatever the umask of the agent is.
+    await fill(contentOf(root))
   })
 }
 
-function expectUnmounted (file: string): void {
-  if (deviceOf(file) !== null) throw new Error('a container still uses it')
+/** End the mounts that no container has made. A snapshot that is being read takes a moment longer. */
+async function releaseOwnMounts (place: GuestPlace): Promise<void> {
+  const file = volumeFile(place)
+  giveUpSnapshots(file, 'the volume is removed')
+  await unmountAt(pointOf(place))
+  await unmountConversion(volumePlaceOf(place))
+  if (existsSync(file) && isProtected(file)) await sweepSnapshots(volumePlaceOf(place))
 }
 
 /** Empty if it has enough space, or will get more. */
@@ -65,7 +85,7 @@ class VolumeDriver implements Driver {
 
   async deprovision (place: GuestPlace): Promise<void> {
     const file = volumeFile(place)
-    await unmountAt(pointOf(place))
+    await releaseOwnMounts(place)
     await inTurn(file, async () => {
       expectUnmounted(file)
       for (const name of readdirSync(place.disks)) await rm(join(place.disks, name), { recursive: true })
@@ -76,21 +96,26 @@ class VolumeDriver implements Driver {
   /** It comes before a deletion. One that is refused only later would be finished when the container stops. */
   async stop (place: GuestPlace): Promise<void> {
     await thawLeftOver(volumeFile(place), pointOf(place))
-    await unmountAt(pointOf(place))
+    await releaseOwnMounts(place)
     expectUnmounted(volumeFile(place))
   }
 
-  async undefine (place: GuestPlace): Promise<void> { await unmountAt(pointOf(place)) }
+  async undefine (place: GuestPlace): Promise<void> { await releaseOwnMounts(place) }
 
   async status (place: GuestPlace): Promise<Process> {
     const { moveTo, move } = place.vm
     const file = volumeFile(place)
     if (!existsSync(file)) return NONE
     await thawLeftOver(file, pointOf(place))
+    const idle = { ...NONE, ...isProtected(file) && { isProtected: true } }
+    if (idle.isProtected === true) {
+      // A failure must not keep containers from their data. It is tried again, and the next snapshot reports it.
+      await sweepSnapshots(volumePlaceOf(place)).catch(() => {})
+    }
+    if (moveTo === '') return { ...idle, ...(await this.#measure(place)).found }
+    giveUpSnapshots(file, 'the volume moves')
     // Its file must not be copied before its containers have stopped. No other one mounts it from now on.
-    if (moveTo !== '')
-      return await inTurn(file, async () => deviceOf(file) === null ? NONE : { ...NONE, process: 'sending', move })
-    return { ...NONE, ...(await this.#measure(place)).found }
+    return await inTurn(file, async () => deviceOf(file) === null ? idle : { ...idle, process: 'sending', move })
   }
 
   /** A volume is never started, so this is also where one grows that is in use. */
@@ -98,7 +123,8 @@ class VolumeDriver implements Driver {
     const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
     const last = this.#measured.get(file)
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
-    if (isSameSize && performance.now() - last.atMs < MEASURE_MS) return last
+    // What a snapshot keeps would count as used.
+    if (isSameSize && (performance.now() - last.atMs < MEASURE_MS || hasSnapshots(file))) return last
     const next = await inTurn(file, async () => {
       // On a shared storage, another node may have it mounted unless this one has.
       const failure = deviceOf(file) === null ? '' : await growFileSystem(file, wantedMiB)

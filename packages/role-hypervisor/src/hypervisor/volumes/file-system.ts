@@ -1,25 +1,40 @@
 /**
- * A file system in a file, which limits what a container can write: ext4 on a loop device.
+ * A file system in a file, which limits what a container can write: ext4 on a loop device, or btrfs for a protected
+ * volume. All sizes here are those that users see, without the room that btrfs has for snapshots.
  *
  * Each user mounts the file itself. `mount` gives them all the same device, which the kernel releases with the last
  * mount, so the kernel knows whether a file is in use, also after this process has crashed.
  *
- * Where root lacks CAP_SYS_RESOURCE, a volume grows only while its containers are stopped.
+ * Where root lacks CAP_SYS_RESOURCE, ext4 grows only while its containers are stopped.
  */
+
 import {
   closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, realpathSync, rmdirSync, statfsSync, statSync
 } from 'node:fs'
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
+import { protectedFileMiB, protectedSizeMiB } from '../../shared/protection.ts'
 import { SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { exists } from '../own-paths.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
+import {
+  BTRFS_MKFS,
+  BTRFS_MOUNT,
+  btrfs,
+  btrfsFill,
+  expectProtection,
+  isProtected,
+  readBtrfs,
+  SUBVOLUME
+} from './protected/btrfs.ts'
 
 const MIB = 1_048_576
 const BLOCK_BYTES = 4_096
 /** ext4 leaves out a last group of blocks that is too small. */
-const UNUSED_BYTES_MAX = 8 * MIB
+const UNUSED_MIB_MAX = 8
+/** As statfs(2) names the type. */
+const BTRFS_SUPER_MAGIC = 0x9123_683E
 const CAP_SYS_RESOURCE = 1n << 24n
 /** What stays free on the disk of the node, which may be that of the agent. */
 const SPARE_BYTES = 512 * MIB
@@ -56,20 +71,23 @@ export async function inTurn<Result> (file: string, work: () => Promise<Result>)
   try { return await turn } finally { if (turns.get(file) === turn) turns.delete(file) }
 }
 
-/** The file appears when it is complete. @param fill - writes its first content, while it is mounted at `point` */
+export interface Format { readonly sizeMiB: number, readonly isProtected?: boolean | undefined }
+
+/**
+ * The file appears, or is replaced, when it is complete.
+ *
+ * @param point - where it is mounted meanwhile
+ * @param fill - writes its first content into what will be its root
+ */
 export async function makeFileSystem (
-  file: string, sizeMiB: number, point: string, fill: () => Promise<void>
+  file: string, format: Format, point: string, fill: (root: string) => Promise<void>
 ): Promise<void> {
-  const begun = `${file}${PARTIAL_SUFFIX}`
+  const [begun, sizeMiB] = [`${file}${PARTIAL_SUFFIX}`, Math.max(format.sizeMiB, SIZE_MIN_MIB)]
   await unmountAt(point)
-  await rm(begun, { force: true })
   try {
-    await (await open(begun, 'w', 0o600)).close()
-    await reserve(begun, Math.max(sizeMiB, SIZE_MIN_MIB) * MIB)
-    await run('mkfs.ext4', [...MKFS, begun])
-    await mountAt(begun, point)
+    await reserveFor(file, (format.isProtected === true ? protectedFileMiB(sizeMiB) : sizeMiB) * MIB)
     try {
-      await fill()
+      await fill(await (format.isProtected === true ? makeBtrfs(begun, point) : makeExt4(begun, point)))
       await run('sync', ['--file-system', point])
     } finally { await unmountAt(point) }
   } catch (error) {
@@ -78,6 +96,28 @@ export async function makeFileSystem (
   }
   await rename(begun, file)
   syncDirectory(dirname(file))
+}
+
+async function makeExt4 (file: string, point: string): Promise<string> {
+  await run('mkfs.ext4', [...MKFS, file])
+  await mountAt(file, point)
+  return point
+}
+
+async function makeBtrfs (file: string, point: string): Promise<string> {
+  await expectProtection()
+  await run('mkfs.btrfs', [...BTRFS_MKFS, file])
+  await mountTopLevel(file, point)
+  await btrfs('subvolume', 'create', join(point, SUBVOLUME))
+  return join(point, SUBVOLUME)
+}
+
+/** Take the space for a file that is about to be made, under the name that it has until it is complete. */
+export async function reserveFor (file: string, bytes: number): Promise<void> {
+  const begun = `${file}${PARTIAL_SUFFIX}`
+  await rm(begun, { force: true }) // A program that has outlived a crash may still write to it.
+  await (await open(begun, 'w', 0o600)).close()
+  await reserve(begun, bytes)
 }
 
 /** Take the space now, so that filling the file system later cannot fill the disk of the node. */
@@ -103,19 +143,29 @@ export async function reserve (file: string, bytes: number): Promise<void> {
 export async function mountFileSystem (file: string, point: string, sizeMiB: number): Promise<string> {
   if (!exists('file', file)) throw new Error(`${file} is missing`)
   await reserve(file, (await stat(file)).size).catch(() => {}) // A move from release 0.1.2 leaves holes.
-  const problem = canGrowMounted() ? '' : await growFileSystem(file, sizeMiB)
+  const problem = growsInUse(file) ? '' : await growFileSystem(file, sizeMiB)
   if (!isMounted(point)) await mountAt(file, point)
-  return canGrowMounted() ? await growFileSystem(file, sizeMiB) : problem
+  return growsInUse(file) ? await growFileSystem(file, sizeMiB) : problem
+}
+
+async function mount (type: string, options: string, file: string, point: string): Promise<void> {
+  mkdirSync(point, { recursive: true, mode: 0o700 })
+  await run('mount', ['-t', type, '-o', options, file, point])
 }
 
 export async function mountAt (file: string, point: string): Promise<void> {
-  mkdirSync(point, { recursive: true, mode: 0o700 })
-  await run('mount', ['-t', 'ext4', '-o', MOUNT, file, point])
+  if (isProtected(file)) await mount('btrfs', `${BTRFS_MOUNT},subvol=${SUBVOLUME}`, file, point)
+  else await mount('ext4', MOUNT, file, point)
+}
+
+/** All subvolumes of a protected volume. Times of access would make a snapshot copy its metadata. */
+export async function mountTopLevel (file: string, point: string): Promise<void> {
+  await mount('btrfs', `${BTRFS_MOUNT},subvol=/,noatime`, file, point)
 }
 
 /**
- * The beginning of a command line whose program has a file mounted at `point`. Nobody else sees that mount, and it ends
- * with the program, also if this process has crashed. Use it `inTurn`.
+ * The beginning of a command line whose program has an ext4 mounted at `point`. Nobody else sees that mount, and it
+ * ends with the program, also if this process has crashed. Use it `inTurn`.
  */
 export const withOwnMount = (file: string, point: string): readonly string[] => [
   'unshare',
@@ -142,27 +192,37 @@ export function canGrowMounted (): boolean {
   return (BigInt(`0x${effective}`) & CAP_SYS_RESOURCE) !== 0n
 }
 
+/** btrfs grows only while it is mounted, and needs no capability for that. */
+export const growsInUse = (file: string): boolean => isProtected(file) || canGrowMounted()
+
 /** Call it `inTurn`. A file system never shrinks. @returns why it cannot grow; empty if it can */
 export async function growFileSystem (file: string, sizeMiB: number): Promise<string> {
-  if ((await readSuperblock(file)).blocks * BLOCK_BYTES + UNUSED_BYTES_MAX >= sizeMiB * MIB) return ''
+  const isBtrfs = isProtected(file)
+  if (await fileSystemMiB(file) + (isBtrfs ? 0 : UNUSED_MIB_MAX) >= sizeMiB) return ''
   const device = deviceOf(file)
   let held: number | undefined
   try {
     // While the device is open, it is not given to another file, even if the last container stops.
     if (device !== null) held = openSync(device, 'r')
-    await reserve(file, sizeMiB * MIB)
-    if (canGrowMounted()) {
+    await reserve(file, fileMiBFor(file, sizeMiB) * MIB)
+    if (growsInUse(file)) {
       if (device === null) return '' // It grows when it is mounted.
       await run('losetup', ['--set-capacity', device])
     } else {
       if (device !== null) return 'on this node it only grows while no container uses it'
       await repairFileSystem(file)
     }
-    await run('resize2fs', [device ?? file])
+    await (isBtrfs ? growBtrfs(file) : run('resize2fs', [device ?? file]))
     return ''
   } catch (error) {
     return `it cannot grow: ${(error as Error).message}`
   } finally { if (held !== undefined) closeSync(held) }
+}
+
+/** With a mount of its own: if a container stopped meanwhile, its path would lead to the disk of the node. */
+async function growBtrfs (file: string): Promise<void> {
+  const script = `mount -t btrfs -o ${BTRFS_MOUNT} "$1" "$2" && btrfs filesystem resize max "$2"`
+  await run('unshare', ['--mount', 'sh', '-c', script, 'sh', file, dirname(file)])
 }
 
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */
@@ -182,6 +242,10 @@ export function deviceOf (file: string): string | null {
   return found === undefined ? null : `/dev/${found}`
 }
 
+export function expectUnmounted (file: string): void {
+  if (deviceOf(file) !== null) throw new Error('a container still uses it')
+}
+
 /** Devices, and where they are mounted. */
 function mounts (): ReadonlyArray<{ readonly device: string, readonly point: string }> {
   return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {
@@ -196,10 +260,12 @@ export function mountPointOf (file: string): string | undefined {
   return mounts().find(one => one.device === device)?.point
 }
 
-function isMounted (point: string): boolean {
+function deviceAt (point: string): string | undefined {
   const real = existsSync(point) ? realpathSync(point) : null
-  return mounts().some(one => one.point === real)
+  return mounts().find(one => one.point === real)?.device
 }
+
+const isMounted = (point: string): boolean => deviceAt(point) !== undefined
 
 /** 0 while nothing is mounted there. */
 export function freeBytesAt (point: string): number {
@@ -208,26 +274,53 @@ export function freeBytesAt (point: string): number {
   return bfree * bsize
 }
 
-/** How full the file system at a path is, from 0 to 100. */
-export function percentUsedAt (point: string): number {
-  const { bavail, blocks, ffree, files } = statfsSync(point)
-  return Math.round(100 * Math.max(1 - bavail / blocks, 1 - ffree / files))
+/** A counter of the device that is mounted there, which its earlier users have advanced too; 0 without a device. */
+export function writtenBytesAt (point: string): number {
+  const device = deviceAt(point)
+  if (device === undefined) return 0
+  // See Documentation/block/stat.rst of Linux.
+  return Number(readFileSync(join('/sys/block', basename(device), 'stat'), 'utf8').trim().split(/ +/)[6]) * 512
+}
+
+/** `usedPercent` is that of its blocks or of its inodes, whichever is higher. */
+export interface Fill { readonly sizeMiB: number, readonly usedPercent: number }
+
+export const isBtrfsAt = (point: string): boolean => statfsSync(point).type === BTRFS_SUPER_MAGIC
+
+/** How full the file system at a path is. */
+export function fillAt (point: string): Fill {
+  const { type, bavail, bfree, blocks, bsize, ffree, files } = statfsSync(point)
+  // When btrfs has no space for metadata, it has free blocks and no available ones.
+  if (type === BTRFS_SUPER_MAGIC)
+    return btrfsFill({ totalBytes: blocks * bsize, usedBytes: (bavail === 0 ? blocks : blocks - bfree) * bsize })
+  const usedPercent = Math.round(100 * Math.max(1 - bavail / blocks, 1 - ffree / files))
+  return { sizeMiB: blocks * bsize / MIB, usedPercent }
 }
 
 /** The same for a file, which need not be mounted. */
 export async function percentUsed (file: string): Promise<number> {
   const point = mountPointOf(file)
-  if (point !== undefined) return percentUsedAt(point)
+  if (point !== undefined) return fillAt(point).usedPercent
+  const usage = readBtrfs(file)
+  if (usage !== null) return btrfsFill(usage).usedPercent
   const { blocks, free, inodes, freeInodes } = await readSuperblock(file)
   return Math.round(100 * (1 - Math.min(free / Math.max(1, blocks), freeInodes / Math.max(1, inodes))))
 }
 
+/** The length that this file needs for a size, and the size that it has with a length. */
+export const fileMiBFor = (file: string, sizeMiB: number): number =>
+  isProtected(file) ? protectedFileMiB(sizeMiB) : sizeMiB
+export const sizeMiBFor = (file: string, fileMiB: number): number =>
+  isProtected(file) ? protectedSizeMiB(fileMiB) : fileMiB
+
 /** The real size, which exceeds that of the definition once it has grown. */
-export const sizeMiBOf = (file: string): number => Math.ceil(statSync(file).size / MIB)
+export const sizeMiBOf = (file: string): number => sizeMiBFor(file, Math.ceil(statSync(file).size / MIB))
 
 /** The part of that which the file system uses. It is smaller while it waits to grow. */
-export const fileSystemMiB = async (file: string): Promise<number> =>
-  Math.ceil((await readSuperblock(file)).blocks * BLOCK_BYTES / MIB)
+export async function fileSystemMiB (file: string): Promise<number> {
+  const usage = readBtrfs(file)
+  return usage === null ? Math.ceil((await readSuperblock(file)).blocks * BLOCK_BYTES / MIB) : btrfsFill(usage).sizeMiB
+}
 
 type Superblock = Readonly<Record<'blocks' | 'free' | 'inodes' | 'freeInodes', number>>
 

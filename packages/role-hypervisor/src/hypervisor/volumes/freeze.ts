@@ -4,11 +4,9 @@
  * Nothing may stay frozen. A process of its own freezes each, and thaws it when this one ends or the time is over. If
  * that is killed too, a mark beside the file lets the next look at the volume thaw it.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { text } from 'node:stream/consumers'
 import { type ProgramError, run } from '@hivemind/system'
+import { type Holder, startHolder } from '../holder.ts'
 import { deviceOf, inTurn, mountAt, mountPointOf, unmountAt } from './file-system.ts'
 
 /**
@@ -16,8 +14,7 @@ import { deviceOf, inTurn, mountAt, mountPointOf, unmountAt } from './file-syste
  *
  * A container that stops may have unmounted it a moment before, and fsfreeze would then take the disk of the node.
  */
-const FREEZER = `trap '' HUP INT PIPE TERM
-cd "$1" || exit
+const FREEZER = `cd "$1" || exit
 [ "$(stat -c %d .)" = "$3" ] || { echo "it is no longer mounted at $1" >&2; exit 1; }
 fsfreeze --freeze . || exit
 echo frozen
@@ -30,25 +27,10 @@ const markOf = (file: string): string => `${file}.frozen`
 /** @property device - the number that stat(2) gives for its files */
 interface Mount { readonly point: string, readonly device: number }
 
-interface Freezer {
-  readonly frozen: Promise<void>
-  /** @returns whether it was frozen until now */
-  readonly thaw: () => Promise<boolean>
-}
-
-function freeze ({ point, device }: Mount, seconds: number, thawed: AbortController): Freezer {
-  const child = spawn('sh', ['-c', FREEZER, 'freezer', point, String(seconds), String(device)], { detached: true })
-  const complaint = text(child.stderr).catch(() => '')
-  const ended = once(child, 'close').then(([code]) => code === 0, () => false).finally(() => thawed.abort())
-  child.stdin.on('error', () => {})
-  const failed = ended.then(async () => { throw new Error(`a volume cannot be frozen: ${(await complaint).trim()}`) })
-  return {
-    frozen: Promise.race([once(child.stdout, 'data').then(() => {}), failed]),
-    async thaw () {
-      child.stdin.end()
-      return await ended
-    }
-  }
+function freeze ({ point, device }: Mount, seconds: number, thawed: AbortController): Holder {
+  const freezer = startHolder(FREEZER, [point, String(seconds), String(device)], 'a volume cannot be frozen')
+  void freezer.ended.then(() => thawed.abort())
+  return freezer
 }
 
 /** Nobody mounts, moves or deletes these files meanwhile. Always in the same order, so that two callers get on. */
@@ -73,14 +55,14 @@ export async function whileFrozen (
     const timer = setTimeout(() => thawed.abort(), seconds * 1_000)
     let [held, isDone]: [readonly boolean[], boolean] = [[], false]
     try {
-      await Promise.all(freezers.map(async ({ frozen }) => await frozen))
+      await Promise.all(freezers.map(async ({ ready }) => await ready))
       await work(thawed.signal)
       isDone = true
     } catch (error) {
       if ((error as Error).name !== 'AbortError' || !thawed.signal.aborted) throw error
     } finally {
       clearTimeout(timer)
-      held = await Promise.all(freezers.map(async ({ thaw }) => await thaw()))
+      held = await Promise.all(freezers.map(async ({ release }) => await release()))
       for (const [at, file] of [...mounts.keys()].entries()) if (held[at] === true) rmSync(markOf(file))
     }
     if (!isDone || !held.every(Boolean))

@@ -4,7 +4,6 @@
  * Where the kernel does not let a mounted file system grow, the replicas that use it are restarted for that, but only
  * when it is urgent. Jobs and containers of `vm define` are never interrupted.
  */
-import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
@@ -13,15 +12,14 @@ import { resourceNameOf } from '../../shared/volume.ts'
 import { DisksBusyError } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
-import { MIB } from '../storages.ts'
 import { ROOT_FILE, rootOf, volumePointOf } from './container-mounts.ts'
-import { canGrowMounted, deviceOf, growFileSystem, inTurn, percentUsedAt } from './file-system.ts'
+import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, inTurn, isBtrfsAt } from './file-system.ts'
 import { isDue, planGrowth, reserveGrowth, URGENT_PERCENT } from './growth.ts'
 
-/** A look costs two system calls for each file system. */
+/** A look costs one or two system calls for each file system. */
 const LOOK_MS = 100
 /** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
-const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
+export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
 /** Besides the time that its replicas have to shut down. */
 const UNMOUNT_MS = 30_000
 
@@ -37,9 +35,13 @@ interface Attempt { readonly retryAtMs: number, readonly failure: string }
 
 type Node = Pick<NodeServices, 'self' | 'volume' | 'storage' | 'shutdownMs' | 'log'>
 
-const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
+export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
   ? vm.volumes?.some(({ name }) => resourceNameOf(name) === owner.name) === true
   : vm.id === owner.id
+
+/** How long these containers may take to let go of a file system. */
+export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
+  Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
 
 export class GrowthWatch {
   readonly #node: Node
@@ -103,9 +105,8 @@ export class GrowthWatch {
 
   #needsSpace (point: string): boolean {
     try {
-      const [{ blocks, bsize }, usedPercent] = [statfsSync(point), percentUsedAt(point)]
-      const isWorthIt = this.#growsMounted || usedPercent >= URGENT_PERCENT
-      return isWorthIt && isDue({ sizeMiB: blocks * bsize / MIB, usedPercent })
+      const fill = fillAt(point)
+      return isDue(fill) && (this.#growsMounted || fill.usedPercent >= URGENT_PERCENT || isBtrfsAt(point))
     } catch { return false } // Its container does not run.
   }
 
@@ -118,7 +119,7 @@ export class GrowthWatch {
     try {
       const file = this.#fileOf(owner)
       if (deviceOf(file) === null || await planGrowth(file) === 0) return retry('')
-      if (!this.#growsMounted) await this.#takeOffline(disk, file)
+      if (!growsInUse(file)) await this.#takeOffline(disk, file)
       await inTurn(file, async () => await this.#grow(owner))
       return { retryAtMs: 0, failure: '' }
     } catch (error) {
@@ -153,8 +154,7 @@ export class GrowthWatch {
       users.map(({ name }) => name).join(', '))
     this.#offline.add(owner)
     this.#wake(disk)
-    const stopMs = Math.max(this.#node.shutdownMs(), ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000))
-    const endMs = performance.now() + stopMs + UNMOUNT_MS
+    const endMs = performance.now() + unmountLimitMs(users, this.#node.shutdownMs())
     while (deviceOf(file) !== null && performance.now() < endMs)
       await delay(LOOK_MS, undefined, { signal: this.#signal })
   }

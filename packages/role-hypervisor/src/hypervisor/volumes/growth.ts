@@ -8,7 +8,17 @@ import { formatSize } from '@hivemind/system'
 import type { VolumeFile } from '../drivers/driver.ts'
 import { exists } from '../own-paths.ts'
 import { MIB } from '../storages.ts'
-import { canGrowMounted, deviceOf, fileSystemMiB, inTurn, percentUsed, reserve } from './file-system.ts'
+import {
+  deviceOf,
+  type Fill,
+  fileMiBFor,
+  fileSystemMiB,
+  growsInUse,
+  inTurn,
+  percentUsed,
+  reserve,
+  sizeMiBFor
+} from './file-system.ts'
 
 /** From here on, a file system that cannot grow is a problem, and one that cannot grow in use is worth a restart. */
 export const URGENT_PERCENT = 80
@@ -20,9 +30,6 @@ const LAST_STEP_MIB = 1_024
 const HEADROOM_MIB = 8_192
 /** The least still lets a new replica get its disk, so that the application can be corrected. */
 const FLOOR_MIB = { least: 2_048, most: 10_240 } as const
-
-/** `usedPercent` is that of its blocks or of its inodes, whichever is higher. */
-export interface Fill { readonly sizeMiB: number, readonly usedPercent: number }
 
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
 const headroomMiB = (sizeMiB: number): number => Math.min(sizeMiB / 2, Math.max(HEADROOM_MIB, sizeMiB / 10))
@@ -46,7 +53,8 @@ export function nextSizeMiB (fill: Fill, roomMiB: number): number {
 function measureRoom (file: string, sizeMiB: number): { readonly roomMiB: number, readonly keptMiB: number } {
   const { bavail, blocks, bsize } = statfsSync(file)
   const keptMiB = floorMiB(blocks * bsize / MIB)
-  return { keptMiB, roomMiB: (bavail * bsize + statSync(file).blocks * 512) / MIB - sizeMiB - keptMiB }
+  const fileMiBMax = (bavail * bsize + statSync(file).blocks * 512) / MIB - keptMiB
+  return { keptMiB, roomMiB: sizeMiBFor(file, fileMiBMax) - sizeMiB }
 }
 
 /** @returns the size to which it should grow now; 0 if it need not, or cannot */
@@ -62,13 +70,13 @@ export async function planGrowth (file: string): Promise<number> {
  */
 export const reserveGrowth = async (file: string): Promise<number> => await inTurn(dirname(dirname(file)), async () => {
   const sizeMiB = await planGrowth(file)
-  await reserve(file, sizeMiB * MIB)
+  await reserve(file, fileMiBFor(file, sizeMiB) * MIB)
   return sizeMiB
 })
 
 /** The size with which to mount it, so that a program that has died of a full disk finds space. Call it `inTurn`. */
-export async function sizeToMount ({ file, sizeMiB, grows }: VolumeFile): Promise<number> {
-  const canGrow = grows === true && exists('file', file) && (canGrowMounted() || deviceOf(file) === null)
+export async function sizeToMount ({ file, sizeMiB, grows }: Omit<VolumeFile, 'directory'>): Promise<number> {
+  const canGrow = grows === true && exists('file', file) && (growsInUse(file) || deviceOf(file) === null)
   // Its data must be reachable also if it cannot grow.
   return canGrow ? Math.max(sizeMiB, await reserveGrowth(file).catch(() => 0)) : sizeMiB
 }

@@ -22,8 +22,10 @@ export function findVolume (
   const worker = guests?.get(vm.id)
   const { state, install, origin } = worker?.fact ?? {}
   const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
-  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved)
-    return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm), grows: vm.grows }
+  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved) {
+    const place = worker.placeOf(vm)
+    return { file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows }
+  }
   const failure = worker?.report.failure ?? ''
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
 }

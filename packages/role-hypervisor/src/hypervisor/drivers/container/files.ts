@@ -11,7 +11,7 @@ import { basename, dirname, join } from 'node:path'
 import { run } from '@hivemind/system'
 import * as z from 'zod'
 import { exists, ownDirectory } from '../../own-paths.ts'
-import { hasMounts, mountChanges, releaseMounts } from '../../volumes/container-mounts.ts'
+import { hasMounts, mountChanges, releaseMounts, rootOf } from '../../volumes/container-mounts.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
 import { type ImageConfig, readImageConfig } from './images/image-config.ts'
 import { NoWhiteoutsError, stackLayers } from './images/stack.ts'
@@ -70,6 +70,15 @@ export async function mountFiles (guest: Guest): Promise<ContainerFiles> {
   const isCopy = exists('directory', copy)
   const path = isCopy ? copy : await mountOverlay(guest, await lowerOf(guest, image), changes)
   return { path, config, changes, isCopy }
+}
+
+/** What the files of a running container consist of. @param root - where they are. @returns null for a copy */
+export async function overlayOf (
+  guest: Guest, root: string
+): Promise<{ readonly upper: string, readonly lower: readonly string[] } | null> {
+  if (root !== join(bundleOf(guest), 'files')) return null
+  const changes = existsSync(rootOf(guest)) ? rootOf(guest) : diskOf(guest)
+  return { upper: join(changes, 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
 }
 
 /** The directories with the files of an image, the highest one first. */

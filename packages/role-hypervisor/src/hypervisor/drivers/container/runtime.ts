@@ -17,7 +17,7 @@ import { bundleOf } from './paths.ts'
 import { hasTerminal } from './runtime-config.ts'
 
 /** runc has a directory for each guest, so that all can have the same name. */
-const NAME = 'guest'
+export const CONTAINER_NAME = 'guest'
 export const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
 
@@ -28,7 +28,7 @@ export const runcOptions = (place: Place): readonly string[] => ['--root', join(
 
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
-  const { stdout } = await run('runc', [...runcOptions(place), ...command, NAME, ...after])
+  const { stdout } = await run('runc', [...runcOptions(place), ...command, CONTAINER_NAME, ...after])
     .catch((error: ProgramError) => { throw failureOf(error) })
   return stdout
 }
@@ -51,7 +51,7 @@ export async function createContainer (place: GuestPlace): Promise<number> {
   mkdirSync(inBundle('exits'), { recursive: true })
   const complaints = openSync(inBundle('conmon.log'), 'w', 0o600)
   const options = {
-    'api-version': '1', cid: NAME, cuuid: NAME, name: NAME, bundle: bundleOf(place),
+    'api-version': '1', cid: CONTAINER_NAME, cuuid: CONTAINER_NAME, name: CONTAINER_NAME, bundle: bundleOf(place),
     runtime: findProgram('runc') ?? 'runc', 'container-pidfile': inBundle('pid'),
     'conmon-pidfile': inBundle('conmon.pid'), 'exit-dir': inBundle('exits'),
     'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(OUTPUT_BYTES_MAX)
@@ -93,7 +93,6 @@ function parse (json: string): unknown {
 
 export const startContainer = async (place: Place): Promise<unknown> => await runc(place, ['start'])
 
-export const pauseContainer = async (place: Place): Promise<unknown> => await runc(place, ['pause'])
 export const resumeContainer = async (place: Place): Promise<unknown> => await runc(place, ['resume'])
 
 export interface ContainerState { readonly status: 'created' | 'running' | 'paused' | 'stopped', readonly pid: number }
@@ -116,7 +115,7 @@ export const signalContainer = async (place: Place, signal: number): Promise<unk
  * @param program - in the container, without options
  */
 export async function executeInside (place: Place, program: string): Promise<void> {
-  await run('runc', [...runcOptions(place), 'exec', NAME, program], { timeoutMs: EXECUTE_MS }).catch(
+  await run('runc', [...runcOptions(place), 'exec', CONTAINER_NAME, program], { timeoutMs: EXECUTE_MS }).catch(
     (error: ProgramError) => { if (error.code !== 'ETIMEDOUT') throw failureOf(error) }
   )
 }

@@ -10,9 +10,14 @@ const ownInstance = ({ id, install }: Vm): string => `${id}-${install}`
 
 /**
  * For a new instance, cloud-init does everything again: it writes files and makes host keys. An installation and a
- * clone are new ones, and a machine that was imported under its name is not. @returns empty if it is unknown
+ * clone are new ones, and a machine that was restored, or imported under its name, is not.
+ *
+ * @returns empty if it is unknown
  */
-export const instanceOf = (vm: Vm): string => (vm.install === 1 ? vm.imported?.instance : undefined) ?? ownInstance(vm)
+export function instanceOf (vm: Vm): string {
+  if (vm.install !== 1) return ownInstance(vm)
+  return vm.restored === undefined ? vm.imported?.instance ?? ownInstance(vm) : ''
+}
 
 /** Otherwise only the first boot configures the network, and a changed address would never arrive. */
 const NETWORK_AT_EACH_BOOT = {

@@ -55,14 +55,16 @@ export class LayerStore {
   async add (path: string, sha256: string): Promise<void> { await keepFile(path, join(this.#directory, sha256)) }
 
   /** Get it from another node, unless it is here. Images that need it at the same time wait for one fetch. */
-  async fetch ({ sha256, bytes }: Layer, request: Omit<ImageRequest, 'sha256' | 'path'>): Promise<void> {
+  async fetch (
+    { sha256, bytes }: Layer, request: Omit<ImageRequest, 'sha256' | 'path'>, fetchFile = this.#fetchFile
+  ): Promise<void> {
     // The other one may fail because its caller has gone, or knows other nodes.
     while (this.#fetching.has(sha256)) await this.#fetching.get(sha256)?.catch(() => {})
     if (this.claim(sha256) !== null) return
     const path = join(this.#directory, `${sha256}.new`)
     const receive = async (): Promise<void> => {
       await checkSpace(path, bytes)
-      await this.#fetchFile({ ...request, sha256, path })
+      await fetchFile({ ...request, sha256, path })
       await this.add(path, sha256)
     }
     const done = receive().finally(() => this.#fetching.delete(sha256))

@@ -1,0 +1,43 @@
+/** A virtual machine in a repository: its disks as in an archive, which need no image, and a list of them. */
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { BackupPart } from '@hivemind/contracts'
+import { syncDirectory } from '@hivemind/system'
+import { description, diskEntry } from '../../shared/archive.ts'
+import { checkDisks } from '../archives/machines.ts'
+import type { GuestPlace } from '../drivers/driver.ts'
+import { diskPath } from '../drivers/qemu/command-line.ts'
+import { ownDirectory } from '../own-paths.ts'
+import type { Repository } from './repository.ts'
+
+const LIST = 'disks.json'
+const LIST_BYTES_MAX = 4_096
+
+/** @param work - has these disks, from `copyMachine` */
+export async function saveMachine (
+  repository: Repository, name: string, disks: readonly string[], work: string
+): Promise<BackupPart> {
+  writeFileSync(join(work, LIST), JSON.stringify(disks))
+  const part = await repository.save({ type: 'machine', name, directory: work, paths: [LIST, ...disks.map(diskEntry)] })
+  return { ...part, files: disks.length }
+}
+
+/** Each node that has had the password may have written the disks, so they are checked like those of an import. */
+export async function restoreDisks (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
+  const work = ownDirectory(place.disks, 'restored')
+  try {
+    await repository.download(snapshot, LIST, join(work, LIST), LIST_BYTES_MAX)
+    const disks = description.shape.disks.safeParse(JSON.parse(readFileSync(join(work, LIST), 'utf8'))).data
+    if (disks === undefined) throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a machine`)
+    for (const disk of disks) await repository.download(snapshot, diskEntry(disk), join(work, diskEntry(disk)))
+    await checkDisks(
+      place.vm,
+      { disks },
+      work,
+      repository.use.signal,
+      why => new Error(`its backup is unusable: ${why}`)
+    )
+    for (const disk of disks) renameSync(join(work, diskEntry(disk)), diskPath(place.disks, disk))
+  } finally { rmSync(work, { recursive: true }) }
+  syncDirectory(place.disks)
+}

@@ -1,0 +1,100 @@
+/** What a node does with the restic repository of one subject. Reading takes no lock, so it writes nothing there. */
+import type { Readable } from 'node:stream'
+import { type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
+import { restic, resticMessages, resticStream } from '@hivemind/system/restic'
+import * as z from 'zod'
+import { type Copied, copyToFile, limited } from '../images/copy-file.ts'
+
+const count = z.number().min(0).default(0)
+const status = z.object({ bytes_done: count, files_done: count })
+const summary = z.object({
+  snapshot_id: z.string().min(8), total_files_processed: count, total_bytes_processed: count, data_added: count
+})
+
+export interface RepositoryUse {
+  readonly signal: AbortSignal
+  readonly cacheDir: string
+  /** For the snapshots that it saves. */
+  readonly tags?: readonly string[]
+  /** Is told of each piece of work, roughly in bytes. */
+  readonly advance: (bytes: number) => void
+}
+
+/** restic finds the snapshot before by the name and these paths, and then reads only the files that have changed. */
+export interface Source extends Pick<BackupPart, 'type' | 'name'> {
+  readonly directory: string
+  /** In that directory, and so in the snapshot. */
+  readonly paths: readonly string[]
+}
+
+function readAccess (secret: string): RepositoryAccess {
+  // The errors of both parsers could quote the secret.
+  try { return repositoryAccess.parse(JSON.parse(secret)) } catch {
+    throw new Error('its secret does not describe a repository')
+  }
+}
+
+export class Repository {
+  readonly use: RepositoryUse
+  readonly #access: RepositoryAccess
+
+  constructor (secret: string, use: RepositoryUse) {
+    this.#access = readAccess(secret)
+    this.use = use
+  }
+
+  /** @returns a part whose snapshot may be abbreviated until `confirm`. @throws also if one file cannot be read */
+  async save ({ type, name, directory, paths }: Source, signal = this.use.signal): Promise<BackupPart> {
+    const { cacheDir, tags = [], advance } = this.use
+    const words = ['backup', `--host=${name}`, ...[type, ...tags].map(tag => `--tag=${tag}`), '--', ...paths]
+    let [last, done]: [unknown, number] = [undefined, 0]
+    await resticMessages(this.#access, words, message => {
+      if (message['message_type'] === 'summary') last = message
+      const { bytes_done: bytes, files_done: files } = status.parse(message)
+      advance(Math.max(0, bytes + files - done))
+      done = Math.max(done, bytes + files)
+    }, { cwd: directory, cacheDir, signal })
+    const { data } = summary.safeParse(last)
+    if (data === undefined) throw new Error('restic has not said which snapshot it saved')
+    return {
+      type, name, snapshot: data.snapshot_id,
+      files: data.total_files_processed, bytes: data.total_bytes_processed, addedBytes: data.data_added
+    }
+  }
+
+  /** @returns the parts with whole ids, of which restic 0.14 prints only eight digits */
+  async confirm (parts: readonly BackupPart[]): Promise<BackupPart[]> {
+    if (parts.length === 0) return []
+    const ids = (await restic(this.#access, ['list', '--no-lock', 'snapshots'], this.use)).split('\n')
+    return parts.map(part => {
+      const [snapshot, other] = ids.filter(id => id.startsWith(part.snapshot))
+      if (snapshot !== undefined && other === undefined) return { ...part, snapshot }
+      throw new Error(`the repository does not have exactly one snapshot ${part.snapshot}, which was just saved`)
+    })
+  }
+
+  /** The content of one file. */
+  async read<Result> (snapshot: string, path: string, take: (content: Readable) => Promise<Result>): Promise<Result> {
+    return await resticStream(this.#access, ['dump', '--no-lock', snapshot, `/${path}`], take, this.use)
+  }
+
+  /** The same into a plain file, whatever the snapshot has under that name. */
+  async download (snapshot: string, path: string, target: string, bytesMax = Infinity): Promise<Copied> {
+    let done = 0
+    const tooLarge = (): Error => new Error(`${path} in the backup has more than ${bytesMax} bytes`)
+    return await this.read(snapshot, path, async content =>
+      await copyToFile(limited(content, bytesMax, tooLarge), target, bytes => {
+        this.use.advance(bytes - done)
+        done = bytes
+      }))
+  }
+
+  /** restic follows the links that it has made, so the target must be on a mount where nobody can. */
+  async restore (snapshot: string, target: string, except: string): Promise<void> {
+    await restic(
+      this.#access,
+      ['restore', '--no-lock', `--target=${target}`, `--exclude=/${except}`, snapshot],
+      this.use
+    )
+  }
+}

@@ -1,0 +1,59 @@
+/** The first installation of a volume or machine that has `restored`. An interrupted one begins again. */
+import { join } from 'node:path'
+import type { RestoredFrom } from '@hivemind/contracts'
+import { formatSize } from '@hivemind/system'
+import { isVolume, type Vm } from '../../shared/vm.ts'
+import { DisksBusyError, type GuestPlace } from '../drivers/driver.ts'
+import type { Say } from '../guests/moves/progress.ts'
+import type { NodeServices } from '../guests/services.ts'
+import { removeTree } from '../images/copy-file.ts'
+import { pointOf } from '../volumes/driver.ts'
+import { writtenBytesAt } from '../volumes/file-system.ts'
+import { restoreDisks } from './machines.ts'
+import { Repository } from './repository.ts'
+import { restoreVolume } from './volumes.ts'
+
+const LOOK_MS = 1_000
+/** restic 0.14 waits for a silent server for ever. */
+const STALL_MINUTES = 15
+/** A new file system writes less by itself. */
+const SHOWN_BYTES_MIN = 16 * 1_048_576
+
+/** Later installations are empty, or begin with the image. */
+export const backupOf = ({ restored, install }: Vm): RestoredFrom | undefined => install === 1 ? restored : undefined
+
+export async function restoreGuest (
+  place: GuestPlace, { snapshot }: RestoredFrom, node: Pick<NodeServices, 'secret' | 'find'>, signal: AbortSignal,
+  say: Say
+): Promise<void> {
+  const { vm } = place
+  if (!isVolume(vm) && vm.driver !== 'qemu') throw new Error(`guests of the driver ${vm.driver} have no backups`)
+  if (vm.secret === undefined) throw new Error('it names no secret that opens its backup')
+  const [end, cacheDir] = [new AbortController(), join(place.directory, 'restic')]
+  let downloaded = 0
+  const repository = new Repository(await node.secret(vm.secret), {
+    cacheDir, signal: AbortSignal.any([signal, end.signal]), advance: bytes => { downloaded += bytes }
+  })
+  const begunMs = performance.now()
+  let last = { bytes: 0, atMs: begunMs }
+  let writtenBefore = 0
+  const look = (): void => {
+    const now = node.find(vm.id)
+    if (now?.parent !== vm.parent || !now.installed || backupOf(now)?.snapshot !== snapshot)
+      throw new DisksBusyError('its restore was called off')
+    // Not the space in use: restic takes that for a whole file before it downloads any of it.
+    const written = writtenBytesAt(pointOf(place))
+    writtenBefore ||= written
+    const bytes = downloaded + written - writtenBefore
+    if (bytes !== last.bytes) last = { bytes, atMs: performance.now() }
+    const seconds = Math.round((performance.now() - begunMs) / 1_000)
+    if (bytes >= SHOWN_BYTES_MIN) say(`restoring its backup: ${formatSize(bytes)} in ${seconds} s`)
+    if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
+      throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
+  }
+  const watch = setInterval(() => { try { look() } catch (error) { end.abort(error) } }, LOOK_MS)
+  try { await (isVolume(vm) ? restoreVolume : restoreDisks)(repository, snapshot, place) } finally {
+    clearInterval(watch)
+    await removeTree(cacheDir)
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Goes through the snapshot of a volume before restic does, and finds the files that it would not bring back as they
+ * are. restic 0.14 fills the holes of sparse files, and changes the target of a link that is not UTF-8.
+ */
+import { isUtf8 } from 'node:buffer'
+import type { Stats } from 'node:fs'
+import { chmod, lstat, opendir, readlink } from 'node:fs/promises'
+import { NAME_ENCODING, pathIn } from '../file-names.ts'
+
+const BLOCK_BYTES = 4_096
+/** What btrfs needs for an inode and its name, about. */
+const ENTRY_BYTES = 1_024
+/** A snapshot shows a subvolume in it as an empty directory with this inode. */
+const SUBVOLUME_STUB = 2
+/** No write takes longer from setting the time of its file to having its data in memory. */
+const WRITE_MS = 60_000
+
+/** `holes`: restic has it, and its holes are made again after a restore. `rest`: tar has it instead of restic. */
+export type Treatment = 'plain' | 'holes' | 'rest'
+
+export interface SurveyOptions {
+  /** When the snapshot was begun, in milliseconds since 1970. */
+  readonly at: number
+  /** How many bytes of holes a restore may fill. */
+  readonly holeBytesMax: number
+  readonly signal: AbortSignal
+  /** Is called for each entry. @param path - in `NAME_ENCODING` */
+  readonly found: (path: string, treatment: Treatment) => Promise<void>
+}
+
+export class Survey {
+  /** Plain files, and the sum of their lengths. */
+  files = 0
+  bytes = 0
+  /** In a new volume. That can exceed what this one uses, where copies of a file share their blocks. */
+  neededBytes = 0
+  readonly #root: string
+  readonly #options: SurveyOptions
+  /** Of sparse files with several names, by inode: all their names must be treated alike. */
+  readonly #linked = new Map<number, Treatment>()
+  #holeBytes = 0
+
+  /** @param root - a snapshot that can be changed */
+  constructor (root: string, options: SurveyOptions) {
+    this.#root = root
+    this.#options = options
+  }
+
+  async visit (name: string): Promise<void> {
+    this.#options.signal.throwIfAborted()
+    const path = pathIn(this.#root, name)
+    const stats = await lstat(path)
+    this.neededBytes += ENTRY_BYTES + stats.blocks * 512 / stats.nlink
+    await this.#options.found(name, await this.#treat(path, stats))
+    if (!stats.isDirectory()) return
+    if (stats.ino === SUBVOLUME_STUB) throw new Error(`${JSON.stringify(name)} has just become a subvolume of btrfs`)
+    for await (const entry of await opendir(path, { encoding: NAME_ENCODING }))
+      await this.visit(`${name}/${entry.name}`)
+  }
+
+  async #treat (path: Buffer, stats: Stats): Promise<Treatment> {
+    if (stats.isSymbolicLink()) return stats.nlink === 1 && isUtf8(await readlink(path, 'buffer')) ? 'plain' : 'rest'
+    if (!stats.isFile()) return 'plain'
+    this.files++
+    this.bytes += stats.size
+    // A snapshot can have the new times of a file, and not yet its new data. The next backup would then skip the file
+    // as unchanged, unless this one records a ctime that the volume never had. Git calls such files "racily clean".
+    if (stats.ctimeMs > this.#options.at - WRITE_MS) await chmod(path, stats.mode)
+    const holeBytes = stats.size - stats.blocks * 512
+    if (holeBytes < BLOCK_BYTES) return 'plain'
+    const treatment = this.#linked.get(stats.ino) ?? this.#treatSparse(stats, holeBytes)
+    if (stats.nlink > 1) this.#linked.set(stats.ino, treatment)
+    return treatment
+  }
+
+  /** Making holes in a program would remove its capabilities. */
+  #treatSparse ({ mode }: Stats, holeBytes: number): Treatment {
+    if ((mode & 0o111) !== 0 || this.#holeBytes + holeBytes > this.#options.holeBytesMax) return 'rest'
+    this.#holeBytes += holeBytes
+    return 'holes'
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * A volume in a repository. Its snapshot there has three entries:
+ *
+ * - `volume/data`: its files;
+ * - `rest.tar`: those that restic would not bring back, as `survey.ts` decides;
+ * - `holes`: the names of the other sparse files, each of which ends with a zero byte.
+ */
+import { existsSync, mkdirSync, renameSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
+import { appendFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { BackupPart } from '@hivemind/contracts'
+import { run } from '@hivemind/system'
+import { sizeOf } from '../../shared/volume.ts'
+import type { GuestPlace } from '../drivers/driver.ts'
+import { NAME_ENCODING } from '../file-names.ts'
+import { copyToFile, removeTree } from '../images/copy-file.ts'
+import { exists } from '../own-paths.ts'
+import { MIB } from '../storages.ts'
+import { packListed, unpackExactly } from '../transfer/tree.ts'
+import { contentOf, pointOf, volumeFile } from '../volumes/driver.ts'
+import { makeFileSystem, sizeMiBOf } from '../volumes/file-system.ts'
+import type { VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import type { Repository } from './repository.ts'
+import { Survey } from './survey.ts'
+
+const [ROOT, REST, HOLES] = ['volume', 'rest.tar', 'holes']
+/** Of the size of a volume. btrfs frees a hole that is made later only together with the data around it. */
+const FILLED_HOLES = 1 / 8
+
+/** Both scripts keep the times of what they change, in the file `$0`. Exit code 255 ends xargs. */
+const REMOVE = `for path; do
+  touch -r "\${path%/*}" "$0" && rm "$path" && touch -r "$0" "\${path%/*}" || exit 255
+done`
+const DIG_HOLES = `for path; do
+  case /$path in //*|*/../*) echo "a sparse file is outside of the volume" >&2; exit 255; esac
+  [ -f "./$path" ] && touch -r "./$path" "$0" && fallocate --dig-holes "./$path" && touch -r "$0" "./$path" || exit 255
+done`
+
+/** Through xargs, because Node cannot give a program a name that is not UTF-8. */
+async function forEachListed (list: string, script: string, cwd: string, signal: AbortSignal): Promise<void> {
+  const options = ['--null', '--no-run-if-empty', '--max-args=50', `--arg-file=${list}`]
+  await run('xargs', [...options, 'sh', '-c', script, `${list}.times`], { cwd, signal })
+}
+
+export interface VolumeSource {
+  readonly name: string
+  /** It is taken, and can be changed. */
+  readonly snapshot: VolumeSnapshot
+  /** When that was begun. */
+  readonly at: number
+  /** An empty directory, which is the same for each backup of the volume. */
+  readonly work: string
+}
+
+export async function saveVolume (
+  repository: Repository, { name, snapshot, at, work }: VolumeSource, signal: AbortSignal
+): Promise<BackupPart> {
+  const { advance } = repository.use
+  const lists = { holes: join(work, HOLES), rest: join(work, 'rest') }
+  for (const list of Object.values(lists)) writeFileSync(list, '')
+  const sizeMiB = sizeMiBOf(snapshot.file)
+  const survey = new Survey(snapshot.path, {
+    at, signal, holeBytesMax: sizeMiB * MIB * FILLED_HOLES,
+    async found (path, treatment) {
+      advance(1)
+      if (treatment !== 'plain') await appendFile(lists[treatment], `${path}\0`, NAME_ENCODING)
+    }
+  })
+  await survey.visit(contentOf(''))
+  await copyToFile(packListed(snapshot.path, lists.rest, signal), join(work, REST), () => advance(1))
+  await forEachListed(lists.rest, REMOVE, snapshot.path, signal)
+  symlinkSync(snapshot.path, join(work, ROOT))
+  const paths = [contentOf(ROOT), REST, HOLES]
+  const part = await repository.save({ type: 'volume', name, directory: work, paths }, signal)
+  const { files, bytes, neededBytes } = survey
+  return {
+    ...part, files, bytes: Math.min(bytes, Number.MAX_SAFE_INTEGER), // A sparse file can have any length.
+    sizeMiB: Math.max(sizeMiB, Math.ceil(neededBytes / MIB))
+  }
+}
+
+/** Each node that has had the password may have written the snapshot. The file appears when it is complete. */
+export async function restoreVolume (repository: Repository, snapshot: string, place: GuestPlace): Promise<void> {
+  const { signal } = repository.use
+  const format = { sizeMiB: sizeOf(place.vm), isProtected: true }
+  await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
+    await forbidLinks(pointOf(place))
+    const target = join(root, 'restored')
+    const files = join(target, ROOT)
+    mkdirSync(files, { recursive: true })
+    // First, so that restic gives the directories their times, and these files inherit no ACL from them.
+    await repository.read(snapshot, REST, async archive => await unpackExactly(archive, files, signal))
+    await repository.restore(snapshot, target, REST)
+    if (!exists('directory', contentOf(files)) || !exists('file', join(target, HOLES)))
+      throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a volume`)
+    await forEachListed(join(target, HOLES), DIG_HOLES, files, signal)
+    renameSync(contentOf(files), contentOf(root))
+    await removeTree(target)
+  })
+}
+
+/** Links can still be made on that mount, but no path leads through one. An older system ignores the option. */
+async function forbidLinks (point: string): Promise<void> {
+  await run('mount', ['-o', 'remount,bind,nodev,nosymfollow', point])
+  const probe = join(point, 'probe')
+  symlinkSync('.', probe)
+  if (existsSync(probe)) throw new Error('a restore needs the mount option nosymfollow, which came with Linux 5.10')
+  unlinkSync(probe)
+}

@@ -1,0 +1,157 @@
+/**
+ * Converts the volumes of this node that have `backup` and are still ext4.
+ *
+ * The space is reserved first, and then the replicas are stopped for the copy. Jobs and containers of `vm define` are
+ * never interrupted: the conversion waits until they have ended, and comes before their next start.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Problem } from '@hivemind/role'
+import type { GuestFact } from '../../../shared/facts.ts'
+import { isVolume, type Vm, type Volume } from '../../../shared/vm.ts'
+import { DisksBusyError, type VolumeFile } from '../../drivers/driver.ts'
+import type { Guests } from '../../guests/guests.ts'
+import type { NodeServices } from '../../guests/services.ts'
+import { deviceOf } from '../file-system.ts'
+import { RETRY_MS, unmountLimitMs, uses } from '../growth-watch.ts'
+import { isProtected } from './btrfs.ts'
+import { convertVolume, dropConversion, prepareConversion } from './convert.ts'
+
+const LOOK_MS = 100
+const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
+
+type Node = Pick<NodeServices, 'self' | 'volume' | 'shutdownMs' | 'log'>
+
+interface Conversion {
+  readonly volume: Volume
+  readonly end: AbortController
+  /** Its space is reserved, and it needs the volume unmounted. */
+  isPrepared: boolean
+  failure: string
+}
+
+/** A conversion begins again when one of these changes. */
+const keyOf = ({ id, name, install, backup }: Volume): string => [id, name, install, backup !== undefined].join(' ')
+
+export class Conversions {
+  readonly #node: Node
+  readonly #guests: Pick<Guests, 'get'>
+  readonly #signal: AbortSignal
+  /** One for each volume, by `keyOf`. For most, it only looks for what a crash has left. */
+  readonly #all = new Map<string, Conversion>()
+  /** By the id of a volume, so that a conversion waits until the one before it has cleaned up. */
+  readonly #work = new Map<string, Promise<void>>()
+  #vms: readonly Vm[] = []
+
+  constructor (node: Node, guests: Pick<Guests, 'get'>, signal: AbortSignal) {
+    this.#node = node
+    this.#guests = guests
+    this.#signal = signal
+  }
+
+  /** @param vms - the guests that the log puts on this node */
+  update (vms: readonly Vm[]): void {
+    this.#vms = vms.filter(({ parent, moveTo }) => parent === this.#node.self && moveTo === '')
+    const volumes = new Map(this.#vms.filter(isVolume).filter(one => one.installed).map(one => [keyOf(one), one]))
+    for (const [key, { end }] of this.#all) {
+      if (volumes.has(key)) continue
+      end.abort()
+      this.#all.delete(key)
+    }
+    for (const [key, volume] of volumes) {
+      if (this.#all.has(key)) continue
+      const conversion = { volume, end: new AbortController(), isPrepared: false, failure: '' }
+      const work: Promise<void> = this.#run(conversion, this.#work.get(volume.id))
+        .finally(() => { if (this.#work.get(volume.id) === work) this.#work.delete(volume.id) })
+      this.#all.set(key, conversion)
+      this.#work.set(volume.id, work)
+    }
+  }
+
+  /** Resolves when no file is written any more, after the signal was aborted. */
+  async ended (): Promise<void> { await Promise.all(this.#work.values()) }
+
+  /** Whether one of its volumes is converted now. */
+  needsStopped (vm: Vm): boolean {
+    return [...this.#all.values()].some(({ volume, isPrepared }) =>
+      isPrepared && uses(vm, volume) && this.#blockerOf(volume) === undefined)
+  }
+
+  /** Why a volume is not being converted; empty if it is, or need not be. */
+  failureOf (volume: Volume): string { return this.#all.get(keyOf(volume))?.failure ?? '' }
+
+  problems (node: string): readonly Problem[] {
+    return [...this.#all.values()].filter(({ failure }) => failure !== '').map(({ volume, failure }) => ({
+      type: 'conversion-fails', object: `vm/${volume.name}`, severity: 'warning',
+      cause: `the volume ${volume.volumeName} on ${node} cannot be backed up before it is converted: ${failure}`,
+      remedy: 'Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.'
+    }))
+  }
+
+  async #run (conversion: Conversion, before: Promise<void> | undefined): Promise<void> {
+    await before
+    const { volume, end } = conversion
+    const signal = AbortSignal.any([this.#signal, end.signal])
+    while (!signal.aborted) {
+      try {
+        await this.#attempt(conversion, signal)
+        return this.#settle(conversion, '')
+      } catch (error) {
+        const isWaiting = error instanceof DisksBusyError || volume.backup === undefined
+        const pauseMs = conversion.isPrepared && !isWaiting ? RETRY_MS.afterRestart : RETRY_MS.usual
+        this.#settle(conversion, isWaiting ? '' : (error as Error).message)
+        await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
+      }
+    }
+  }
+
+  async #attempt (conversion: Conversion, signal: AbortSignal): Promise<void> {
+    const { volume } = conversion
+    const find = (): VolumeFile => {
+      signal.throwIfAborted()
+      if (this.#guests.get(volume.id)?.fact?.kept !== undefined) throw new DisksBusyError('it is kept as it is')
+      return this.#node.volume(volume.volumeName)
+    }
+    const found = find()
+    await dropConversion(found)
+    if (volume.backup === undefined || isProtected(found.file)) return
+    try {
+      await prepareConversion(found)
+      this.#node.log('info', `${volume.name}: it is converted for backups, for which its replicas stop`)
+      conversion.isPrepared = true
+      this.#wake(volume)
+      await this.#awaitUnmounted(conversion, found.file, signal)
+      await convertVolume(find, signal)
+      this.#node.log('info', `${volume.name}: it is converted, and can be backed up`)
+    } finally { await dropConversion(found) }
+  }
+
+  /** It also ends when the replicas have had their time, so that they do not wait for another user of the file. */
+  async #awaitUnmounted (conversion: Conversion, file: string, signal: AbortSignal): Promise<void> {
+    const { volume } = conversion
+    const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
+    for (let sinceMs = performance.now(); deviceOf(file) !== null && performance.now() < sinceMs + limitMs;) {
+      const blocker = this.#blockerOf(volume)
+      if (blocker !== undefined) sinceMs = performance.now()
+      const hint = blocker?.type === 'container' ? `; restart it: hivemind vm reboot ${blocker.name}` : ''
+      conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`
+      await delay(LOOK_MS, undefined, { signal })
+    }
+    conversion.failure = ''
+  }
+
+  #settle (conversion: Conversion, failure: string): void {
+    if (conversion.isPrepared) this.#wake(conversion.volume)
+    conversion.isPrepared = false
+    conversion.failure = failure
+  }
+
+  #usersOf (volume: Volume): readonly Vm[] { return this.#vms.filter(vm => uses(vm, volume)) }
+
+  /** A container that runs with it, and that this node does not interrupt. */
+  #blockerOf (volume: Volume): Vm | undefined {
+    return this.#usersOf(volume)
+      .find(({ id, replica }) => replica?.job !== false && HAS_PROCESS.has(this.#guests.get(id)?.fact?.state))
+  }
+
+  #wake (volume: Volume): void { for (const { id } of [volume, ...this.#usersOf(volume)]) this.#guests.get(id)?.wake() }
+}
