@@ -204,7 +204,9 @@ export const serviceSpec = serviceDraft.extend({
   /** For people: the reference that it was pulled from, or `build`. */
   imageSource: z.string().max(512).default(''),
   /** Name of the `image` resource that has the sources of `files`. */
-  filesImage: imageName.optional()
+  filesImage: imageName.optional(),
+  /** The deployer sets it in a copy that a restore makes. Such a service reaches nothing outside its application. */
+  copy: z.strictObject({ of: applicationName, isAdminOnly: z.boolean(), isTemporary: z.boolean() }).optional()
 })
   .refine(({ files, filesImage }) => files.length === 0 || filesImage !== undefined, 'expected a filesImage for files')
   .refine(spec => areDistinct(mountPathsOf(spec)), 'expected one mount for each path')
@@ -226,6 +228,7 @@ export const privatePart = z.strictObject({
 export type PrivatePart = z.output<typeof privatePart>
 
 export const compiledService = z.strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
+  .refine(({ spec }) => spec.copy === undefined, 'expected no field copy, which only a restore sets')
 export type CompiledService = z.output<typeof compiledService>
 
 export const compiledApplication = z.strictObject({

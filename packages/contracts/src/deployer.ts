@@ -1,6 +1,8 @@
 /** What the command line asks the role `hivemind-deployer`, and what that answers. Pure. */
 import * as z from 'zod'
-import { compiledApplication, portHostOf, type ServiceDraft } from './application.ts'
+import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './application.ts'
+import type { RestoreStatus } from './replacement.ts'
+import { restoreOptions } from './restore.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadow.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
@@ -93,6 +95,44 @@ export interface Plan {
   readonly notes: readonly string[]
 }
 
+const volumeNames = z.array(z.string().min(1).max(100)).max(256)
+
+/** Volumes have the names of the file, or those of `volume list`. */
+export const restoreRequest = z.strictObject({
+  name: applicationName,
+  ...restoreOptions,
+  /** The name of a backup's record, instead of `at`. */
+  record: z.string().max(200).optional(),
+  /** By default all that the backup has. */
+  volumes: volumeNames.optional(),
+  /** Those that begin again without data. */
+  empty: volumeNames.optional(),
+  /** The name of a new application that gets the data instead. */
+  as: applicationName.optional(),
+  /** Whether that copy is deleted with its volumes, when it is removed or soon after its rollout. */
+  temporary: z.boolean().default(false)
+})
+export type RestoreRequest = z.input<typeof restoreRequest>
+
+/** The answer to `app-restore`. */
+export interface RestorePlan extends Plan {
+  readonly restore: {
+    /** As `app-show` reports it. */
+    readonly id: string
+    /** The name of the backup's record, and the moment that it shows; absent if no backup is used. */
+    readonly record?: string
+    readonly at?: string
+    readonly volumes: ReadonlyArray<{
+      readonly name: string
+      readonly from: 'backup' | 'kept disk' | 'nothing'
+      readonly files?: number
+      readonly bytes?: number
+    }>
+    /** The services that stay down, because another of the volumes is lost. */
+    readonly stranded: readonly string[]
+  }
+}
+
 /**
  * `replaced`: another release was ordered before it served. `retired`: it has served. `shadowed`: it has ended with the
  * verdict of its shadow.
@@ -174,6 +214,8 @@ export interface AppStatus {
   readonly exposed: readonly Exposure[]
   /** If the wanted release was ordered with one. */
   readonly shadow?: ShadowStatus
+  /** The last one, if its volumes were ever restored. */
+  readonly restore?: RestoreStatus
   /** The newest first. */
   readonly releases: readonly ReleaseStatus[]
 }

@@ -1,5 +1,5 @@
 /** The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See docs/applications.md. */
-import { DEPLOYER, GUEST_KINDS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
 import { orderAsks } from './commands/orders.ts'
@@ -21,7 +21,9 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
   about: 'Rolls out applications, and keeps their replicas running.',
   holders: 'one',
   degraded: 'stop',
-  watches: { members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image], feeds: READ_TOPICS },
+  watches: {
+    members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS
+  },
   proposes: { resources: [...names, ...WRITTEN_KINDS, GUEST_KINDS.image] },
   // It writes guests with its own rights, so its asks decide what a caller may, and nothing leads around them.
   protects: { privileged: names, admin: names, secrets: [REPLICA_SECRET_FIELD] },

@@ -35,7 +35,7 @@ export type App = DefinitionOf<typeof APP>
 export const RELEASE = defineKind('hivemind-release', {
   app,
   number: count('Counts the releases of the application.'),
-  origin: z.enum(['apply', 'rollback', 'restart']).describe('The command that made it.'),
+  origin: z.enum(['apply', 'rollback', 'restart', 'restore']).describe('The command that made it.'),
   restores: z.int().min(1).optional().describe('For a rollback or restart, the applied release that it repeats.'),
   author: z.string().describe('Who ordered it.'),
   at: count('When, in milliseconds since 1970.'),

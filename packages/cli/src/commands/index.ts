@@ -111,6 +111,7 @@ export const commands = {
   'app scale': () => import('./application/orders.ts').then(({ appScale }) => any(appScale)),
   'app restart': () => import('./application/orders.ts').then(({ appRestart }) => any(appRestart)),
   'app rollback': () => import('./application/orders.ts').then(({ appRollback }) => any(appRollback)),
+  'app restore': () => import('./application/restores/restore.ts').then(({ appRestore }) => any(appRestore)),
   'app promote': () => import('./application/orders.ts').then(({ appPromote }) => any(appPromote)),
   'app remove': () => import('./application/orders.ts').then(({ appRemove }) => any(appRemove)),
   'route record': () => import('./route/record.ts').then(({ routeRecord }) => any(routeRecord)),

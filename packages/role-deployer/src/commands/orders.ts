@@ -1,10 +1,11 @@
 /** The asks that change an application. Their commands run in the client, which follows the rollout. */
-import { APPLICATION_LIMITS, applicationName, applyRequest } from '@hivemind/contracts'
+import { APPLICATION_LIMITS, applicationName, applyRequest, restoreRequest } from '@hivemind/contracts'
 import { type Ask, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
 import type { OrderDesk } from '../releases/desk.ts'
 import type { OrderContext } from '../releases/order.ts'
 import { apply, promote, remove, restart, rollBack, scale } from '../releases/orders.ts'
+import { restore } from '../restores/order.ts'
 
 const { servicesMax, replicasMax } = APPLICATION_LIMITS
 const named = z.strictObject({ name: applicationName })
@@ -32,6 +33,7 @@ export function orderAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown
       restart
     ),
     'app-scale': order(named.extend({ replicas: counts }), name, scale),
+    'app-restore': order(restoreRequest, name, restore),
     'app-promote': order(named, name, promote),
     'app-remove': order(named, name, remove)
   }

@@ -8,16 +8,20 @@ import type { OrderContext } from '../releases/order.ts'
 import { findApplication } from '../releases/orders.ts'
 import { someOf } from '../releases/plan/changes.ts'
 import { statusOf } from '../releases/status.ts'
-import { progressOf, shadowStatusOf } from '../rollout/index.ts'
+import { Cluster, progressOf, restoreOf, shadowStatusOf } from '../rollout/index.ts'
 
 export const appInput = z.strictObject({ name: applicationName.describe('Name of the application.') })
 
 const status = (application: Application, { view, isHolder }: OrderContext) =>
   statusOf(application, isHolder ? progressOf(view, application.row.name) : null)
 
-function withShadow (application: Application, context: OrderContext): AppStatus {
+function details (application: Application, context: OrderContext): AppStatus {
   const { row: { name }, app: { shadow, wanted } } = application
-  return { ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) } }
+  const restore = restoreOf(name, new Cluster(context.view))
+  return {
+    ...status(application, context), ...shadow && { shadow: shadowStatusOf(context.view, name, wanted) },
+    ...restore && { restore }
+  }
 }
 
 function summary (application: Application, context: OrderContext) {
@@ -35,7 +39,7 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
     [...readApplications(context.view.resources).values()].map(one => summary(one, context))
       .sort((one, other) => one.app < other.app ? -1 : 1), { fromLog: true }),
   'app-show': defineAsk(appInput, ({ name }, context: OrderContext) =>
-    withShadow(findApplication(name, readApplications(context.view.resources)), context), { fromLog: true }),
+    details(findApplication(name, readApplications(context.view.resources)), context), { fromLog: true }),
   'app-history': defineAsk(appInput, ({ name }, { view }: OrderContext) =>
     historyOf(findApplication(name, readApplications(view.resources))), { fromLog: true })
 }

@@ -97,7 +97,9 @@ function refuseJob ({ name, spec }: Pick<ReleasedService, 'name' | 'spec'>): voi
   if (spec.job) throw new Error(`${name} is a job: it runs once, when apply changes it or what waits for it`)
 }
 
-async function contentOf (application: Application, release: Release, context: OrderContext): Promise<WantedService[]> {
+export async function contentOf (
+  application: Application, release: Release, context: OrderContext
+): Promise<WantedService[]> {
   const services = servicesOf(application, release.number)
   const parts = await readPrivateParts(context, services)
   return Object.entries(release.services).map(([name, { replicas }], at) => {
@@ -110,7 +112,7 @@ async function contentOf (application: Application, release: Release, context: O
 }
 
 /** The plan of an order that makes no release. */
-function planOf (application: Application, inventory: Inventory, changed: boolean): Plan {
+export function planOf (application: Application, inventory: Inventory, changed: boolean): Plan {
   const { row: { name }, app } = application
   const services = servicesOf(application, currentOf(app))
   return {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ServiceChange, startOrder } from '@hivemind/contracts'
 import { type Application, ownValue, servicesOf } from '../applications.ts'
 import { APP, type App, type Release } from '../kinds.ts'
-import { clashesOf, withDependencies } from '../rollout/index.ts'
+import { Cluster, clashesOf, withDependencies } from '../rollout/index.ts'
 import { currentOf, isUnderway, stateOf } from './history.ts'
 import type { Inventory } from './inventory.ts'
 import { changeApp, type OrderContext, orderOf, overtaken, type Terms, writeOrder } from './order.ts'
@@ -105,6 +105,8 @@ export function stateRefusals (name: string, { applications, rows }: Inventory):
 
 const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),
+  ...new Cluster(view).restoresOf(app)
+    .map(() => `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
   ...imageVolumeRefusals(draft),
   ...backupRefusals(draft.backups, view),
   ...exposureRefusals(exposuresOf(draft.services)),

@@ -12,7 +12,7 @@ interface Service { readonly name: string, readonly spec: ServiceSpec }
 
 const REASONS_MAX = 20
 
-function reasonOf ({ name, spec: { rights = {}, volumes, runtime } }: Service): string {
+function reasonOf ({ name, spec: { rights = {}, volumes, runtime, copy } }: Service): string {
   const { privileged = false, capAdd = [], devices = [], hostPaths = [] } = rights
   const listed = (title: string, items: readonly string[]): string[] =>
     items.length === 0 ? [] : [`${title} (${someOf(items)})`]
@@ -21,7 +21,7 @@ function reasonOf ({ name, spec: { rights = {}, volumes, runtime } }: Service): 
     ...listed('devices', devices.map(({ source }) => source)),
     ...listed('paths of its node', hostPaths.map(({ source }) => source)),
     ...listed('external volumes', volumes.flatMap(one => one.external ? [one.name] : [])),
-    ...adminOptionsOf(runtime)
+    ...adminOptionsOf(runtime), ...copy?.isAdminOnly === true ? [`the data of ${copy.of}, which is admin-only`] : []
   ].join(' and ')}`
 }
 
@@ -34,7 +34,8 @@ export function adminReasons (
   application: Application | undefined, running: ReadonlySet<string>, wanted: readonly Service[] = []
 ): string[] {
   const services = [...wanted, ...application === undefined ? [] : presentServices(application, running)]
-  return [...new Set(services.filter(({ spec }) => needsAdmin(spec)).map(reasonOf))].slice(0, REASONS_MAX)
+  const restricted = services.filter(({ spec }) => needsAdmin(spec) || spec.copy?.isAdminOnly === true)
+  return [...new Set(restricted.map(reasonOf))].slice(0, REASONS_MAX)
 }
 
 const presentServices = (application: Application, running: ReadonlySet<string>): Service[] => [

@@ -8,6 +8,7 @@ import {
   type ObservedReplica,
   POOL,
   pickFields,
+  type ReplacementSet,
   type ReplicaFields,
   ROUTE,
   ROUTE_GROUPS,
@@ -15,6 +16,7 @@ import {
   type RouteStanding,
   readFacts,
   readRows,
+  replacementSets,
   replicaStatus,
   routeStanding,
   SHADOW,
@@ -49,6 +51,9 @@ export interface Replica extends ObservedReplica {
   readonly node: MemberRow | undefined
 }
 
+/** The new volumes of a restore that is underway. */
+export type Restore = ReplacementSet<ResourceRow>
+
 export interface Machine { readonly row: ResourceRow, readonly node: MemberRow }
 
 /** What follows from the resources alone. */
@@ -63,6 +68,7 @@ class Resources {
   readonly leaving: ReadonlySet<string>
   readonly networks: readonly ResourceRow[]
   readonly usedNetworks: ReadonlySet<unknown>
+  readonly restores: readonly Restore[]
 
   constructor (rows: readonly ResourceRow[]) {
     const machines = readRows(MACHINES, rows)
@@ -74,6 +80,7 @@ class Resources {
     this.byKey = new Map(rows.filter(({ kind }) => kind === ROUTE.name).flatMap(row => row.keys.map(key => [key, row])))
     this.machines = Map.groupBy(machines.map(({ row }) => row).sort(byName), row => String(row.definition['pool']))
     this.leaving = new Set(machines.filter(({ definition }) => isLeaving(definition)).map(({ row }) => row.name))
+    this.restores = replacementSets(rows).filter(({ phase }) => phase !== 'cancelled')
     this.networks = rows.filter(({ kind }) => kind === GUEST_KINDS.network)
     this.usedNetworks = new Set(rows.filter(({ kind }) => kind === GUEST_KINDS.guest)
       .flatMap(({ definition }) => listOf<{ network?: unknown } | null>(definition['networks']))
@@ -129,6 +136,17 @@ export class Cluster {
   routeWith (key: string): ResourceRow | undefined { return this.#resources.byKey.get(key) }
   isNetworkUsed (name: string): boolean { return this.#resources.usedNetworks.has(name) }
 
+  /** Whether a restore is underway for the resource of a volume; with a phase, one that is in it. */
+  isRestoring (volume: string, phase?: Restore['phase']): boolean {
+    return this.#resources.restores.some(one => one.names.has(volume) && one.phase === (phase ?? one.phase))
+  }
+
+  restoresOf (app: string): readonly Restore[] {
+    return this.#resources.restores.filter(({ members }) => members.some(({ row }) => row.tags[TAGS.app] === app))
+  }
+
+  isReachable (node: string): boolean { return this.#members.get(node)?.reachable === true }
+
   ownedBy (app: string, kind: string): readonly ResourceRow[] {
     return this.#resources.owned.get(app)?.filter(row => row.kind === kind) ?? []
   }
@@ -139,7 +157,9 @@ export class Cluster {
   }
 
   /** What its node has last said about a guest. */
-  factOf ({ id, parent }: ResourceRow): unknown { return this.#guests.get(parent)?.[id.toLowerCase()] }
+  factOf ({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {
+    return this.#guests.get(parent)?.[id.toLowerCase()]
+  }
 
   #replica (row: ResourceRow): Replica {
     const { tags, definition, parent } = row

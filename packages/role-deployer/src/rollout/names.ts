@@ -44,9 +44,14 @@ export const copyName = ({ name, external }: Volume): string =>
     ? `${name.slice(0, COPY_NAME_MAX - 9)}-${sha256(`${external} ${name}`).slice(0, 8)}`
     : name
 
-/** Guests would notice if the gateway of their network came or went, so an internal network is another one. */
-export function networkName (app: string, { name, internal }: ServiceSpec['networks'][number]): string {
-  const full = `${app}.${name}${internal ? '.internal' : ''}`
+/**
+ * Guests would notice if the gateway of their network came or went, so an internal network is another one. So is the
+ * sealed network of a copy.
+ */
+export function networkName (
+  app: string, { name, internal }: ServiceSpec['networks'][number], { copy }: Pick<ServiceSpec, 'copy'>
+): string {
+  const full = `${app}.${name}${copy !== undefined ? '.sealed' : internal ? '.internal' : ''}`
   return full.length > LABEL_MAX ? withDigest(full, full) : full
 }
 

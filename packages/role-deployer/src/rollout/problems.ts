@@ -1,8 +1,11 @@
 /** What is wrong with an application, and what to do about it. Pure. */
+import { GUEST_KINDS, isStranded } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
+import type { Replica } from './cluster.ts'
+import { volumeResource } from './names.ts'
 import { noteOf } from './progress.ts'
 import type { Outcome } from './services/order.ts'
-import type { Situation } from './situation.ts'
+import type { Situation, Version } from './situation.ts'
 import type { Decision } from './step.ts'
 import { LIMITS_MS } from './timers.ts'
 
@@ -76,13 +79,22 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   if (!at.timers.hasLasted(`missing ${at.name} ${name}`, LIMITS_MS.missing)) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const isDown = passed === 0 && next.leaving.every(({ phase }) => phase !== 'running')
-  const remedy = replica?.phase === 'placing'
-    ? 'Add a node that can run it, or make room on one: hivemind vm list'
-    : replica?.phase === 'unknown' && replica.isPinned
-      ? `Its volumes are on ${replica.node?.name}. Bring that node back, or restore them: see docs/guest-data.md`
-      : `Read its output (hivemind app logs ${at.name} ${name}), then try: hivemind app restart ${at.name} ${name}`
+  const remedy = remedyFor(target, replica, at)
   return [{
     type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
     cause: `${passed} of ${next.wanted} replicas work: ${replica?.row.name ?? name}: ${noteOf(outcome)}`
   }]
+}
+
+function remedyFor ({ name, spec }: Version, replica: Replica | undefined, { name: app, cluster }: Situation): string {
+  if (replica?.phase === 'unknown' && replica.isPinned)
+    return `Its volumes are on ${replica.node?.name}. Bring that node back, or restore them: hivemind app restore ${app}`
+  const lost = spec.volumes.find(volume => {
+    const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
+    return row === undefined || isStranded(row, node => cluster.isReachable(node))
+  })
+  if (lost !== undefined) return `No node that answers has its volume ${lost.name}. Restore it: hivemind app restore ${app}`
+  return replica?.phase === 'placing'
+    ? 'Add a node that can run it, or make room on one: hivemind vm list'
+    : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`
 }

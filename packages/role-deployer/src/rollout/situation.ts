@@ -2,7 +2,7 @@
 import type { ResourceFields, ResourceRow, WriteOptions } from '@hivemind/role'
 import { type Application, type ReleasedService, servicesOf } from '../applications.ts'
 import type { Cluster } from './cluster.ts'
-import { type Entrance, entrancesOf } from './names.ts'
+import { type Entrance, entrancesOf, volumeResource } from './names.ts'
 import type { Phase } from './state.ts'
 import type { Timers } from './timers.ts'
 
@@ -94,6 +94,15 @@ export class Situation {
   /** Whether the target has another revision of a service than the release that serves. */
   isChanged ({ name, revision }: Version): boolean {
     return this.isTrial && this.fallback.get(name)?.revision !== revision
+  }
+
+  /** Whether a restore is exchanging one of its volumes, or one of a service whose network namespace it shares. */
+  awaitsSwitch (version: Version): boolean {
+    const { networkOf } = version.spec.runtime ?? {}
+    const partners =
+      networkOf === undefined ? [] : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
+    return [version, ...partners].some(({ spec }) =>
+      spec.volumes.some(volume => this.cluster.isRestoring(volumeResource(this.name, volume), 'switching')))
   }
 
   /** Also one of a release that was replaced before it had passed. */

@@ -11,6 +11,7 @@ import type { View } from '../view.ts'
 import { Cluster } from './cluster.ts'
 import { entrancesOf, groupName } from './names.ts'
 import { stepNetworks, stepPools, stepVolumes } from './resources/provisions.ts'
+import { awaitsData, endRestores, failureBySwitch } from './resources/restores.ts'
 import { stepRoutes } from './resources/routes.ts'
 import { instanceName, routeOf } from './services/gates.ts'
 import { type Outcome, stepServices } from './services/order.ts'
@@ -41,6 +42,7 @@ export function step (view: View, moment: Moment, only?: readonly string[]): rea
   return (only ?? around.cluster.names).map(name => {
     const at = new Situation(name, around)
     if (!isReadable(at)) return { situation: at, outcomes: null }
+    if (awaitsData(at)) return { situation: at, outcomes: [] }
     stepNetworks(at, around)
     stepVolumes(at)
     const outcomes = stepServices(at)
@@ -75,8 +77,9 @@ type Change = Pick<RolloutState, 'phase'> & Partial<RolloutState> & Partial<Pick
 /** Write the next phase, if it has come. */
 function advance ({ row, app }: Application, standing: Standing): void {
   const { at, moment: { now } } = standing
+  const areRestoresOver = endRestores(at)
   if (at.isRemoving) {
-    const isEmpty = standing.outcomes.length === 0 && at.writes.length === 0 &&
+    const isEmpty = standing.outcomes.length === 0 && at.writes.length === 0 && areRestoresOver &&
       at.cluster.clonesOf(at.name).length === 0 &&
       [ROUTE.name, POOL.name].every(kind => at.cluster.ownedBy(at.name, kind).length === 0)
     if (isEmpty) at.write({ type: 'remove', row }, 'nothing is left of it but its volumes')
@@ -105,7 +108,7 @@ function nextPhase (app: App, standing: Standing): Change | null {
 
 function judgeTrial (app: App, { at, outcomes, areRoutesSettled, moment }: Standing): Change | null {
   const verdicts = outcomes.flatMap(outcome => verdictsOf(outcome, at))
-  const failure = [...outcomes, ...verdicts].find(one => one.failure !== undefined)?.failure
+  const failure = failureBySwitch(at) ?? [...outcomes, ...verdicts].find(one => one.failure !== undefined)?.failure
   if (failure !== undefined) {
     const refusal = moment.refusals.get(at.name)
     const reason = `${failure.reason}${refusal === undefined ? '' : `; ${refusal}`}`.slice(0, REASON_MAX).toWellFormed()

@@ -65,6 +65,8 @@ export const LIMITS_MS = {
   /** The volumes of a clone are copied, besides the time for which they are frozen; and a node says why one is not. */
   copying: 180_000,
   copyProblem: 2_000,
+  /** A temporary copy outlives its rollout, if the command that has ordered it does not remove it. */
+  temporary: 600_000,
   /** Until missing replicas are a problem, and a rollout that has not ended. */
   missing: 30_000,
   stalled: 1_800_000

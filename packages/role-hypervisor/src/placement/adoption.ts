@@ -7,6 +7,7 @@ import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { isGuest, readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
 import { applicationProblem } from './checks/applications.ts'
 import { networkProblem } from './checks/networks.ts'
+import { successorOf } from './replacements/sets.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
 import { resourceOf } from './volumes/checks.ts'
@@ -25,6 +26,7 @@ export function adoptions (view: PlacementView): readonly Adoption[] {
     if (!reachable) continue
     for (const { unknown, run, install, origin } of guests.values()) {
       if (unknown?.adopt !== true || rows.has(unknown.id) || found.has(unknown.id)) continue
+      if (successorOf(unknown.id, view) !== undefined) continue
       const name = names.has(unknown.name) ? `${unknown.name}-${unknown.id.toLowerCase()}` : unknown.name
       names.add(name)
       const order = {

@@ -2,7 +2,7 @@
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and writes `vm`
  * resources, except that the deployer creates and removes its replicas. See docs/vms.md.
  */
-import { MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
@@ -24,6 +24,7 @@ import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { archiveAsks } from './commands/disks/archives.ts'
 import { keptAsks, keptCommands } from './commands/disks/kept-disks.ts'
+import { restoreAsks, restoreCommands } from './commands/disks/restores.ts'
 import { snapshotAsks, snapshotCommands } from './commands/disks/snapshots.ts'
 import { volumeAsks, volumeCommands } from './commands/disks/volumes.ts'
 import { fenceAsks, fenceCommands } from './commands/fence.ts'
@@ -52,14 +53,16 @@ export const role = defineRole({
   about: 'Decides which node runs which virtual machine or container.',
   holders: 'one',
   degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
-  watches: { members: true, resources: [...KINDS, MACHINE.name, ...ACCESS_KINDS], feeds: [GUESTS, HYPERVISORS] },
+  watches: {
+    members: true, resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS], feeds: [GUESTS, HYPERVISORS]
+  },
   proposes: { resources: KINDS },
   protects: {
     reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],
-    managed: ['vm.replica', REPLICA_SECRET_FIELD, 'vm.copy', 'network.isolated', 'network.sealed'],
+    managed: ['vm.replica', REPLICA_SECRET_FIELD, 'vm.copy', 'vm.replaces', 'network.isolated', 'network.sealed'],
     admin: [
       'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
-      'vm.imported', ...ADMIN_FIELDS.map(name => `vm.${name}`)
+      'vm.imported', 'vm.restored', 'vm.replaced', ...ADMIN_FIELDS.map(name => `vm.${name}`)
     ]
   },
   kinds: {
@@ -77,11 +80,11 @@ export const role = defineRole({
     ...programAsks, ...hypervisorAsks,
     ...keptAsks,
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
-    ...snapshotAsks, ...volumeAsks, ...archiveAsks
+    ...snapshotAsks, ...volumeAsks, ...archiveAsks, ...restoreAsks
   },
   commands: {
     ...programCommands, ...hypervisorCommands,
     ...definitionCommands, ...queryCommands, ...orderCommands, ...fenceCommands, ...networkCommands, ...imageCommands,
-    ...consoleCommands, ...snapshotCommands, ...keptCommands, ...volumeCommands
+    ...consoleCommands, ...snapshotCommands, ...keptCommands, ...volumeCommands, ...restoreCommands
   }
 })

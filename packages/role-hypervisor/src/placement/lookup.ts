@@ -21,7 +21,8 @@ export function expectVm (row: ResourceRow): Vm {
 }
 
 /** Others are only found by their whole names. */
-const isOrdinary = ({ type }: Vm): boolean => type === 'machine' || type === 'container'
+const isOrdinary = ({ type, replaces }: Vm): boolean =>
+  (type === 'machine' || type === 'container') && replaces === undefined
 
 /** @throws for a name that no guest has, with the closest one */
 export function findVms (names: readonly string[], { vms, invalid }: PlacementView): readonly Vm[] {

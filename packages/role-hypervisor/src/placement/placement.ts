@@ -10,6 +10,8 @@ import type { Config } from './config.ts'
 import { FailedMoves } from './failed-moves.ts'
 import { Fencing } from './fencing.ts'
 import { groundsOf } from './orders/causes.ts'
+import { awaitsSwitch, setsIn } from './replacements/sets.ts'
+import { stepReplacements } from './replacements/step.ts'
 import type { Revision } from './revise.ts'
 import { ClusterCapacity } from './scoring/rank.ts'
 import { scorers } from './scoring/scorers.ts'
@@ -23,6 +25,8 @@ export type PlacementContext = Context<Config, PlacementView>
 const WRITES_MAX = 32
 /** An address that something else has may be one that an operator chose, so it is not tried all the time. */
 const TAKEN_RETRY_MS = 1_000
+/** A switch ends the guests that take too long to shut down, of which no change of the view tells. */
+const SWITCH_LOOK_MS = 1_000
 
 export class Placement {
   readonly #addresses = new AddressAssigner()
@@ -38,9 +42,12 @@ export class Placement {
     await writeNodeAddresses(assigned, context)
     await adopt(view, context)
     this.#fencing.update(view, context)
+    await replace(view, context)
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
+      // A container would choose its node by volumes that are about to go.
+      if (vm.replaces !== undefined || (vm.parent === '' && awaitsSwitch(vm, view))) continue
       const revision = this.#failedMoves.allow(vm, reviseWithGroup(vm, view, capacity), context.again)
       const networks = assigned.cards.get(vm.id)
       const row = view.rows.get(vm.id)
@@ -67,6 +74,22 @@ async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext
     const name = created[at]?.name ?? ''
     if (error === undefined) log('info', `${name}: it ran without a resource, and has one again`)
     else log('warn', `${name}: it runs, and cannot get a resource: ${error.message}`)
+  }
+}
+
+async function replace (view: PlacementView, context: PlacementContext): Promise<void> {
+  if (setsIn(view).some(({ phase }) => phase === 'switching')) context.again(Date.now() + SWITCH_LOOK_MS)
+  const writes = stepReplacements(view, Date.now(), scorers.present)
+  if (writes.length === 0) return
+  const results = await context.proposeAll(writes.map(({ fact }) => fact))
+  for (const [at, { row, fact }] of writes.entries()) {
+    const error = results[at]?.error
+    if (error === undefined) context.log('info', `${row.name}: ${fact.reason}`)
+    else if (!OUTDATED.has(error.code)) {
+      // One restore that is stuck must not keep all other guests from their nodes.
+      context.log('warn', `${row.name} cannot be written for its restore: ${error.message}`)
+      context.again(Date.now() + TAKEN_RETRY_MS)
+    }
   }
 }
 

@@ -24,7 +24,15 @@ export const placementProblems = (view: PlacementView, now: number): readonly Pr
   }))
 ]
 
+const restoreProblem = ({ replaces, problem }: Vm): Problem | null => problem === '' ? null : {
+  type: 'restore-waits', object: `vm/${replaces?.name}`,
+  severity: replaces?.head?.phase === 'switching' ? 'critical' : 'warning',
+  cause: `the restore of ${replaces?.name} waits: ${problem}`,
+  remedy: 'It goes on by itself once that is solved. To give it up, repeat its command with --cancel.'
+}
+
 export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
+  if (vm.replaces !== undefined) return restoreProblem(vm)
   const { name, wanted } = vm
   const { state, node, problem, isSettled } = guestState(vm, view)
   const about = {

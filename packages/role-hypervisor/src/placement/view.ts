@@ -43,6 +43,8 @@ export interface Host {
 export interface PlacementView {
   /** Of the log: it changes with each recovery and restore. */
   readonly lineage?: string
+  /** What the roles in the log perform. */
+  readonly capabilities?: readonly string[]
   /** By id. */
   readonly vms: ReadonlyMap<string, Vm>
   readonly rows: ReadonlyMap<string, ResourceRow>
@@ -65,9 +67,11 @@ class PlacementTracker implements StateTracker<PlacementView> {
   readonly #offers = new Map<string, HypervisorFact>()
   readonly #guests = new Map<string, Pick<Host, 'guests' | 'facts'>>()
   #lineage = ''
+  #capabilities: readonly string[] = []
   #view: PlacementView | null = null
 
-  apply ({ members, resources, feeds, lineage = this.#lineage }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities, lineage = this.#lineage }: StateChanges): void {
+    this.#capabilities = capabilities ?? this.#capabilities
     this.#view = null
     if (lineage !== this.#lineage) {
       this.#lineage = lineage
@@ -101,7 +105,7 @@ class PlacementTracker implements StateTracker<PlacementView> {
     return {
       // Changes arrive while `reconcile` works, whose writes must be based on what it has seen.
       rows: new Map(this.#rows),
-      fences, lineage: this.#lineage,
+      fences, lineage: this.#lineage, capabilities: this.#capabilities,
       vms: new Map(vms.flatMap(({ vm }) => (typeof vm === 'string' ? [] : [[vm.id, vm]]))),
       invalid: vms.flatMap(({ row: { id, name }, vm }) => (typeof vm === 'string' ? [{ id, name, problem: vm }] : [])),
       hosts: new Map(

@@ -5,7 +5,8 @@
  * containers, replicas and volumes. `readVm` decides once which of them a record is.
  */
 import {
-  backupSchedule, GUEST_KINDS, programExit, type ReplicaFields, replicaFields, restoredFrom, volumeCopy
+  backupSchedule, GUEST_KINDS, programExit, type ReplicaFields, replacedField, replacesField, replicaFields,
+  restoredFrom, volumeCopy
 } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -83,6 +84,9 @@ const fields = z.object({
     .describe('Number of the last move that is complete: the node before it deletes its copy.'),
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
   restored: restoredFrom.optional().describe('The backup that its first installation comes from.'),
+  replaces: replacesField.optional().describe('During a restore: the resource whose name it takes once it is filled.'),
+  replaced: replacedField.optional().describe('After a restore: the resources whose place it has taken.'),
+  resumes: z.boolean().optional().describe('Whether it is stopped only until a restore has switched its volumes.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
@@ -91,7 +95,8 @@ const fields = z.object({
 
   // Of the replicas of applications. No start is recorded with them, so no node or archive can bring them into the log.
   replica: replicaFields.optional().describe('Makes it a replica of an application, which only the deployer changes.'),
-  secret: z.string().max(63).optional().describe('For a replica: the secret with its environment and secret files.'),
+  secret: z.string().max(63).optional()
+    .describe('The secret with the environment and secret files of a replica, or with the keys of a backup.'),
   ready: z.boolean().optional().describe('For a replica: whether the names of its service lead to it.'),
   exit: programExit.optional().describe('For a replica: how its program has ended for good.'),
   grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),

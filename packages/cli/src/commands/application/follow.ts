@@ -149,7 +149,7 @@ function showProgress (
 }
 
 /** They are not in the log, which viewers read. Without them, the failure still has its reason. */
-async function lastLinesOf (context: Context, replica: string): Promise<readonly string[]> {
+export async function lastLinesOf (context: Context, replica: string): Promise<readonly string[]> {
   const lines: string[] = []
   if (replica === '') return lines
   try {

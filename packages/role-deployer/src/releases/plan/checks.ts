@@ -39,17 +39,17 @@ export function imageRefusals (
   app: string, services: ReadonlyArray<Pick<Content, 'spec' | 'images'> & { readonly name: string }>,
   inventory: Inventory, isPlan: boolean
 ): string[] {
-  function problemOf (image: string, sha256: string | undefined): string | null {
+  function problemOf (image: string, sha256: string | undefined, { copy }: ServiceSpec): string | null {
     const { definition } = inventory.images.get(image) ?? {}
     const owner = appOfImage(image)
-    if (owner !== undefined && owner !== app) return `belongs to the application ${owner}`
+    if (owner !== undefined && owner !== app && copy === undefined) return `belongs to the application ${owner}`
     const willExist = isPlan && sha256 === undefined && (owner === app || image === UNKNOWN_IMAGE)
     if (definition === undefined) return willExist ? null : 'does not exist: apply the file again'
     if (definition['format'] !== 'rootfs') return 'is for virtual machines'
     return definition['sha256'] === sha256 ? null : 'has been replaced by another one: apply the file again'
   }
   return services.flatMap(({ name, spec, images }) => imagesIn(spec).flatMap(image => {
-    const problem = problemOf(image, new Map(Object.entries(images)).get(image))
+    const problem = problemOf(image, new Map(Object.entries(images)).get(image), spec)
     return problem === null ? [] : [`service ${name}: the image ${image} ${problem}`]
   }))
 }

@@ -10,7 +10,7 @@ import { someOf } from './changes.ts'
 import type { Draft, DraftedService } from './draft.ts'
 import { unmountedPaths } from './image-volumes.ts'
 
-const listed = (text: string, names: readonly string[]): string[] =>
+export const listed = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${someOf(names)}`]
 
 const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {

@@ -8,6 +8,7 @@ import type { View } from '../../view.ts'
 import { Cluster } from '../cluster.ts'
 import { type Entrance, entrancesOf, networkName, TAGS, volumeResource } from '../names.ts'
 import { ROUTED_REPLICAS_MAX } from '../services/replica-set.ts'
+import { hadData } from './restores.ts'
 
 interface Named { readonly name: string, readonly spec: ServiceSpec }
 
@@ -18,7 +19,7 @@ export function clashesOf (view: View, app: string, services: readonly Named[]):
   const clashes = services.flatMap(service => [
     ...foreignOf(service, app, cluster).map(row => describeOwner(row, app)),
     ...entrancesOf(app, service).map(entrance => routeProblem(entrance, view)),
-    ...missingVolumes(service, app, cluster),
+    ...missingVolumes(service, app, cluster), ...removedVolumes(service, app, cluster),
     runtimeProblem(service, view), sizeProblem(service, app), poolProblem(service, app, cluster),
     service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service
       ? `the pool ${service.spec.pool} can follow only one service`
@@ -43,7 +44,7 @@ const runtimeProblem = ({ spec }: Named, { capabilities }: View): string | null 
 /** Resources of others with the names that it needs. */
 function foreignOf (service: Named, app: string, cluster: Cluster): readonly ResourceRow[] {
   return [
-    ...service.spec.networks.map(network => cluster.find(GUEST_KINDS.network, networkName(app, network))),
+    ...service.spec.networks.map(network => cluster.find(GUEST_KINDS.network, networkName(app, network, service.spec))),
     ...service.spec.volumes.filter(({ external }) => !external)
       .map(volume => cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))),
     ...entrancesOf(app, service).map(({ key, route }) => cluster.routeWith(key) ?? cluster.find(ROUTE.name, route))
@@ -53,6 +54,13 @@ function foreignOf (service: Named, app: string, cluster: Cluster): readonly Res
 const missingVolumes = ({ spec }: Named, app: string, cluster: Cluster): readonly string[] => spec.volumes
   .filter(volume => volume.external && cluster.find(GUEST_KINDS.guest, volumeResource(app, volume)) === undefined)
   .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
+
+const removedVolumes = ({ spec }: Named, app: string, cluster: Cluster): readonly string[] => spec.volumes
+  .filter(volume => spec.replicas > 0 && !volume.external && hadData(volume.name, app, cluster))
+  .map(volume => ({ name: volume.name, resource: volumeResource(app, volume) }))
+  .filter(({ resource }) => cluster.find(GUEST_KINDS.guest, resource) === undefined)
+  .map(({ name, resource }) => `its volume ${name} is gone. Bring it back (hivemind vm adopt ${resource}, or hivemind ` +
+    `app restore ${app}), or begin without its data: hivemind app restore ${app} --volume ${name} --empty ${name}`)
 
 function describeOwner ({ kind, name, tags }: ResourceRow, app: string): string {
   const owner = tags[TAGS.app]

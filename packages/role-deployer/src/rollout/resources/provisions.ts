@@ -9,6 +9,7 @@ import { ownValue } from '../../applications.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
+import { hadData } from './restores.ts'
 import type { Outcome } from '../services/order.ts'
 import type { Situation, Surroundings } from '../situation.ts'
 
@@ -23,7 +24,8 @@ function isAdminOnly ({ cluster, name }: Situation): boolean {
 export function stepNetworks (at: Situation, { newNetworks }: Surroundings): void {
   const { cluster, name: app } = at
   const wanted = new Map([...at.target.values(), ...at.fallback.values()]
-    .flatMap(({ spec }) => spec.networks.map(network => [networkName(app, network), network.internal] as const)))
+    .flatMap(({ spec }) => spec.networks.map(network =>
+      [networkName(app, network, spec), { ...network, isSealed: at.isClone || spec.copy !== undefined }] as const)))
   const isClosed = isAdminOnly(at)
   const closing = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
   for (const row of cluster.ownedBy(app, GUEST_KINDS.network)) {
@@ -34,14 +36,14 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
         `its application is ${isClosed ? 'admin-only' : 'open to operators'}`)
     }
   }
-  for (const [name, internal] of wanted) {
+  for (const [name, { internal, isSealed }] of wanted) {
     if (cluster.find(GUEST_KINDS.network, name) !== undefined) continue
     const networks = [...cluster.networks.map(({ definition }) => definition), ...newNetworks]
     const definition = networkDefinition({ ...cluster.view, networks }, internal)
     if (definition === null) continue
     newNetworks.push(definition)
     const tags = { [TAGS.app]: app, ...closing }
-    const fields = { definition: { ...definition, ...at.isClone && { sealed: true } }, tags }
+    const fields = { definition: { ...definition, ...isSealed && { sealed: true } }, tags }
     at.write({ type: 'create', kind: GUEST_KINDS.network, name, fields }, 'its services need it')
   }
 }
@@ -59,6 +61,7 @@ export function stepVolumes (at: Situation): void {
     const backup = ownValue(backups, volume)
     const settings = { ...grows && { grows }, ...backup !== undefined && { backup } }
     if (row === undefined) {
+      if (at.cluster.isRestoring(name) || hadData(volume, at.name, at.cluster)) continue
       const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
       const fields = { definition, tags: { [TAGS.app]: at.name } }
       at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')

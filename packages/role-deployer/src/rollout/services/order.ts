@@ -1,6 +1,7 @@
 /** One step for all services of an application, each after those that it depends on. Pure. */
 import { startOrder } from '@hivemind/contracts'
 import type { Replica } from '../cluster.ts'
+import { makeWay } from '../resources/restores.ts'
 import type { Situation, Version } from '../situation.ts'
 import type { Failure } from '../state.ts'
 import { LIMITS_MS } from '../timers.ts'
@@ -133,7 +134,7 @@ function idleFailure (service: string, obstacle: Obstacle | undefined, at: Situa
 /** @returns those of the target in their order, then the others */
 export function stepServices (at: Situation): readonly Outcome[] {
   const order = startOrder([...at.target.values()]).flatMap(name => at.target.get(name) ?? [])
-  const replicas = at.cluster.replicasOf(at.name)
+  const replicas = makeWay(at.cluster.replicasOf(at.name), at)
   const walk = new Walk(order, replicas, at)
   const names = [...order.map(({ name }) => name), ...at.fallback.keys(), ...replicas.map(({ service }) => service)]
   for (const name of new Set(names)) walk.visit(name)

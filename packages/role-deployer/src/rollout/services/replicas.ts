@@ -20,18 +20,20 @@ export interface NewReplica {
 
 /** The first has the way out, if one does. */
 const networksOf = (app: string, { spec }: Version): readonly string[] => spec.networks
-  .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one))
+  .toSorted((one, other) => Number(one.internal) - Number(other.internal)).map(one => networkName(app, one, spec))
 
 /** A hypervisor knows networks only by the names of their resources. */
 function withAliasResources (app: string, { spec }: Version): Version['spec'] {
   if (spec.runtime?.aliasNetworks === undefined) return spec
   const aliases = Object.entries(spec.runtime.aliasNetworks).map(([alias, names]) =>
-    [alias, spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one))])
+    [alias, spec.networks.filter(({ name }) => names.includes(name)).map(one => networkName(app, one, spec))])
   return { ...spec, runtime: { ...spec.runtime, aliasNetworks: Object.fromEntries(aliases) } }
 }
 
 /** What must be there before its replicas, and belong to the application unless it is external; empty if all is. */
-export function lackOf (version: Version, { name: app, cluster }: Situation): string {
+export function lackOf (version: Version, at: Situation): string {
+  const { name: app, cluster } = at
+  if (at.awaitsSwitch(version)) return 'a restore switches its volumes'
   const needs = [
     ...networksOf(app, version).map(name => [GUEST_KINDS.network, name, false] as const),
     ...version.spec.volumes.map(one => [GUEST_KINDS.guest, volumeResource(app, one), one.external] as const)
@@ -49,7 +51,8 @@ export function create (version: Version, { name, isStarted, why, machine, cause
   const prepared = replicaDefinition({
     application: at.name, service: version.name, revision, spec, secret, networks: networksOf(at.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
-    volumeName: volume => volumeName(at.name, volume), services: offersOf(version, at), isClone: at.isClone || undefined
+    volumeName: volume => volumeName(at.name, volume), services: offersOf(version, at),
+    isClone: at.isClone || spec.copy !== undefined || undefined
   })
   // A hint alone would let it go to any node if its machine is full.
   const nodeTags = [spec.container.nodeTags ?? '', `pool=${spec.pool}`].filter(Boolean).join(',')

@@ -21,7 +21,7 @@ export const promotedScale = ({ scale, shadow }: App): App['scale'] =>
   Object.fromEntries(Object.entries(scale).filter(([name]) => shadow?.unscaled.includes(name) !== true))
 
 /** It keeps its routes, at which its replicas offer their services, but none is written for it. */
-function cloneSpec ({ pool: _pool, ...spec }: ServiceSpec): ServiceSpec {
+export function cloneSpec ({ pool: _pool, ...spec }: ServiceSpec): ServiceSpec {
   const { hostNetwork: _host, unconfined: _unconfined, ...runtime } = spec.runtime ?? {}
   return {
     ...spec, ports: [], networks: spec.networks.map(({ name }) => ({ name, internal: true })),

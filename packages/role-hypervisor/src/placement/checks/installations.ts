@@ -4,6 +4,7 @@ import { factName } from '../../shared/facts.ts'
 import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { guestState, type ShownState } from '../guest-state.ts'
 import type { PlacementView } from '../view.ts'
+import { isOff } from '../volumes/groups.ts'
 
 /**
  * Its node would look for the disks elsewhere, and the present ones would be left over. Or it would keep a disk that is
@@ -31,12 +32,13 @@ export function installationProblem (row: ResourceRow, { vms, hosts }: Placement
 /** An installation that fails again and again must not keep a guest from being removed. */
 const WITHOUT_PROCESS: ReadonlySet<ShownState> = new Set(['stopped', 'placing', 'installing', 'wiping'])
 
-/** @throws {Error} with what to do first, unless a guest is stopped */
+/** @throws {Error} with what to do first, unless a guest is stopped, or its node is certainly off */
 export function expectStopped (vm: Vm, view: PlacementView): void {
   const { name, wanted, placed } = vm
   const { state, node, problem } = guestState(vm, view)
   // Without an installation, no node has ever run it.
   if (wanted === 'stopped' && (placed === 0 || WITHOUT_PROCESS.has(state))) return
+  if (isOff(vm.parent, view)) return
   const removal = `hivemind node remove ${node} --force --reason TEXT`
   const advice =
     wanted === 'running'

@@ -5,6 +5,7 @@ import { NETWORK_KIND, readNetwork } from '../../shared/network.ts'
 import { readVm, VM_KIND } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { volumeProblem } from '../volumes/checks.ts'
+import { backupProblem } from './backups.ts'
 import { imageProblem } from './images.ts'
 import { installationProblem } from './installations.ts'
 import { networkProblem } from './networks.ts'
@@ -18,6 +19,6 @@ export function resourceProblem (row: ResourceRow, view: PlacementView): string 
   if (typeof read === 'string') return read
   return (
     networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view) ??
-    volumeProblem(row, view) ?? runOptionsProblem(row, view)
+    volumeProblem(row, view) ?? runOptionsProblem(row, view) ?? backupProblem(row, view)
   )
 }

@@ -22,6 +22,7 @@ import {
   tagsOf
 } from './definition-options.ts'
 import { createMissingVolumes } from './disks/volumes.ts'
+import { backupOption, withBackup } from './options/backup-option.ts'
 import { appliesAtOnce } from './options/exposure-options.ts'
 import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
 
@@ -59,11 +60,11 @@ function noteOf ({ name, definition }: ResourceRow, image: string | undefined, {
 
 export const definitionAsks: Asks = {
   'vm-define': defineAsk(z.strictObject({
-    name: guestName.describe('Name of the guest.'), ...definitionOptions, ...runOptions
-  }), async ({ name, ...options }, context) => {
+    name: guestName.describe('Name of the guest.'), ...definitionOptions, ...runOptions, backup: backupOption
+  }), async ({ name, backup, ...options }, context) => {
     const present = await context.resources.find(VM_KIND, name)
     if (present === null) {
-      const definition = withRunOptions(readOptions(options, null), options)
+      const definition = withBackup(withRunOptions(readOptions(options, null), options), backup)
       checkUses({ ...NEW, name, definition }, context)
       const keys = vmKeys({ keys: [], definition: {} }, definition)
       const notes = [...sizeNotes(options), ...await volumeNotes(restoreVm('', name, definition), options, context)]
@@ -75,7 +76,8 @@ export const definitionAsks: Asks = {
     const row = await context.resources.change({ id: present.id }, now => {
       before = now
       expectNoReplica(expectVm(now))
-      const definition = withRunOptions({ ...now.definition, ...readOptions(options, expectVm(now)) }, options)
+      const changed = { ...now.definition, ...readOptions(options, expectVm(now)) }
+      const definition = withBackup(withRunOptions(changed, options), backup)
       const tags = tagsOf(options) ?? now.tags
       checkUses({ ...now, definition, tags }, context)
       return { definition, keys: vmKeys(now, definition), tags }

@@ -77,8 +77,16 @@ export async function adopt (
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
 }
 
+/** With these fields, the word of a node would replace or stop another guest. */
+function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
+  if (saved === null) return null
+  const { replaces, replaced: _replaced, resumes: _resumes, ...definition } = saved.row.definition
+  if (replaces !== undefined) delete definition['secret']
+  return { ...saved, row: { ...saved.row, definition } }
+}
+
 function savedOf ({ id, name, host }: Kept): SavedGuest {
-  const saved = readSaved(id, host.facts ?? {})
+  const saved = withoutRestore(readSaved(id, host.facts ?? {}))
   // No honest node keeps one. It would get the secret that it names.
   if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
     throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)

@@ -4,6 +4,7 @@ import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact } from '../../shared/kept.ts'
 import { matcherOf } from '../../shared/names.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { successorOf } from '../replacements/sets.ts'
 import type { Host, PlacementView } from '../view.ts'
 
 export interface Kept extends KeptFact { readonly host: Host }
@@ -82,13 +83,15 @@ export function expectNoWriter ({ id, name, holder }: Kept, { hosts }: Hosts): v
 }
 
 /** Those that wait for a decision. */
-export const keptProblems = (view: Hosts): readonly Problem[] => allKept(view)
+export const keptProblems = (view: Pick<PlacementView, 'hosts' | 'vms'>): readonly Problem[] => allKept(view)
   .filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
-  .map(({ name, why, run, host }) => ({
+  .map(({ id, name, why, run, host }) => ({
     type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
     cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${why}`,
-    remedy: `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
-      `hivemind vm discard ${name} --node ${host.name} --name ${name}`
+    remedy: successorOf(id, view) === undefined
+      ? `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
+        `hivemind vm discard ${name} --node ${host.name} --name ${name}`
+      : `If the restored data is right, delete them: hivemind vm discard ${id} --node ${host.name} --name ${name}`
   }))
 
 /** With the setting `unknownGuests=ignore`, a node does not say how such a guest was started. */

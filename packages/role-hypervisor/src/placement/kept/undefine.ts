@@ -10,6 +10,7 @@ import { factName } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { PlacementAskContext } from '../commands/asks.ts'
 import { rowsOf } from '../lookup.ts'
+import { expectNoReplacement } from '../replacements/sets.ts'
 import type { PlacementView } from '../view.ts'
 
 const LOOK_MS = 20
@@ -30,6 +31,7 @@ const isNoted = ({ id, parent }: Pick<Vm, 'id' | 'parent'>, { hosts }: Placement
  * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
  */
 export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
+  for (const vm of vms) expectNoReplacement(vm)
   const before = rowsOf(vms, context.view)
   const rows = context.dryRun ? before : await mark(before, context)
   const notes = vms.map(vm => noteOf(vm, context))

@@ -41,11 +41,15 @@ export const start = (capacity: ClusterCapacity): Order => {
 }
 
 /** End it without asking. */
-export const stop: Order = ({ wanted, force }) =>
-  wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' }
+export const stop: Order = ({ wanted, force, resumes }) => ({
+  ...wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' },
+  ...resumes && { resumes: false }
+})
 
-export const shutdown: Order = ({ wanted }) =>
-  wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' }
+export const shutdown: Order = ({ wanted, resumes }) => ({
+  ...wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' },
+  ...resumes && { resumes: false }
+})
 
 export const reboot: Order = ({ name, wanted, run }) => {
   if (wanted === 'stopped') throw new Error(`${name} is stopped; start it with: hivemind vm start ${name}`)

@@ -1,6 +1,7 @@
 /** What is different for the replicas of applications. The deployer gives their orders, and replaces them. Pure. */
 import type { GuestFact } from '../../shared/facts.ts'
 import type { Vm, VmFields } from '../../shared/vm.ts'
+import { expectNoReplacement } from '../replacements/sets.ts'
 import type { Revision } from '../revise.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { groupOf } from '../volumes/groups.ts'
@@ -32,14 +33,16 @@ export function reviseReplica (vm: Vm, fact: GuestFact | undefined, { isDraining
     : null
 }
 
-const withoutNumbers = (text: string): string => text.replace(/[\d.]+/g, '')
+const gistOf = (text: string): string => text.replace(/[\d.]+/g, '').slice(0, 300)
 
-/** The deployer reads in the log why a replica gets no node. Free space changes all the time, and is no news. */
+/** Free space changes all the time, and is no news. */
+export const isSameRefusal = (one: string, other: string): boolean => gistOf(one) === gistOf(other)
+
+/** The deployer reads in the log why a replica gets no node. */
 export function noteRefusal (vm: Vm, explain: () => string): Revision | null {
   if (vm.type !== 'replica') return null
   const problem = `no node can run it: ${explain()}`.slice(0, 500)
-  const isKnown = withoutNumbers(problem).slice(0, 300) === withoutNumbers(vm.problem).slice(0, 300)
-  return isKnown ? null : { change: { problem }, reason: problem }
+  return isSameRefusal(problem, vm.problem) ? null : { change: { problem }, reason: problem }
 }
 
 /** @throws for a replica */
@@ -53,6 +56,7 @@ const MOVE_FIELDS: ReadonlySet<string> = new Set(['moveTo', 'move', 'problem', '
 
 /** @throws unless users may give this order */
 export function checkOrder (vm: Vm, change: Partial<VmFields>): void {
+  expectNoReplacement(vm)
   if (vm.replica?.job === true && change.wanted === 'stopped') return // Nothing else ends one that hangs.
   if (isReplaceable(vm) || Object.keys(change).some(field => !MOVE_FIELDS.has(field))) expectNoReplica(vm)
 }

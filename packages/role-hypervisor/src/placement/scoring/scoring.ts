@@ -7,7 +7,9 @@
 import { parseSelector, type Selector, selects } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { storageProblem } from '../../shared/facts.ts'
+import { protectedFileMiB } from '../../shared/protection.ts'
 import type { Vm } from '../../shared/vm.ts'
+import { backupRefusals, isProtected } from '../checks/backups.ts'
 import { runRefusals } from '../checks/run-options.ts'
 import { machineRefusals } from '../orders/machines.ts'
 import type { Host } from '../view.ts'
@@ -47,7 +49,8 @@ const IMAGE_POINTS = 5
 export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 const percent = (share: number): string => `${Math.round(100 * share)} %`
 
-export const diskMiB = ({ disks }: Pick<Vm, 'disks'>): number => disks.reduce((sum, { sizeMiB }) => sum + sizeMiB, 0)
+export const diskMiB = (vm: Vm): number =>
+  vm.disks.reduce((sum, { sizeMiB }) => sum + (isProtected(vm) ? protectedFileMiB(sizeMiB) : sizeMiB), 0)
 
 const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity): number =>
   (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
@@ -97,7 +100,7 @@ export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
   if (!offer.drivers.includes(vm.driver))
     refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
-  refusals.push(...machineRefusals(vm, capacity.host), ...runRefusals(vm, capacity.host))
+  refusals.push(...[machineRefusals, runRefusals, backupRefusals].flatMap(check => check(vm, capacity.host)))
   if (freeMemoryMiB < vm.memoryMiB)
     refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
   if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)

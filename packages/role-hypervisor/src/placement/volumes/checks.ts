@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ResourceRow } from '@hivemind/role'
 import { isContainer, isGuest, isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
 import { resourceNameOf, SIZE_MIN_MIB, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
+import { replacementProblem } from '../replacements/sets.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf, isPlaced, leaderOf } from './groups.ts'
 
@@ -56,6 +57,7 @@ function olderNode ({ hosts }: PlacementView): string | null {
 function useProblem (vm: Vm, name: string, view: PlacementView): string | null {
   const volume = resourceOf(name, view)
   if (volume === undefined) return null
+  if (volume.replaces !== undefined) return replacementProblem(volume)
   if (isGuest(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
   if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
     return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`

@@ -1,15 +1,17 @@
 /** `vm export` finds the node of a guest; `vm import` defines the guest of an archive that a node has unpacked. */
+import { APPLICATION_TAG, checkRestore, type ReplacementDraft, volumeLike } from '@hivemind/contracts'
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { archivedGuest } from '../../../shared/archive.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
 import { definedFields, isContainer, newVm, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
-import { resourceNameOf, volumeDefinition } from '../../../shared/volume.ts'
+import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { expectVm, guestName } from '../../lookup.ts'
 import { nextInstallation } from '../../orders/orders.ts'
 import { awaitGuests } from '../../orders/progress.ts'
+import { type Messages, newSetId, orderReplacements, rowNamed } from '../../replacements/order.ts'
 import { ClusterCapacity } from '../../scoring/rank.ts'
 import type { PlacementView } from '../../view.ts'
 import { vmKeys } from '../../vm-keys.ts'
@@ -23,7 +25,7 @@ const WAIT_MS = 86_400_000
 const input = z.strictObject({
   node: z.string().max(128), id: z.uuid(), guest: archivedGuest, image: z.object(imageFields).optional(),
   name: guestName.optional(), storage: z.string().max(63).optional(),
-  network: z.array(z.string().max(80)).max(8).optional()
+  network: z.array(z.string().max(80)).max(8).optional(), replace: z.boolean().default(false)
 })
 type Input = z.output<typeof input>
 
@@ -38,12 +40,12 @@ function guestOf ({ guest, name = guest.name, storage, network }: Input, view: P
     !isClone && address !== '' && !taken.includes(address) && !taken.includes(mac)
   const networks = old.networks.map(card => isFree(card) ? card : { network: card.network })
   const volumes = old.volumes?.map(mount => ({ ...mount, name: volumeIn(mount.name, name, isClone) }))
-  const kept = Object.entries(definedFields(old)).filter(([field]) => !isClone || !EXPOSURE.includes(field))
+  const kept = Object.entries(definedFields(old)).filter(([field]) => !isClone || !NOT_CLONED.includes(field))
   const definition = { ...Object.fromEntries(kept), networks, volumes, ...readOptions({ storage, network }, null) }
   return { ...restoreVm('', name, definition), tags: guest.tags }
 }
 
-const EXPOSURE = Object.keys(exposureFields)
+const NOT_CLONED = [...Object.keys(exposureFields), 'backup']
 const volumeIn = (volume: string, guest: string, isClone: boolean): string => isClone ? `${guest}-${volume}` : volume
 
 /** A kernel is needed for each start. Any other image only for the next installation, and only a container keeps it. */
@@ -87,7 +89,7 @@ function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: Placem
     ...(vm.volumes ?? []).map(({ name }) => resourceNameOf(name))
   ])
   const present = [...view.rows.values()].find(({ kind, name }) => kind === VM_KIND && names.has(name))
-  if (present !== undefined) throw refusal(`${present.name} exists already; give the guest another name`)
+  if (present !== undefined) throw refusal(`${present.name} exists already; give the guest another name, or add --replace`)
   for (const row of rows) {
     const problem = resourceProblem(row, view)
     if (problem !== null) throw refusal(problem)
@@ -103,9 +105,42 @@ function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: Placem
     throw refusal(`${found?.name ?? node} cannot run ${vm.name}: ${found?.reasons.join(', ')}; choose a node with --on`)
 }
 
-async function * importGuest (given: Input, context: PlacementAskContext) {
+/** The cluster without the guest and the volumes that an archive replaces. */
+function withoutOriginals ({ guest }: Input, view: PlacementView): PlacementView {
+  const { volumes = [] } = restoreVm('', guest.name, guest.definition)
+  const names = new Set([guest.name, ...[...volumes, ...guest.volumes].map(({ name }) => resourceNameOf(name))])
+  const vms = new Map([...view.vms].filter(([, { name }]) => !names.has(name)))
+  return { ...view, vms, rows: new Map([...view.rows].filter(([id, { kind }]) => kind !== VM_KIND || vms.has(id))) }
+}
+
+/** A volume keeps its settings and its application, and a guest that runs is started again. */
+function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): ReplacementDraft {
+  const { name, parent, definition } = row
+  const [vm, old, app] = [expectVm(row), rowNamed(name, view), guest.tags[APPLICATION_TAG]]
+  if (old !== undefined && expectVm(old).type !== vm.type) throw refusal(`${name} exists, and is no ${vm.type}`)
+  if (vm.type !== 'volume')
+    return { name, parent, tags: row.tags, definition: { ...definition, wanted: old?.definition['wanted'] } }
+  const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? { [APPLICATION_TAG]: app } : {})
+  return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)) } }
+}
+
+/** Only the volumes of a replica come back, since the deployer makes its successor. */
+function importIntoApplication (given: Input, context: PlacementAskContext): Messages {
+  const { view } = context
+  const drafts = rowsOf(guestOf(given, view), given).slice(0, -1).map(row => draftOf(row, given, view))
+  if (drafts.length === 0) throw refusal(`${given.guest.name} was a replica without volumes, so it has nothing to restore`)
+  return orderReplacements(drafts, newSetId(), context)
+}
+
+async function * importGuest (given: Input, context: PlacementAskContext): Messages {
   await context.refresh()
-  const { view, resources } = context
+  if (given.replace) {
+    checkRestore({}, context.view.capabilities)
+    if (given.name !== undefined) throw refusal('with --replace, the guest has the name that is in the archive')
+    if (APPLICATION_TAG in given.guest.tags) return yield * importIntoApplication(given, context)
+  }
+  const { resources } = context
+  const view = given.replace ? withoutOriginals(given, context.view) : context.view
   const old = guestOf(given, view)
   const image = imageOf(old, given, view)
   const vm = { ...old, image: image.name }
@@ -113,6 +148,12 @@ async function * importGuest (given: Input, context: PlacementAskContext) {
   const added = image.isNew && given.image !== undefined ? [{ ...given.image, id: '', name: image.name }] : []
   check(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
   for (const { id: _, name, ...definition } of added) await resources.create(IMAGE_KIND, name, { definition })
+  if (given.replace) {
+    const unused = vm.volumes?.filter(({ name }) => !given.guest.volumes.some(one => one.name === name))
+    const drafts = rows.map(row => draftOf(row, given, context.view))
+    await createMissingVolumes({ ...vm, volumes: unused }, context)
+    return yield * orderReplacements(drafts, newSetId(), context)
+  }
   const created: Vm[] = []
   for (const { name, definition, keys, tags, parent } of rows)
     created.push(expectVm(await resources.create(VM_KIND, name, { definition, keys, tags, parent })))

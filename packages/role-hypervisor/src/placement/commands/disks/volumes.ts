@@ -1,10 +1,12 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
-import { defineAsk, didYouMean, notFound } from '@hivemind/role'
+import { APPLICATION_TAG } from '@hivemind/contracts'
+import { defineAsk, didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import { factName } from '../../../shared/facts.ts'
-import { isVolume, newVm, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
+import { isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
+import { isProtected } from '../../checks/backups.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { guestState, stateWithoutHolder } from '../../guest-state.ts'
 import { allKept } from '../../kept/kept-disks.ts'
@@ -15,6 +17,7 @@ import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
 import { withRealSize } from '../../volumes/real-size.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
 import { parseMiB, roundingNotes } from '../definition-options.ts'
+import { backupOption, withBackup } from '../options/backup-option.ts'
 
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
@@ -33,8 +36,7 @@ function refuse (problem: string | null): void {
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
-async function create (name: string, sizeMiB: number, storage: string, context: PlacementAskContext): Promise<void> {
-  const definition = volumeDefinition(sizeMiB, storage)
+async function create (name: string, definition: ResourceRow['definition'], context: PlacementAskContext): Promise<void> {
   refuse(resourceProblem({ ...NEW, name: resourceNameOf(name), definition }, context.view))
   await context.resources.create(VM_KIND, resourceNameOf(name), { definition })
 }
@@ -46,7 +48,7 @@ export async function createMissingVolumes (
   const made: string[] = []
   for (const name of new Set(volumes.map(one => one.name))) {
     if (await context.resources.find(VM_KIND, resourceNameOf(name)) !== null) continue
-    await create(name, SIZE_DEFAULT_MIB, storage, context)
+    await create(name, volumeDefinition(SIZE_DEFAULT_MIB, storage), context)
     made.push(`the volume ${name} is new, and has ${sizeText(SIZE_DEFAULT_MIB)}`)
     const earlier = allKept(context.view).find(one => one.name === resourceNameOf(name))
     if (earlier !== undefined) made.push(`${earlier.host.name} keeps an earlier one of that name: hivemind vm disks`)
@@ -62,8 +64,20 @@ function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
     name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
-    id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true }
+    id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
+    ...volume.backup !== undefined && { backup: volume.backup }
   }
+}
+
+/** @throws for a volume whose schedule the deployer would set back */
+function backupNotes (volume: Volume, backup: string | undefined, view: PlacementView): readonly string[] {
+  if (backup === undefined) return []
+  const app = volume.tags[APPLICATION_TAG]
+  if (app !== undefined && containersOf(volume, view).some(({ replica }) => replica?.application === app))
+    refuse(`the volume ${volume.volumeName} belongs to the application ${app}; set x-hivemind.backup in its file`)
+  return backup !== 'none' && volume.installed && !isProtected(volume)
+    ? ['its node converts it for snapshots as soon as no container uses it; restart those that run: hivemind vm reboot']
+    : []
 }
 
 export const volumeAsks: Asks = {
@@ -71,22 +85,24 @@ export const volumeAsks: Asks = {
     z.strictObject({
       name,
       size: z.string().max(32).optional().describe('Size, such as 20G; 2G for a new volume.'),
-      storage: z.string().min(1).max(63).optional().describe('Storage that it is in; local for a new volume.')
+      storage: z.string().min(1).max(63).optional().describe('Storage that it is in; local for a new volume.'),
+      backup: backupOption
     }),
-    async ({ name, size, storage }, context) => {
+    async ({ name, size, storage, backup }, context) => {
       await context.refresh()
       const sizeMiB = size === undefined ? undefined : parseMiB(size)
       const notes = roundingNotes([size])
       if (resourceOf(name, context.view) === undefined) {
-        await create(name, sizeMiB ?? SIZE_DEFAULT_MIB, storage ?? newVm('').storage, context)
+        await create(name, withBackup(volumeDefinition(sizeMiB, storage), backup), context)
         return { name, state: 'defined', notes }
       }
+      notes.push(...backupNotes(find(name, context.view), backup, context.view))
       let before = 0
       const { version } = await context.resources.change({ id: find(name, context.view).id }, now => {
         before = now.version
         const present = expectVm(now)
         const definition = {
-          ...now.definition,
+          ...withBackup(now.definition, backup),
           ...volumeDefinition(sizeMiB ?? sizeOf(present), storage ?? present.storage)
         }
         const realMiB = sizeOf(withRealSize(present, context.view.hosts))
@@ -130,9 +146,10 @@ export const volumeAsks: Asks = {
 export const volumeCommands: Commands = {
   'volume define': {
     notes: 'notes',
-    about: 'Define a volume for containers, or let one grow.',
+    about: 'Define a volume for containers, let one grow, or change its backup schedule.',
     details: 'It gets its node and its space when its first container starts. It grows while containers use it.',
-    arguments: ['name'], columns: ['name', 'state'], examples: ['hivemind volume define pgdata --size 20G']
+    arguments: ['name'], columns: ['name', 'state'],
+    examples: ['hivemind volume define pgdata --size 20G --backup hourly']
   },
   'volume list': {
     about: 'List volumes: where they are, how full, and which containers have them.',

@@ -1,0 +1,127 @@
+/** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
+import { randomBytes } from 'node:crypto'
+import {
+  cancelledReplacement, checkRestore, GUEST_KINDS, isoTime, type Plan, type RestorePlan, replacementRows,
+  type ServiceChange, type ServiceSpec
+} from '@hivemind/contracts'
+import { notFound } from '@hivemind/role'
+import { type Application, servicesOf } from '../applications.ts'
+import { APP, type Release } from '../kinds.ts'
+import { isUnderway } from '../releases/history.ts'
+import { type Inventory, inventoryOf } from '../releases/inventory.ts'
+import type { OrderContext } from '../releases/order.ts'
+import { contentOf, findApplication, planOf } from '../releases/orders.ts'
+import { someOf } from '../releases/plan/changes.ts'
+import { nextNumber } from '../releases/plan/checks.ts'
+import { listed } from '../releases/plan/notes.ts'
+import { carryOut, orderRelease } from '../releases/release-order.ts'
+import { adminReasons } from '../releases/rights.ts'
+import { Cluster, cloneSpec } from '../rollout/index.ts'
+import { AppVolumes, ownVolumes, type Request, type Selection } from './volumes.ts'
+
+interface Order {
+  readonly request: Request
+  readonly application: Application
+  readonly inventory: Inventory
+  readonly cluster: Cluster
+  readonly context: OrderContext
+  /** The id of its set of replacements. */
+  readonly set: string
+  readonly now: number
+}
+
+export async function restore (request: Request, context: OrderContext, now: number): Promise<RestorePlan> {
+  checkRestore(request, context.view.capabilities)
+  const inventory = inventoryOf(context.view)
+  const application = findApplication(request.name, inventory.applications)
+  const cluster = new Cluster(context.view)
+  const order = { request, application, inventory, cluster, context, now, set: randomBytes(6).toString('hex') }
+  if (request.cancel) return await cancel(order)
+  const release = application.releases.get(application.app.serving)
+  if (release === undefined) throw new Error(`${request.name} has no release that serves: apply its file first`)
+  return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, release, order)
+}
+
+function answer (plan: Plan, { backup, volumes }: Selection, id: string, stranded: readonly string[] = []): RestorePlan {
+  const source = backup && { record: backup.name, at: isoTime(backup.at) }
+  return { ...plan, restore: { id, ...source, volumes: volumes.map(({ shown }) => shown), stranded } }
+}
+
+/** One after the other, since the head of a set comes first. */
+async function writeVolumes ({ volumes }: Selection, { context, set, now }: Order): Promise<void> {
+  for (const body of replacementRows(volumes.map(({ draft }) => draft), set, now, context.view.resources))
+    await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
+}
+
+async function cancel ({ request: { name }, application, inventory, cluster, context }: Order): Promise<RestorePlan> {
+  const { id, head } = cluster.restoresOf(name).at(-1) ?? {}
+  if (id === undefined || head === undefined) throw notFound(`no restore of ${name} is underway`)
+  const plan = await carryOut(planOf(application, inventory, true), context, async () => {
+    await context.resources.change(head.row, now => ({ definition: cancelledReplacement(now) }))
+  })
+  return answer({ ...plan, version: application.app.version }, { volumes: [] }, id)
+}
+
+async function restoreInPlace (order: Order): Promise<RestorePlan> {
+  const { request, application, inventory, cluster, context, set, now } = order
+  const { row: { name }, app } = application
+  const services = servicesOf(application, app.serving)
+  const volumes = new AppVolumes(name, services, cluster)
+  const selection = request.undo
+    ? volumes.fromKeptDisks(request, { set, isAdmin: context.caller.isAdmin })
+    : volumes.fromBackup(request, now)
+  const replaced = selection.volumes.map(({ shown }) => shown.name)
+  const { lost = [], left = [] } =
+    Object.groupBy(volumes.names.filter(one => !replaced.includes(one)), one => volumes.isLost(one) ? 'lost' : 'left')
+  const usersOf = (names: readonly string[]): string[] =>
+    services.filter(one => ownVolumes(one).some(volume => names.includes(volume))).map(one => one.name)
+  const restarted = usersOf(replaced).filter(user => services.some(one => one.name === user && !one.spec.job))
+  const followers = services.filter(one => !restarted.includes(one.name) &&
+    one.spec.dependsOn.some(({ service, restart }) => restart && restarted.includes(service)))
+  const base = planOf(application, inventory, true)
+  const plan = await carryOut({
+    ...base,
+    services: base.services.map((one): ServiceChange =>
+      restarted.includes(one.service) ? { ...one, action: 'change', changes: ['data'] } : one),
+    needsAdmin: [...base.needsAdmin, ...selection.backup?.isAdminOnly ? ['it was admin-only at that backup'] : []],
+    refusals: [
+      ...base.refusals,
+      ...isUnderway(app) ? [`release ${app.wanted} is being rolled out: wait, or run hivemind app rollback ${name}`] : [],
+      ...lost.filter(volume => usersOf([volume]).some(user => usersOf(replaced).includes(user))).map(volume =>
+        `${someOf(usersOf([volume]))} also needs the volume ${volume}, which is lost and not part of this restore; ` +
+        `to go on without its data, add --empty ${volume}`)
+    ],
+    notes: [
+      ...listed('these volumes keep their present data', left),
+      ...listed('these volumes are lost and not restored, so their services stay down unless you add --empty', lost),
+      ...listed('these may keep an old address, so restart them afterwards', followers.map(one => one.name))
+    ]
+  }, context, async () => await writeVolumes(selection, order))
+  return answer({ ...plan, version: app.version }, selection, set, usersOf(lost))
+}
+
+/** As the clone of a shadow, and without routes or schedules. An external volume becomes an empty one of its own. */
+function copySpec (spec: ServiceSpec): ServiceSpec {
+  const clone = cloneSpec(spec)
+  const volumes = spec.volumes
+    .map(({ backup: _backup, ...volume }, at) => volume.external ? clone.volumes[at] as typeof volume : volume)
+  return { ...clone, routes: [], volumes }
+}
+
+/** The application is written first, so that removing it clears up after an order that was interrupted. */
+async function restoreCopy (app: string, release: Release, order: Order): Promise<RestorePlan> {
+  const { request, application, inventory, cluster, context, set, now } = order
+  if (cluster.find(APP.name, app) !== undefined || cluster.ownedBy(app, GUEST_KINDS.guest).length > 0)
+    throw new Error(`the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`)
+  const content = (await contentOf(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
+  const selection = new AppVolumes(request.name, content, cluster).fromBackup(request, now)
+  const isAdminOnly = selection.backup?.isAdminOnly === true || adminReasons(application, inventory.running).length > 0
+  const copy = { of: request.name, isAdminOnly, isTemporary: request.temporary }
+  const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
+  // Its data has been through the jobs, and a release that repeats one runs none.
+  const head = { app, origin: 'restore', restores: nextNumber(app, inventory), at: now } as const
+  const plan = await orderRelease({ ...head, services, backups: {} }, inventory, context)
+  if (!context.dryRun) await writeVolumes(selection, order)
+  const notes = [`${app} has no routes, no backups and no way out until a file is applied to it`]
+  return answer({ ...plan, notes }, selection, set)
+}

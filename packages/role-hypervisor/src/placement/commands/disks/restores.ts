@@ -1,0 +1,150 @@
+/** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
+import {
+  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, isoTime, partIn,
+  type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
+} from '@hivemind/contracts'
+import { defineAsk, notFound } from '@hivemind/role'
+import * as z from 'zod'
+import { exposureFields } from '../../../shared/exposure.ts'
+import { isVolume } from '../../../shared/vm.ts'
+import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
+import { allKept } from '../../kept/kept-disks.ts'
+import { expectVm, findVm, guestName, rowsOf } from '../../lookup.ts'
+import { guestLike, type Messages, newSetId, orderReplacements, rowNamed } from '../../replacements/order.ts'
+import { expectNoReplacement, setsIn, usersOf } from '../../replacements/sets.ts'
+import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
+
+const volumeRequest = z.strictObject({
+  names: z.array(volumeName).min(1).max(64).describe('Names of the volumes.'), ...restoreOptions,
+  empty: z.array(volumeName).max(64).optional().describe('Volumes that begin again without data.'),
+  as: volumeName.optional().describe('Make a new volume of this name, and leave the original alone.')
+})
+const machineRequest = z.strictObject({
+  name: guestName.describe('Name of the virtual machine.'), ...restoreOptions,
+  as: guestName.optional().describe('Make a stopped copy of this name without networks, and leave the original alone.')
+})
+
+const refusal = (problem: string): Error => new Error(`${problem}. Nothing was changed`)
+
+/** @throws unless the caller may replace these resources */
+function checkTargets (names: readonly string[], { view, caller }: PlacementAskContext): void {
+  for (const vm of names.flatMap(name => rowNamed(name, view) ?? []).map(expectVm)) {
+    expectNoReplacement(vm)
+    const app = vm.tags[APPLICATION_TAG]
+    if (app !== undefined) throw refusal(`${vm.name} belongs to an application: hivemind app restore ${app}`)
+  }
+  const replica = usersOf(new Set(names), view).find(({ type }) => type === 'replica')
+  if (replica !== undefined && !caller.isAdmin)
+    throw refusal(`only an admin may restore an external volume of the application ${replica.replica?.application}`)
+}
+
+function expectFree (name: string, { view }: PlacementAskContext): void {
+  const isComing = setsIn(view).some(({ phase, names }) => phase !== 'cancelled' && names.has(name))
+  if (isComing || rowNamed(name, view) !== undefined) throw refusal(`${name} exists already`)
+}
+
+interface Source { readonly backup: Backup, readonly part: BackupPart, readonly message: string }
+
+function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, context: PlacementAskContext): Source {
+  const query = { subject: `${type}/${name}`, names: [name], at, now: Date.now() }
+  const backup = chooseBackup(query, [...context.view.rows.values()])
+  if (backup.isAdminOnly && !context.caller.isAdmin) throw refusal(`only an admin may restore this backup of ${name}`)
+  const part = partIn(backup, name) as BackupPart
+  return { backup, part, message: `${name}: from the backup of ${isoTime(backup.at)}` }
+}
+
+async function * cancel (names: readonly string[], { view, resources }: PlacementAskContext): Messages {
+  const heads = setsIn(view).filter(set => set.phase !== 'cancelled' && names.some(name => set.names.has(name)))
+    .flatMap(({ head }) => head?.row ?? []).filter(({ tags }) => tags[APPLICATION_TAG] === undefined)
+  if (heads.length === 0) throw notFound(`no restore of ${names.join(', ')} is underway`)
+  for (const head of heads) await resources.change(head, now => ({ definition: cancelledReplacement(now) }))
+  yield { message: 'the restore is cancelled' }
+}
+
+/** All that was replaced together goes back together. */
+function undo (names: readonly string[], context: PlacementAskContext): Messages {
+  const { view, caller: { isAdmin } } = context
+  const sets = names.map(name => findVm(name, view).replaced?.set)
+  const all = [...view.vms.values()]
+    .filter(({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set)))
+  checkTargets(all.map(({ name }) => name), context)
+  const keepersOf = (id: string): string[] =>
+    allKept(view).filter(kept => kept.id === id && kept.host.reachable).map(({ host }) => host.id)
+  const set = newSetId()
+  const drafts = rowsOf(all, view).map(row => {
+    const vm = expectVm(row)
+    return undoDraft(row, isVolume(vm) ? volumeLike(row) : guestLike(vm), { keepersOf, isAdmin, set })
+  })
+  return orderReplacements(drafts, set, context)
+}
+
+async function * restoreVolumes (request: z.output<typeof volumeRequest>, context: PlacementAskContext): Messages {
+  await context.refresh()
+  checkRestore(request, context.view.capabilities)
+  const { at, as, empty = [] } = request
+  const names = [...new Set([...request.names, ...empty])]
+  checkTargets(names.map(resourceNameOf), context)
+  if (request.cancel || request.undo) return yield * (request.undo ? undo : cancel)(names.map(resourceNameOf), context)
+  if (as !== undefined && names.length > 1) throw refusal('--as needs one volume')
+  if (as !== undefined) expectFree(resourceNameOf(as), context)
+  const drafts: ReplacementDraft[] = []
+  for (const name of names) {
+    const old = rowNamed(resourceNameOf(name), context.view)
+    const source = empty.includes(name) ? undefined : sourceOf('volume', name, at, context)
+    if (old === undefined ? source === undefined : !isVolume(expectVm(old))) throw notFound(`there is no volume "${name}"`)
+    const definition = {
+      ...volumeLike(old, source?.part.sizeMiB), ...source && restoredFields(source.backup, source.part),
+      ...as !== undefined && { backup: undefined }
+    }
+    // Every operator can mount a volume of no application.
+    if (as !== undefined && source?.backup.isAdminOnly === true)
+      throw refusal(`${name} is for admins only, and every operator could read a copy of it`)
+    drafts.push({ name: resourceNameOf(as ?? name), tags: old?.tags ?? {}, definition })
+    yield { message: source?.message ?? `${name}: it begins empty` }
+  }
+  yield * orderReplacements(drafts, newSetId(), context)
+}
+
+const ISOLATED = Object.fromEntries(
+  [...Object.keys(exposureFields), 'networks', 'backup', 'wanted'].map(field => [field, undefined]))
+
+async function * restoreMachine (request: z.output<typeof machineRequest>, context: PlacementAskContext): Messages {
+  await context.refresh()
+  const [{ name, at, as }, { view }] = [request, context]
+  checkRestore(request, view.capabilities)
+  checkTargets([name], context)
+  if (request.cancel || request.undo) return yield * (request.undo ? undo : cancel)([name], context)
+  const { backup, part, message } = sourceOf('vm', name, at, context)
+  const row = rowNamed(name, view)
+  const vm = row && expectVm(row)
+  if (vm?.driver !== 'qemu') throw notFound(`there is no virtual machine "${name}"; first run: hivemind vm define ${name}`)
+  if (as?.startsWith(resourceNameOf('')) === true) throw refusal(`${as} is a name for a volume`)
+  if (as !== undefined) expectFree(as, context)
+  // Its new disks are complete without an image, but a kernel is needed for each start.
+  const image = view.images.some(one => one.name === vm.image && one.format === 'kernel') ? vm.image : ''
+  const definition = { ...guestLike(vm), image, ...restoredFields(backup, part), ...as !== undefined && ISOLATED }
+  yield { message }
+  yield * orderReplacements([{ name: as ?? name, tags: vm.tags, definition }], newSetId(), context)
+}
+
+export const restoreAsks: Asks = {
+  'volume-restore': defineAsk(volumeRequest, restoreVolumes, WRITE_GUESTS),
+  'vm-restore-backup': defineAsk(machineRequest, restoreMachine, WRITE_ONE)
+}
+
+export const restoreCommands: Commands = {
+  'volume restore': {
+    about: 'Bring volumes back from their backups, also if their node is lost.',
+    details: 'Their containers run until the data is complete, and are restarted then. The data that this replaces ' +
+      'is kept until you discard it.',
+    arguments: ['names'], columns: ['message'], confirm: 'replace the data of the volumes',
+    examples: ['hivemind volume restore pgdata --at "2 hours ago"', 'hivemind volume restore pgdata --undo']
+  },
+  'vm restore-backup': {
+    about: 'Bring the disks of a virtual machine back from a backup, also if its node is lost.',
+    details: 'It runs until the new disks are complete, and is restarted then, with its present definition and ' +
+      'addresses. The disks that this replaces are kept until you discard them.',
+    arguments: ['name'], columns: ['message'], confirm: 'replace the disks of the machine',
+    examples: ['hivemind vm restore-backup web', 'hivemind vm restore-backup web --at 2027-03-01 --as web-march']
+  }
+}

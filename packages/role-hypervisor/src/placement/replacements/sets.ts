@@ -1,0 +1,49 @@
+/** Finds the sets of replacements in a view, and the guests that each one concerns. Pure. */
+import { type ReplacementSet, replacementSets } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { factName, type GuestFact } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
+import type { PlacementView } from '../view.ts'
+
+export type RowSet = ReplacementSet<ResourceRow>
+
+const known = new WeakMap<PlacementView['rows'], readonly RowSet[]>()
+
+/** @returns the oldest first */
+export function setsIn ({ rows }: Pick<PlacementView, 'rows'>): readonly RowSet[] {
+  const sets = known.get(rows) ?? replacementSets([...rows.values()])
+  known.set(rows, sets)
+  return sets
+}
+
+/** Names of the resources of its volumes. */
+export const mountedBy = ({ volumes = [] }: Vm): readonly string[] => volumes.map(({ name }) => resourceNameOf(name))
+
+/** The containers that mount one of these volumes. */
+export const usersOf = (names: ReadonlySet<string>, { vms }: Pick<PlacementView, 'vms'>): readonly Vm[] =>
+  [...vms.values()].filter(vm => mountedBy(vm).some(name => names.has(name)))
+
+export const awaitsSwitch = (vm: Vm, view: Pick<PlacementView, 'rows'>): boolean =>
+  setsIn(view).some(({ phase, names }) => phase === 'switching' && mountedBy(vm).some(name => names.has(name)))
+
+export const isReachable = (node: string, { hosts }: Pick<PlacementView, 'hosts'>): boolean =>
+  hosts.get(node)?.reachable === true
+
+/** @returns undefined also while its node is unreachable */
+export const factAbout = ({ id, parent }: Pick<Vm, 'id' | 'parent'>, view: PlacementView): GuestFact | undefined =>
+  isReachable(parent, view) ? view.hosts.get(parent)?.guests.get(factName(id)) : undefined
+
+/** The resource that has taken the place of one that is gone. */
+export const successorOf = (id: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
+  [...vms.values()].find(({ replaced }) => replaced?.ids.includes(id))
+
+/** @returns null unless it is a replacement, to which no order applies */
+export const replacementProblem = ({ name, replaces }: Vm): string | null => replaces === undefined
+  ? null
+  : `${name} is part of a restore of ${replaces.name}; to give that up, repeat its command with --cancel`
+
+export function expectNoReplacement (vm: Vm): void {
+  const problem = replacementProblem(vm)
+  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+}

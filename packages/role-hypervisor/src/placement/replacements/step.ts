@@ -1,0 +1,212 @@
+/**
+ * One step of all replacements: from the log and the facts of the nodes to the writes that are due. Pure.
+ *
+ * Each write names the version that was read, and none depends on another one of its step. So any part of them may
+ * reach the log, at any time, and the next holder goes on from what is there. `contracts/src/replacement.ts` has the
+ * overview.
+ */
+import { cancelledReplacement, type Replaced, type Replacement } from '@hivemind/contracts'
+import type { ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
+import { isGuest, type Vm } from '../../shared/vm.ts'
+import type { Card } from '../addresses.ts'
+import { isPendingJob, isSameRefusal } from '../orders/replicas.ts'
+import type { Scorer } from '../scoring/scoring.ts'
+import type { PlacementView } from '../view.ts'
+import { vmKeys } from '../vm-keys.ts'
+import { chooseNode } from './nodes.ts'
+import { awaitsSwitch, factAbout, isReachable, mountedBy, type RowSet, setsIn, usersOf } from './sets.ts'
+
+type Member = Replacement<ResourceRow>
+type Definition = ResourceRow['definition']
+
+export interface Write { readonly row: ResourceRow, readonly fact: RoleFact & WriteOptions }
+
+/** For a guest without a time of its own, which would otherwise keep the others waiting for ever. */
+const SHUTDOWN_MS = 30_000
+const PREDECESSORS_MAX = 16
+/** With these, a node recognises the disks that it keeps. */
+const DISK_FIELDS = ['driver', 'image', 'disks', 'storage', 'install', 'move', 'moved', 'stamp', 'imported', 'restored'] as const
+
+/** @param now - in milliseconds since 1970 */
+export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
+  const step = new Step(view, now, scorer)
+  for (const set of setsIn(view)) {
+    if (set.head === undefined || set.phase === 'cancelled') step.discard(set)
+    else if (set.phase === 'filling') step.fill(set, set.head)
+    else step.switchOver(set, set.head)
+  }
+  step.resumeGuests()
+  return step.writes
+}
+
+const isWhole = ({ head, members }: RowSet): boolean => members.length === head?.replaces.head?.count
+
+class Step {
+  readonly writes: Write[] = []
+  readonly #view: PlacementView
+  readonly #now: number
+  readonly #scorer: Scorer | undefined
+  /** The next choice of a node has to count this one. */
+  #hasPlaced = false
+
+  constructor (view: PlacementView, now: number, scorer: Scorer | undefined) {
+    this.#view = view
+    this.#now = now
+    this.#scorer = scorer
+  }
+
+  /** Give each member a node, and decide on the switch when all are complete. Nothing that runs is touched. */
+  fill (set: RowSet, head: Member): void {
+    const rivals = setsIn(this.#view).filter(one => one.phase !== 'cancelled' && !one.names.isDisjointFrom(set.names))
+    if (rivals.slice(rivals.indexOf(set) + 1).some(isWhole)) {
+      this.#change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
+      return
+    }
+    const members = set.members.flatMap(({ row }) => this.#view.vms.get(row.id) ?? [])
+    const obstacle = members.length === head.replaces.head?.count
+      ? this.#place(members, set) || this.#obstacleOf(members, set)
+      : 'its order is incomplete; if it was interrupted, repeat it'
+    if (obstacle === '' && rivals[0] === set && members.every(vm => this.#isComplete(vm))) {
+      const replaces = { ...head.replaces, head: { ...head.replaces.head, phase: 'switching', since: this.#now } }
+      this.#change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
+    } else this.#note(head, obstacle)
+  }
+
+  /** @returns why a member gets no node; empty for nothing */
+  #place (members: readonly Vm[], set: RowSet): string {
+    const vm = members.find(({ placed }) => placed === 0)
+    if (vm === undefined || this.#hasPlaced) return ''
+    const choice = chooseNode(vm, set, this.#view, this.#scorer)
+    if ('refusal' in choice) return choice.refusal
+    this.#hasPlaced = true
+    this.#change(vm, { placed: vm.install }, choice.reason, { parent: choice.node })
+    return ''
+  }
+
+  /** What would keep a switch from ending, once it has stopped the containers; empty for nothing. */
+  #obstacleOf (members: readonly Vm[], { names }: RowSet): string {
+    const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
+    const away = members.find(vm => vm.placed > 0 && isAway(vm))
+    if (away !== undefined) return `the node of ${away.name} is unreachable; to use another one, repeat the restore`
+    const users = usersOf(names, this.#view).filter(({ name, parent }) => !names.has(name) && parent !== '')
+    const stuck = users.find(vm => isAway(vm) && (vm.type !== 'replica' || !mountedBy(vm).every(one => names.has(one))))
+    if (stuck !== undefined) return `${stuck.name} has other data on its node, which is unreachable`
+    const job = users.find(vm => isPendingJob(vm) && !isAway(vm))
+    return job === undefined ? '' : `the job ${job.name} has not ended`
+  }
+
+  #isComplete (vm: Vm): boolean {
+    const fact = factAbout(vm, this.#view)
+    return fact?.state === 'stopped' && fact.kept === undefined && fact.install === vm.install
+  }
+
+  /** No container may see old volumes beside new ones, so all have stopped before the first name changes hands. */
+  switchOver (set: RowSet, head: Member): void {
+    const old = [...this.#view.vms.values()].filter(({ name }) => set.names.has(name))
+    const guests = new Set([...usersOf(set.names, this.#view), ...old.filter(isGuest)])
+    const isLate = this.#now > (head.replaces.head?.since ?? 0) + SHUTDOWN_MS
+    const [busy] = [...guests].filter(vm => !this.#stop(vm, set, isLate))
+    const others = set.members.filter(member => member !== head)
+    if (busy === undefined) {
+      for (const member of others.length > 0 ? others : [head])
+        this.#takeName(member, old.find(({ name }) => name === member.replaces.name))
+    }
+    if (isLate) this.#note(head, busy === undefined ? 'its switch has not ended' : `${busy.name} has not stopped`)
+  }
+
+  /** @returns whether it is out of the way */
+  #stop (vm: Vm, { names }: RowSet, isLate: boolean): boolean {
+    if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
+    const isReplaced = names.has(vm.name)
+    if (vm.parent === '' || (isReplaced && !isReachable(vm.parent, this.#view))) return true
+    if (vm.wanted === 'running') {
+      this.#change(vm, { wanted: 'stopped', force: false, resumes: true }, 'it stops for a restore')
+      return false
+    }
+    const { state = 'unknown' } = factAbout(vm, this.#view) ?? {}
+    if (state === 'stopped' || state === 'installing') return true
+    if (isLate && !vm.force && vm.stopSeconds === undefined) this.#change(vm, { force: true }, 'it does not shut down')
+    // One whose disks are damaged may never report, and needs its restore most.
+    return isLate && isReplaced && state === 'unknown'
+  }
+
+  /** Three writes: note the old resource, remove it without the mark that lets disks expire, and take its name. */
+  #takeName ({ row, replaces: { set, at, name, fields } }: Member, old: Vm | undefined): void {
+    const { replaced = { set, at, ids: [] }, install, type } = this.#view.vms.get(row.id) ?? {}
+    if (old !== undefined) {
+      if (old.placed === 0 || replaced.ids.includes(old.id)) this.#remove(old, 'a restore replaces it')
+      else this.#change(row, { replaced: withPredecessor(replaced, old, row.id) }, `it replaces ${name}`)
+      return
+    }
+    const { wanted, networks, ...others } = fields ?? {}
+    const taken = new Set([...this.#view.rows.values()].flatMap(({ keys }) => keys))
+    const isFree = (card: Card): boolean => !vmKeys(row, { networks: [card] }).some(key => taken.has(key))
+    const change = {
+      ...others, replaced, made: install, problem: '', replaces: undefined, secret: undefined,
+      networks: (networks as Card[] | undefined)?.map(card => isFree(card) ? card : { network: card.network }),
+      // Its volumes may not have their names yet.
+      resumes: wanted === 'running' || undefined,
+      ...type === 'volume' && { nodeTags: undefined }
+    }
+    this.#change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
+  }
+
+  /** Start what a switch has stopped or brought, once all its volumes are there. */
+  resumeGuests (): void {
+    const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
+    for (const vm of this.#view.vms.values()) {
+      if (vm.resumes !== true || awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name))) continue
+      this.#change(vm, { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }, 'its restore has ended')
+    }
+  }
+
+  /** What was downloaded is wiped. Disks that were kept before are kept again, and so are those of a silent node. */
+  discard ({ members }: RowSet): void {
+    const reason = 'its restore was cancelled'
+    for (const { row } of members) {
+      const { installed, adopted } = row.definition
+      const fact = factAbout(row, this.#view)
+      const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')
+      if (adopted !== undefined || (installed === false && isEmpty)) this.#remove(row, reason)
+      else if (installed !== false) this.#change(row, { installed: false, problem: '' }, reason)
+    }
+  }
+
+  /** The deployer and the commands read in the log what a set waits for. */
+  #note ({ row }: Member, text: string): void {
+    const problem = text.slice(0, 500)
+    if (!isSameRefusal(problem, String(row.definition['problem'] ?? '')))
+      this.#change(row, { problem }, problem || 'its restore goes on')
+  }
+
+  /** @param change - a field that is undefined is removed */
+  #change ({ id }: Pick<Vm, 'id'>, change: Definition, reason: string, more: Partial<ResourceRow> = {}): void {
+    this.#write(id, reason, row => {
+      const { version: from, name, tags, parent, keys } = { ...row, ...more }
+      const fields = Object.entries({ ...row.definition, ...change }).filter(([, value]) => value !== undefined)
+      const body = { id, from, name, tags, parent, keys, definition: Object.fromEntries(fields) }
+      return { type: 'resource-changed', body }
+    })
+  }
+
+  #remove ({ id }: Pick<Vm, 'id'>, reason: string): void {
+    this.#write(id, reason, ({ version: from }) => ({ type: 'resource-removed', body: { id, from } }))
+  }
+
+  /** The log would refuse a second write for the same version. */
+  #write (id: string, reason: string, factOf: (row: ResourceRow) => RoleFact): void {
+    const row = this.#view.rows.get(id)
+    if (row === undefined || this.writes.some(write => write.row === row)) return
+    const vm = this.#view.vms.get(id)
+    const names = [row.name, vm?.replaces?.name ?? '', ...vm === undefined ? [] : mountedBy(vm)]
+    const { head } = setsIn(this.#view).find(set => names.some(name => set.names.has(name))) ?? {}
+    this.writes.push({ row, fact: { ...factOf(row), reason, cause: (head?.row ?? row).changedIndex } })
+  }
+}
+
+/** @param own - the id of the new resource, which after an undo is among the predecessors of the old one */
+function withPredecessor (replaced: Replaced, old: Vm, own: string): Replaced {
+  const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
+  const fields = Object.fromEntries(DISK_FIELDS.flatMap(field => old[field] === undefined ? [] : [[field, old[field]]]))
+  return { ...old.installed && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
+}
