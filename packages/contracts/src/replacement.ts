@@ -121,7 +121,9 @@ export function replacementRows (
   const at = Math.max(now, ...earlier.map(one => one.at + 1))
   return drafts.map(({ id, name, tags, definition, parent = '' }, index) => {
     const entries = Object.entries(definition).filter(([, value]) => value !== undefined)
-    const { first = [], later = [] } = Object.groupBy(entries, ([field]) => DEFERRED.includes(field) ? 'later' : 'first')
+    const { first = [], later = [] } = Object.groupBy(entries, ([field]) =>
+      DEFERRED.includes(field) ? 'later' : 'first'
+    )
     const replaces: Replaces = {
       set, at, name, fields: Object.fromEntries(later),
       ...index === 0 && { head: { count: drafts.length, phase: 'filling' } }

@@ -31,7 +31,9 @@ export function checkRestore (
 }
 
 const DAY_MS = 86_400_000
-const UNITS_MS = new Map(Object.entries({ second: 1_000, minute: 60_000, hour: 3_600_000, day: DAY_MS, week: 7 * DAY_MS }))
+const UNITS_MS = new Map(
+  Object.entries({ second: 1_000, minute: 60_000, hour: 3_600_000, day: DAY_MS, week: 7 * DAY_MS })
+)
 const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(\.\d{3})?)? ?(Z|UTC|[+-]\d\d:\d\d)?)?$/
 
 function ageMs (text: string): number {
@@ -116,7 +118,11 @@ export interface UndoTerms {
  * @param settings - what it takes over from the present one
  * @throws when no node has those disks
  */
-export function undoDraft (row: GuestRow, settings: Definition, { keepersOf, isAdmin, set }: UndoTerms): ReplacementDraft {
+export function undoDraft (
+  row: GuestRow,
+  settings: Definition,
+  { keepersOf, isAdmin, set }: UndoTerms
+): ReplacementDraft {
   const { name, tags } = row
   const { last } = replacedIn(row) ?? {}
   if (last === undefined) throw new Error(`no restore has replaced data of ${name}. Nothing was changed`)

@@ -68,7 +68,11 @@ export async function rollBack (
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
   if (hasNotServed && services.some(one => one.spec.job))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
-  return await orderRelease({ ...repeating(release, application), origin: 'rollback', at, services }, inventory, context)
+  return await orderRelease(
+    { ...repeating(release, application), origin: 'rollback', at, services },
+    inventory,
+    context
+  )
 }
 
 export async function restart (

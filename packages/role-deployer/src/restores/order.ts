@@ -42,7 +42,12 @@ export async function restore (request: Request, context: OrderContext, now: num
   return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, release, order)
 }
 
-function answer (plan: Plan, { backup, volumes }: Selection, id: string, stranded: readonly string[] = []): RestorePlan {
+function answer (
+  plan: Plan,
+  { backup, volumes }: Selection,
+  id: string,
+  stranded: readonly string[] = []
+): RestorePlan {
   const source = backup && { record: backup.name, at: isoTime(backup.at) }
   return { ...plan, restore: { id, ...source, volumes: volumes.map(({ shown }) => shown), stranded } }
 }

@@ -62,12 +62,16 @@ export class AppVolumes {
     const [named, emptied] = [this.#find(volumes), this.#find(empty)]
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
     const query = { subject: `app/${this.#app}`, names: wanted.map(name => volumeName(this.#app, name)), at, now }
-    const backup = wanted.length === 0 && emptied.length > 0 ? undefined : chooseBackup(query, this.#cluster.view.resources)
+    const backup =
+      wanted.length === 0 && emptied.length > 0 ? undefined : chooseBackup(query, this.#cluster.view.resources)
     const restored = wanted.filter(name => partIn(backup, volumeName(this.#app, name)) !== undefined)
     const absent = named.find(name => wanted.includes(name) && !restored.includes(name))
     if (absent !== undefined) throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
     const chosen = this.names.filter(name => as !== undefined || restored.includes(name) || emptied.includes(name))
-    return { backup, volumes: chosen.map(name => this.#newVolume(name, restored.includes(name) ? backup : undefined, as)) }
+    return {
+      backup,
+      volumes: chosen.map(name => this.#newVolume(name, restored.includes(name) ? backup : undefined, as))
+    }
   }
 
   #newVolume (name: string, backup: Backup | undefined, copy: string | undefined): NewVolume {
@@ -83,7 +87,8 @@ export class AppVolumes {
     const app = copy ?? this.#app
     return {
       draft: { name: volumeResource(app, { name }), tags: { [TAGS.app]: app }, definition },
-      shown: part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
+      shown:
+        part === undefined ? { name, from: 'nothing' } : { name, from: 'backup', files: part.files, bytes: part.bytes }
     }
   }
 

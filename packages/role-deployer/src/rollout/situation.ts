@@ -100,7 +100,9 @@ export class Situation {
   awaitsSwitch (version: Version): boolean {
     const { networkOf } = version.spec.runtime ?? {}
     const partners =
-      networkOf === undefined ? [] : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
+      networkOf === undefined
+        ? []
+        : [...this.target.values()].filter(({ spec }) => spec.runtime?.networkOf === networkOf)
     return [version, ...partners].some(({ spec }) =>
       spec.volumes.some(volume => this.cluster.isRestoring(volumeResource(this.name, volume), 'switching')))
   }

@@ -43,6 +43,8 @@ export type HypervisorContext = Context<Config, View>
 /** Changes of many guests at a time are told together. */
 const TELL_MS = 20
 const RETRY_MS = 1_000
+/** After this time without a quorum, guests with data start by the log that this node has. */
+const CATCH_UP_MS = 30_000
 /** A fact is short, and nodes that have an image are only preferred. */
 const OFFERED_IMAGES_MAX = 80
 
@@ -114,6 +116,7 @@ export class Hypervisor {
   #signal: AbortSignal | null = null
   /** Whether the log was read since this process has begun. */
   #hasCaughtUp = false
+  readonly #beganMs = performance.now()
   #keptCount = 0
   #runsReplicas = false
   #context: HypervisorContext | null = null
@@ -184,6 +187,12 @@ export class Hypervisor {
         this.#hasCaughtUp = true
       } catch { await delay(RETRY_MS, undefined, { signal }).catch(() => {}) }
     }
+  }
+
+  /** A node that returns has the log that it left with, and its data may have been restored elsewhere since. */
+  #mayBeRestored ({ volumes = [], backup }: Vm): boolean {
+    const hasData = volumes.length > 0 || backup !== undefined
+    return hasData && !this.#hasCaughtUp && performance.now() - this.#beganMs < CATCH_UP_MS
   }
 
   /** Tell `placement` what this node has for guests. */
@@ -294,7 +303,7 @@ export class Hypervisor {
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
       mustUnmount,
       mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !mustUnmount(vm) &&
-        pace.mayStart(vm, performance.now()),
+        !this.#mayBeRestored(vm) && pace.mayStart(vm, performance.now()),
       isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),
       unknownGuests: () => this.#now.config.unknownGuests,

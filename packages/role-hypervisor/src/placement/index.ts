@@ -54,7 +54,9 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'continue', // It only writes to the log, which refuses an earlier holder. Lists work without a quorum.
   watches: {
-    members: true, resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS], feeds: [GUESTS, HYPERVISORS]
+    members: true,
+    resources: [...KINDS, MACHINE.name, BACKUP_RECORD.name, ...ACCESS_KINDS],
+    feeds: [GUESTS, HYPERVISORS]
   },
   proposes: { resources: KINDS },
   protects: {

@@ -9,9 +9,9 @@ import { ownValue } from '../../applications.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
-import { hadData } from './restores.ts'
 import type { Outcome } from '../services/order.ts'
 import type { Situation, Surroundings } from '../situation.ts'
+import { hadData } from './restores.ts'
 
 /** Balancers and ssh proxies keep operators and users out of its networks then. A clone has the same data. */
 function isAdminOnly ({ cluster, name }: Situation): boolean {

@@ -18,7 +18,10 @@ import { LIMITS_MS } from '../timers.ts'
 
 const diskFact = z.object({ state: z.string(), install: z.int(), problem: z.string(), kept: z.unknown().optional() })
 
-export const disksOf = (row: Pick<ResourceRow, 'id' | 'parent'>, cluster: Cluster): z.output<typeof diskFact> | undefined =>
+export const disksOf = (
+  row: Pick<ResourceRow, 'id' | 'parent'>,
+  cluster: Cluster
+): z.output<typeof diskFact> | undefined =>
   cluster.isReachable(row.parent) ? diskFact.safeParse(cluster.factOf(row)).data : undefined
 
 export const restoreOf = (app: string, cluster: Cluster): RestoreStatus | undefined =>
@@ -89,7 +92,10 @@ export function endRestores (at: Situation): boolean {
   if (!at.isRemoving) {
     const { row, app } = application
     if (isTemporary && app.rollout?.phase === 'done' && timers.hasLasted(`temporary ${name}`, LIMITS_MS.temporary))
-      at.write({ type: 'change', row, fields: { definition: { ...row.definition, removing: true } } }, 'it was temporary')
+      at.write(
+        { type: 'change', row, fields: { definition: { ...row.definition, removing: true } } },
+        'it was temporary'
+      )
     return true
   }
   const restores = cluster.restoresOf(name)

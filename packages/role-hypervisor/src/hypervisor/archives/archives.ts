@@ -45,6 +45,9 @@ export interface ArchiveNeeds {
   readonly images: ImageStore
 }
 
+/** The name that an imported guest will have, and whether it takes the place of one that has it. */
+interface ImportTarget { readonly name?: string | undefined, readonly replace?: boolean | undefined }
+
 /** What `placement` defines a guest from. */
 export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, readonly image?: ImageFacts }
 
@@ -140,14 +143,14 @@ export class Archives {
     })
   }
 
-  /** Read and check an archive. Its files stay until the guest is installed. @param name - that the guest will have */
+  /** Read and check an archive. Its files stay until the guest is installed. */
   async unpack (
-    archive: AsyncIterable<Buffer>, name: string | undefined, signal: AbortSignal, say: (text: string) => void
+    archive: AsyncIterable<Buffer>, target: ImportTarget, signal: AbortSignal, say: (text: string) => void
   ): Promise<Unpacked> {
     const id = randomUUID()
     const directory = this.#begin(id)
     try {
-      const about = await unpackArchive(archive, directory, found => this.#check(found, name ?? found.name))
+      const about = await unpackArchive(archive, directory, found => this.#check(found, target))
       const { config, parameters, tags, volumes, instance } = about
       const vm = restoreVm('', about.name, about.definition)
       say('checking it')
@@ -172,15 +175,16 @@ export class Archives {
   }
 
   /** What can be refused before gigabytes are sent. */
-  #check ({ definition, config, parameters, disks, volumes }: Description, name: string): void {
+  #check (about: Description, { name = about.name, replace = false }: ImportTarget): void {
+    const { definition, config, parameters, disks, volumes } = about
     const vm = readVm({ id: '', kind: '', name, definition, tags: {}, parent: '', keys: [], version: 1 })
     if (typeof vm === 'string') throw notArchive(vm)
     const fitsContainer =
       isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
     const fitsMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
     if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
-    if ([...this.#node.view().vms.values()].some(row => row.name === name))
-      throw new Error(`there is a guest ${name} already; give the new one another name. Nothing was imported`)
+    if (!replace && [...this.#node.view().vms.values()].some(row => row.name === name))
+      throw new Error(`there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`)
   }
 
   /** Delete what nobody needs any more, also what a crash has left. */

@@ -29,7 +29,7 @@ export const archiveAsks = (archives: Archives, uploads: Uploads): Readonly<Reco
   }, { local: true, needs: 'admin', ownNode: true, audit: ({ vm }) => vm }),
   import: defineAsk(z.strictObject({
     name: guestName.optional(), storage: z.string().max(63).optional(),
-    network: z.array(z.string().max(80)).max(8).optional()
+    network: z.array(z.string().max(80)).max(8).optional(), replace: z.boolean().optional()
   }), (options, { signal, self }) => uploads.during(signal, async (read, say) => {
     async function * archive (): AsyncGenerator<Buffer, void, void> {
       let bytes = 0
@@ -39,7 +39,7 @@ export const archiveAsks = (archives: Archives, uploads: Uploads): Readonly<Reco
         yield chunk
       }
     }
-    return { ...options, node: self.id, ...await archives.unpack(archive(), options.name, signal, say) }
+    return { ...options, node: self.id, ...await archives.unpack(archive(), options, signal, say) }
   }), { needs: 'admin', audit: ({ name = '' }) => name })
 })
 

@@ -182,10 +182,18 @@ export class Keeper {
       file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
-    const kept = await this.#show(found, known?.removal ? 'it was undefined' : NOT_IN_LOG, null)
+    const kept = await this.#show(found, known?.removal ? 'it was undefined' : await this.#yieldPlace(found), null)
     if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
+  async #yieldPlace ({ place, disks }: Found): Promise<string> {
+    if (!this.#node.clusterLog.isReplaced(this.#id)) return NOT_IN_LOG
+    const driver = this.#node.driver(disks.driver)
+    if ((await driver.status(place)).process === 'running') await driver.stop(place)
+    return 'a restore has replaced them'
   }
 
   /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */

@@ -3,6 +3,7 @@
  *
  * With `unknownGuests=ignore`, a kept guest that is running makes a drain of its node wait until it times out.
  */
+import { replacedIn } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
 import { savedFacts } from '../../shared/kept.ts'
@@ -26,6 +27,7 @@ export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: ()
     const row = vms.get(vm.id)
     return row === undefined ? [] : [row, ...tracked.needsOf(vm)]
   },
+  isReplaced: id => [...context().view.vms.values()].some(row => replacedIn(row)?.ids.includes(id)),
   refresh: async () => { await context().refresh() }
 })
 

@@ -25,6 +25,8 @@ export interface LogAccess {
   readonly now: () => Log
   /** The resource of a guest, followed by those of its image and networks. */
   readonly rowsOf: (vm: Vm) => readonly ResourceRow[]
+  /** Whether a restore has put another resource in the place of one that is gone. */
+  readonly isReplaced: (id: string) => boolean
   /** Resolves when this node has all that was written before. */
   readonly refresh: () => Promise<void>
 }

@@ -28,5 +28,7 @@ export function backupProblem (row: ResourceRow, { vms, hosts, capabilities = []
   if (!capabilities.includes(PROTECTED_VOLUMES))
     return 'no hypervisor can make backups yet; enable that role, or after an upgrade run: hivemind upgrade finish'
   const host = hosts.get(vm.parent)
-  return backupRefusals(vm, host ?? { offer: null }).map(text => `${vm.name} is on ${host?.name}, and ${text}`)[0] ?? null
+  return (
+    backupRefusals(vm, host ?? { offer: null }).map(text => `${vm.name} is on ${host?.name}, and ${text}`)[0] ?? null
+  )
 }

@@ -13,7 +13,9 @@ function afterSwitch ({ names, members }: RowSet, view: PlacementView): Placemen
   const staying = [...view.vms.values()].filter(({ name }) => !names.has(name)).map(vm =>
     replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '') ? { ...vm, parent: '', moveTo: '', placed: 0 } : vm)
   const renamed = members
-    .map(({ row, replaces: { name, fields } }) => readVm({ ...row, name, definition: { ...row.definition, ...fields } }))
+    .map(({ row, replaces: { name, fields } }) =>
+      readVm({ ...row, name, definition: { ...row.definition, ...fields } })
+    )
     .filter(vm => typeof vm !== 'string')
   return { ...view, vms: new Map([...staying, ...renamed].map(vm => [vm.id, vm])) }
 }

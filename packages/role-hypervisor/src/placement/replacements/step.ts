@@ -25,7 +25,18 @@ export interface Write { readonly row: ResourceRow, readonly fact: RoleFact & Wr
 const SHUTDOWN_MS = 30_000
 const PREDECESSORS_MAX = 16
 /** With these, a node recognises the disks that it keeps. */
-const DISK_FIELDS = ['driver', 'image', 'disks', 'storage', 'install', 'move', 'moved', 'stamp', 'imported', 'restored'] as const
+const DISK_FIELDS = [
+  'driver',
+  'image',
+  'disks',
+  'storage',
+  'install',
+  'move',
+  'moved',
+  'stamp',
+  'imported',
+  'restored'
+] as const
 
 /** @param now - in milliseconds since 1970 */
 export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
@@ -57,7 +68,8 @@ class Step {
 
   /** Give each member a node, and decide on the switch when all are complete. Nothing that runs is touched. */
   fill (set: RowSet, head: Member): void {
-    const rivals = setsIn(this.#view).filter(one => one.phase !== 'cancelled' && !one.names.isDisjointFrom(set.names))
+    const rivals = setsIn(this.#view)
+      .filter(({ phase, names }) => phase !== 'cancelled' && [...set.names].some(name => names.has(name)))
     if (rivals.slice(rivals.indexOf(set) + 1).some(isWhole)) {
       this.#change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
       return
@@ -155,8 +167,13 @@ class Step {
   resumeGuests (): void {
     const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
     for (const vm of this.#view.vms.values()) {
-      if (vm.resumes !== true || awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name))) continue
-      this.#change(vm, { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }, 'its restore has ended')
+      if (vm.resumes !== true || awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name)))
+        continue
+      this.#change(
+        vm,
+        { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined },
+        'its restore has ended'
+      )
     }
   }
 

@@ -39,7 +39,9 @@ export function restorePlanText (plan: RestorePlan, style: Style): string {
 function waitOf ({ restore: { stranded } }: RestorePlan, { restore, services, state }: AppStatus): string | null {
   if (restore?.phase === 'filling') return restore.note || 'preparing the data'
   if (restore?.phase === 'switching') return restore.note || 'switching to it'
-  const late = services.find(one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service))
+  const late = services.find(
+    one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
+  )
   if (late !== undefined) return `${late.service}: ${late.note || 'it starts'}`
   const isAdmitted = services.every(one => one.state !== 'starting' || stranded.includes(one.service))
   return isAdmitted && (state === 'settled' || state === 'incomplete') ? null : 'waiting for its services'

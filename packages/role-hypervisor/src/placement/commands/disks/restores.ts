@@ -65,9 +65,13 @@ async function * cancel (names: readonly string[], { view, resources }: Placemen
 function undo (names: readonly string[], context: PlacementAskContext): Messages {
   const { view, caller: { isAdmin } } = context
   const sets = names.map(name => findVm(name, view).replaced?.set)
-  const all = [...view.vms.values()]
-    .filter(({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set)))
-  checkTargets(all.map(({ name }) => name), context)
+  const all = [...view.vms.values()].filter(
+    ({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set))
+  )
+  checkTargets(
+    all.map(({ name }) => name),
+    context
+  )
   const keepersOf = (id: string): string[] =>
     allKept(view).filter(kept => kept.id === id && kept.host.reachable).map(({ host }) => host.id)
   const set = newSetId()
@@ -91,7 +95,8 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
   for (const name of names) {
     const old = rowNamed(resourceNameOf(name), context.view)
     const source = empty.includes(name) ? undefined : sourceOf('volume', name, at, context)
-    if (old === undefined ? source === undefined : !isVolume(expectVm(old))) throw notFound(`there is no volume "${name}"`)
+    if (old === undefined ? source === undefined : !isVolume(expectVm(old)))
+      throw notFound(`there is no volume "${name}"`)
     const definition = {
       ...volumeLike(old, source?.part.sizeMiB), ...source && restoredFields(source.backup, source.part),
       ...as !== undefined && { backup: undefined }

@@ -36,7 +36,11 @@ function refuse (problem: string | null): void {
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
-async function create (name: string, definition: ResourceRow['definition'], context: PlacementAskContext): Promise<void> {
+async function create (
+  name: string,
+  definition: ResourceRow['definition'],
+  context: PlacementAskContext
+): Promise<void> {
   refuse(resourceProblem({ ...NEW, name: resourceNameOf(name), definition }, context.view))
   await context.resources.create(VM_KIND, resourceNameOf(name), { definition })
 }
