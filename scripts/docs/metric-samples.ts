@@ -4,6 +4,7 @@
  */
 import type { Metric } from '@hivemind/role'
 import { exposition } from '../../packages/agent/src/monitoring/metrics.ts'
+import { backupMetrics } from '../../packages/role-backup/src/problems.ts'
 import { certificateMetrics } from '../../packages/role-certificates/src/metrics.ts'
 import { queryMetrics } from '../../packages/role-dns/src/metrics.ts'
 import { ledger } from '../../packages/role-fleet/src/budgets/spending.ts'
@@ -33,6 +34,9 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
     partial({ machines: [], ledger: ledger.parse({}) })
   ),
   'floating-ip': addressMetrics(partial({ addresses: [{ address: { name: ANY } }] }), () => true),
+  'hivemind-backup': backupMetrics(partial({
+    now: () => 0, workers: [[ANY, { subject: { name: 'cluster', backups: [{ at: 0, parts: [{ bytes: 0 }] }] } }]]
+  })),
   host: serviceMetrics([partial({ service: { name: ANY }, health: {} })]),
   hypervisor: guestMetrics([[ANY, { cpuSeconds: 0, memoryBytes: 0 }]]),
   nginx: [

@@ -39,7 +39,7 @@ const SHARED: readonly SharedCode[] = [
       'role-hypervisor/src/hypervisor/images/source.ts',
       'role-hypervisor/src/hypervisor/images/tools.ts',
       'role-hypervisor/src/hypervisor/transfer/tree.ts',
-      'role-hypervisor/src/hypervisor/volumes/freeze.ts',
+      'role-hypervisor/src/hypervisor/holder.ts',
       'role-nginx/src/cache/empty-cache.ts',
       'role-ssh-proxy/src/ssh-proxy/gate/gate.ts'
     ]

@@ -104,7 +104,10 @@ export class Agent {
       node: () => this.#node, wal, notices: () => switches.notices(kernel.name)
     })
     const problems = this.#monitor.problems.bind(this.#monitor)
-    this.#roles = new RoleLoader({ ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db } })
+    this.#roles = new RoleLoader({
+      ...needs, secrets: this.#secrets, broadcasts, problems, storage: { wal, db },
+      backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
+    })
     this.#processes = new ProcessLoader(needs)
     this.#cron = new CronLoader(needs)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })

@@ -29,6 +29,15 @@ export const backupSchedule = z.string().max(32).refine(
 /** What is backed up together: an application, a volume that belongs to none, a virtual machine, or the cluster. */
 export const backupSubject = z.string().regex(/^(cluster|(app|volume|vm)\/[A-Za-z0-9][\w.-]{0,127})$/)
 
+/** The folder that has all repositories of a cluster. It is shown to people, so it has no place for a password. */
+export const backupLocation = z.string().max(512).regex(
+  /^(s3:(https?:\/\/)?(?!https?:)[\w.:[\]-]+(\/[\w.=-]+)+|sftp:(\w[\w.-]*@)?\w[\w.-]*:\P{Cc}+|\/\P{Cc}+)$/u,
+  'expected s3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or an absolute path'
+)
+
+/** The file for `backup restore` in each snapshot of the cluster. */
+export const CLUSTER_BACKUP_FILE = 'cluster.hivebak'
+
 /** The JSON in the secret that opens one repository. */
 export const repositoryAccess = z.object({
   /** As restic takes it, such as `s3:https://HOST/BUCKET/app/shop`. */
@@ -46,7 +55,7 @@ const time = count.max(8e15)
 /** One snapshot of restic. */
 export const backupPart = z.object({
   type: z.enum(['volume', 'machine', 'image', 'cluster']),
-  /** As in `volume list` or `vm list`; for an image, its SHA-256. */
+  /** As in `volume list` or `vm list`; for an image, its SHA-256; for the cluster, its folder. */
   name: z.string().max(128),
   snapshot: sha256,
   files: count,
@@ -62,6 +71,8 @@ export type BackupPart = z.output<typeof backupPart>
 export const BACKUP_JOB = defineKind('hivemind-backup-job', {
   subject: backupSubject.describe('What it is a part of.'),
   secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
+  run: z.object({ name: z.string().max(128), jobs: count, orderedAt: time }).default({ name: '', jobs: 1, orderedAt: 0 })
+    .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
   guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
   images: z.array(sha256).default([]).describe('The images to save.'),
   restoreImages: z.array(z.object({ sha256, snapshot: sha256 })).default([])
@@ -87,9 +98,17 @@ export const BACKUP_RECORD = defineKind('hivemind-backup-record', {
   at: time.describe('The moment that it shows, in milliseconds since 1970.'),
   secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
   parts: z.array(backupPart).describe('Its snapshots.'),
+  throughIndex: count.optional().describe('For the cluster: the log index of the last backup or release in it.'),
   isAdminOnly: z.boolean().default(false).describe('Whether only an admin could change its subject then.')
 })
 export type BackupRecord = DefinitionOf<typeof BACKUP_RECORD>
+
+/** A record as `backup list` shows it, with the sums of its parts. */
+export type BackupEntry = Pick<BackupRecord, 'subject' | 'at' | 'parts' | 'isAdminOnly'> &
+  Pick<BackupPart, 'name' | 'files' | 'bytes' | 'addedBytes'>
+
+/** What the asks `app-backup` and `backup-enable` stream. */
+export type BackupProgress = { readonly text: string } | { readonly backup: BackupEntry }
 
 /** The field `restored` of a volume or machine: its first content. Its field `secret` opens the repository. */
 export const restoredFrom = z.object({ subject: backupSubject, snapshot: sha256, at: time })

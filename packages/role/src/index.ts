@@ -6,6 +6,7 @@ export {
 } from '@hivemind/base'
 export type { ProposeAll, WriteResult } from './context/batch-writes.ts'
 export type { Broadcast, Receive } from './context/broadcasts.ts'
+export type { ClusterBackup } from './context/cluster-backup.ts'
 export type { ClusterProblem, ClusterProblems } from './context/cluster-problems.ts'
 export type { ActionContext, Context } from './context/context.ts'
 export type { EventHistory, RoleEvent } from './context/event-history.ts'

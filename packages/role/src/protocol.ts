@@ -221,6 +221,7 @@ export const readFromRole = (value: unknown): FromRole | null => fromRole.safePa
 export const readFromAgent = (value: unknown): FromAgent | null => fromAgent.safeParse(value).data ?? null
 export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './context/batch-writes.ts'
 export { receiveAsk } from './context/broadcasts.ts'
+export { BACKUP_REQUESTS } from './context/cluster-backup.ts'
 export { type ClusterProblem, type ClusterProblems, PROBLEMS_REQUEST } from './context/cluster-problems.ts'
 export { EVENTS_REQUEST, eventsRequest, type RoleEvent } from './context/event-history.ts'
 export {

@@ -3,6 +3,7 @@
  * is killed when its parent ends.
  */
 import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
@@ -34,7 +35,7 @@ const INHERITED = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|SSH_AUTH_SOCK|(HTTPS?|
 /** Not the idle class, in which a busy disk would keep a backup from ever ending. */
 const LOW_PRIORITY = ['nice', '-n', '10', 'ionice', '--ignore', '--class', '2', '--classdata', '7']
 /** After an interrupt, restic gets this time to remove its lock. */
-const GRACE_MS = 5_000
+const GRACE_MS = 1_000
 const STDERR_MAX = 16_384
 const COMPLAINT_MAX = 300
 
@@ -57,6 +58,19 @@ export class ResticError extends Error {
     this.stderr = stderr
   }
 }
+
+export const isMissing = (error: unknown): boolean => error instanceof ResticError && error.reason === 'missing'
+
+/**
+ * The cluster has one repository for each recovery key. A new password for the same repository would keep restic's
+ * master key, with which a stolen recovery key would open later backups too.
+ */
+export const clusterFolder = (recoveryKey: string): string =>
+  `cluster/${hash('sha256', recoveryKey, 'hex').slice(0, 16)}`
+
+export const clusterAccess = (
+  { location, keys }: { readonly location: string, readonly keys: ResticAccess['keys'] }, recoveryKey: string
+): ResticAccess => ({ repository: `${location}/${clusterFolder(recoveryKey)}`, password: recoveryKey, keys })
 
 /**
  * Why restic must not be started; null if it may. Without keys, its clients for S3 and other clouds would ask the
@@ -130,6 +144,17 @@ export async function resticMessages (
       if (start >= 0 && line.endsWith('}')) onMessage(JSON.parse(line.slice(start)))
     }
   }, options)
+}
+
+export interface Snapshot { readonly id: string, readonly at: number, readonly tags: readonly string[] }
+
+/** The newest first. It takes no lock, and so writes nothing. */
+export async function listSnapshots (access: ResticAccess, options?: ResticOptions): Promise<Snapshot[]> {
+  const printed = await restic(access, ['snapshots', '--json', '--no-lock'], options)
+  // A note about the cache may come first.
+  const listed: Array<{ id: string, time: string, tags?: string[] }> = JSON.parse(printed.slice(printed.search(/^\[/m)))
+  return listed.map(({ id, time, tags = [] }) => ({ id, at: Date.parse(time), tags }))
+    .sort((one, other) => other.at - one.at)
 }
 
 const environmentFor = ({ repository, password, keys }: ResticAccess): NodeJS.ProcessEnv => ({

@@ -17,13 +17,20 @@ export interface RestoredWork {
   readonly roles: readonly string[]
   /** The others: they were enabled for old nodes, by name or by tags. */
   readonly rolesWithoutNode: readonly string[]
+  /** Those of them that were enabled only by name, and whether for each of several nodes. */
+  readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }>
   /** Jobs that are not paused. */
   readonly jobs: readonly string[]
 }
 
-export const restoredWork = ({ roles, jobs }: Control, node: NodeId): RestoredWork => ({
+export const restoredWork = ({ roles, jobs, members }: Control, node: NodeId): RestoredWork => ({
   roles: [...roles.values()].filter(role => mayRunOn(role, { id: node })).map(({ id }) => id),
   rolesWithoutNode: [...roles.values()].filter(role => !mayRunOn(role, { id: node })).map(({ id }) => id),
+  namingNodes: [...roles.values()]
+    .filter(role => role.selector === undefined && role.members.some(id => members.has(id)))
+    .map(role => ({
+      role: role.id, namesAll: members.size > 1 && [...members.values()].every(member => mayRunOn(role, member))
+    })),
   jobs: [...jobs.values()].filter(({ paused }) => !paused).map(({ id }) => id)
 })
 

@@ -10,8 +10,8 @@ import { dirname, join, resolve } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 
-/** The root of an ext4 file system has it from the beginning. */
-const IGNORED = 'lost+found'
+/** What the root of an ext4 file system has, an agent that waits for a cluster, and a restore that was killed. */
+const IGNORED = /^(lost\+found|agent\.pid|agent\.log|compile-cache|\.restoring-\d+)$/
 /** One of these shows that it was a data directory, so that its other files are those of a node. */
 const KEPT: readonly string[] = ['archive', 'roles']
 /** What a restore writes, and what shows that the directory still belongs to a member. */
@@ -51,7 +51,7 @@ function isFreeDirectory (path: string): boolean {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw targetError(`${path} is not a directory`)
   const names = readdirSync(path)
   const wasUsed = names.some(name => KEPT.includes(name))
-  const found = names.find(name => wasUsed ? TAKEN.includes(name) : name !== IGNORED)
+  const found = names.find(name => wasUsed ? TAKEN.includes(name) : !IGNORED.test(name))
   if (found !== undefined) throw targetError(`${path} is not empty: it contains ${found}`)
   return true
 }

@@ -32,7 +32,7 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
 
-export interface RoleLoaderNeeds extends EventHistoryNeeds, Pick<RolesNeeds, 'problems'> {
+export interface RoleLoaderNeeds extends EventHistoryNeeds, Pick<RolesNeeds, 'problems' | 'backup'> {
   readonly kernel: Kernel
   readonly runtime: Pick<Runtime, 'feed' | 'onChanged' | 'request' | 'appliedIndex' | 'wallClock'>
   readonly dataDirectory: string
@@ -76,7 +76,7 @@ export class RoleLoader {
     this.#calls = calls
     this.#answerCalls()
     this.#needs = {
-      calls, storage: rest.storage, problems: rest.problems, audit: secrets.audit,
+      calls, storage: rest.storage, problems: rest.problems, backup: rest.backup, audit: secrets.audit,
       self: { id: kernel.self, name: kernel.name }, dataDirectory, log, broadcasts,
       control: () => kernel.control, now: () => runtime.wallClock.now(), reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),

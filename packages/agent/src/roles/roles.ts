@@ -12,6 +12,7 @@ import type { Answer, Request } from '@hivemind/kernel'
 import {
   bootMs, CHECK_REQUEST, type ClusterProblems, type ResourceRow, roleErrorOf
 } from '@hivemind/role/protocol'
+import { type BackupRequestsNeeds, backupRequests } from '../backup/role-requests.ts'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Logger } from '../logging.ts'
@@ -51,6 +52,7 @@ export interface RolesNeeds
     Pick<RoleLeasesNeeds, 'endedGrants' | 'catchUp' | 'silentMs'>,
     Pick<MembershipNeeds, 'now'>,
     Pick<AdmissionNeeds, 'reach'>,
+    Pick<BackupRequestsNeeds, 'backup'>,
     EventHistoryNeeds {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
@@ -132,6 +134,7 @@ export class Roles {
     this.#requests = new RoleRequests({
       ...reads, ...this.#secrets.handlers, ...broadcastRequests(needs.broadcasts), ...this.#footprint.handlers,
       ...membershipRequests({ ...needs, localStatus: role => this.localStatus(role) }), ...silenceRequests(needs),
+      ...backupRequests(needs),
       ...needsRequests(control, async role => await this.inspection.needsOf(role)), [CHECK_REQUEST]: checkWrites(needs)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()

@@ -130,6 +130,16 @@ export class Secrets implements VoterRequests {
     return { secrets: [...secrets.values()].filter(one => one.key === keyId(key)).length }
   }
 
+  /** For this node only: the keys in use, the present one last. @throws {HivemindError} HIVE_SECRET_LOCKED */
+  recoveryKeys (): readonly string[] {
+    const { control, keyring } = this.#needs
+    const present = presentSecretKey(control()) || keyring.oldest
+    if (keyring.get(present) === undefined)
+      throw locked('this voter has no recovery key: hivemind secret unlock takes it, and hivemind secret rotate makes one')
+    const ids = new Set([...control().secretKeys.keys(), present])
+    return [...ids].flatMap(id => keyring.get(id) ?? []).map(encodeRecoveryKey)
+  }
+
   /** IDs of the keys that are here. */
   async readable (): Promise<{ readonly keys: readonly string[] }> { return { keys: this.#needs.keyring.ids } }
 

@@ -54,6 +54,8 @@ export class SecretService {
     })
   }
 
+  recoveryKeys (): readonly string[] { return this.#secrets.recoveryKeys() }
+
   /** Before this voter leaves the cluster. @throws {HivemindError} HIVE_SECRET_LOCKED when others lack the keys */
   async handOver (): Promise<void> { await this.#secrets.keys.leave() }
 

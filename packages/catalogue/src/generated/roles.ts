@@ -1,5 +1,6 @@
 // Made by `npm run docs -- --fix` from the code of the roles; edit there.
 import type { ShippedRole } from '../shipped-role.ts'
+import { hivemindBackup } from './hivemind-backup.ts'
 import { certificates } from './certificates.ts'
 import { hivemindDeployer } from './hivemind-deployer.ts'
 import { dns } from './dns.ts'
@@ -14,4 +15,4 @@ import { packageServer } from './package-server.ts'
 import { sshProxy } from './ssh-proxy.ts'
 import { accounts } from './accounts.ts'
 
-export const SHIPPED_ROLES: readonly ShippedRole[] = [certificates, hivemindDeployer, dns, fleet, floatingIp, host, hypervisor, placement, nginx, hivemindNotifier, packageServer, sshProxy, accounts]
+export const SHIPPED_ROLES: readonly ShippedRole[] = [hivemindBackup, certificates, hivemindDeployer, dns, fleet, floatingIp, host, hypervisor, placement, nginx, hivemindNotifier, packageServer, sshProxy, accounts]

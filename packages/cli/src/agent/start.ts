@@ -103,7 +103,7 @@ export function agentEnvironment (dataDir: string): NodeJS.ProcessEnv {
 }
 
 /** Watch a process that is not a child of this one. Its exit code is unknown. */
-function watchProcess (dataDir: string, pid: number): StartedAgent {
+export function watchProcess (dataDir: string, pid: number): StartedAgent {
   const end = { code: null, signal: null }
   const whenEnded = new Promise<void>(resolve => {
     const timer = setInterval(() => {

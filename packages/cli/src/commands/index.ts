@@ -107,6 +107,7 @@ export const commands = {
   'dns export': () => import('./dns/export.ts').then(({ dnsExport }) => any(dnsExport)),
   'dns import': () => import('./dns/import.ts').then(({ dnsImport }) => any(dnsImport)),
   'app check': () => import('./application/check.ts').then(({ appCheck }) => any(appCheck)),
+  'app backup': () => import('./backup/app-backup.ts').then(({ appBackup }) => any(appBackup)),
   'app logs': () => import('./application/logs.ts').then(({ appLogs }) => any(appLogs)),
   'app scale': () => import('./application/orders.ts').then(({ appScale }) => any(appScale)),
   'app restart': () => import('./application/orders.ts').then(({ appRestart }) => any(appRestart)),
@@ -172,6 +173,8 @@ export const commands = {
   'recover apply': () => import('./recover/apply.ts').then(({ recoverApply }) => any(recoverApply)),
   'state export': () => import('./state/export.ts').then(({ stateExport }) => any(stateExport)),
   'state import': () => import('./state/import.ts').then(({ stateImport }) => any(stateImport)),
+  'backup enable': () => import('./backup/enable.ts').then(({ backupEnable }) => any(backupEnable)),
+  'backup list': () => import('./backup/list.ts').then(({ backupList }) => any(backupList)),
   'backup save': () => import('./backup/save.ts').then(({ backupSave }) => any(backupSave)),
   'backup inspect': () => import('./backup/inspect.ts').then(({ backupInspect }) => any(backupInspect)),
   'backup verify': () => import('./backup/verify.ts').then(({ backupVerify }) => any(backupVerify)),
@@ -222,7 +225,7 @@ export const groups: Readonly<Record<string, string>> = {
   'config': 'Manage the settings of the cluster.',
   'recover': 'Recover the cluster after the permanent loss of a majority of voters.',
   'state': 'Export and import the applied state, without the log.',
-  'backup': 'Save, check and restore backups of the log and the state.',
+  'backup': 'Make, list, check and restore backups.',
   'lab': 'Run a test cluster on this machine.',
   'debug': 'Look into an agent, and collect what a bug report needs.'
 }

@@ -6,6 +6,7 @@ import type { RunnerInput, RunnerNeeds } from '../runner/runner-needs.ts'
 import type { Cluster, ResourceRow, Self } from '../state/state.ts'
 import { makeProposeAll, type ProposeAll } from './batch-writes.ts'
 import { type Broadcast, makeBroadcast } from './broadcasts.ts'
+import { type ClusterBackup, makeClusterBackup } from './cluster-backup.ts'
 import { type ClusterProblems, PROBLEMS_REQUEST } from './cluster-problems.ts'
 import { type EventHistory, makeEventHistory } from './event-history.ts'
 import { type Membership, makeMembership } from './membership.ts'
@@ -101,6 +102,8 @@ export interface Context<Config, View = unknown> extends SecretReader, SecretWri
   readonly addresses: () => Promise<readonly string[]>
   /** The problems of the whole cluster, as `hivemind problems` lists them. */
   readonly problems: () => Promise<ClusterProblems>
+  /** Save a backup of the cluster. */
+  readonly backup: ClusterBackup
   /** Let nodes join, and remove those that are gone. */
   readonly membership: Membership
   /**
@@ -180,6 +183,7 @@ export function makeContext (
     history: makeEventHistory(role.manifest, request),
     addresses: makeAddresses(request),
     problems: async () => await request(PROBLEMS_REQUEST, null) as ClusterProblems,
+    backup: makeClusterBackup(request),
     membership: makeMembership(role.manifest, signal, request),
     broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, async input =>
       await request('broadcast', input)),

@@ -18,11 +18,13 @@ export class SelectingTracker implements StateTracker<unknown> {
   readonly #resources = new Map<string, ResourceRow>()
   readonly #feeds = new Map<string, FeedRow>()
   #capabilities: readonly string[] = []
+  #lineage: string | undefined
   #view: { readonly text: string, readonly value: unknown } | null = null
 
   constructor (select: (state: RoleState) => unknown) { this.#select = select }
 
-  apply ({ members, resources, feeds, capabilities }: StateChanges): void {
+  apply ({ members, resources, feeds, capabilities, lineage }: StateChanges): void {
+    this.#lineage = lineage ?? this.#lineage
     this.#capabilities = capabilities ?? this.#capabilities
     for (const id of members.drop) this.#members.delete(id)
     for (const id of resources.drop) this.#resources.delete(id)
@@ -35,7 +37,8 @@ export class SelectingTracker implements StateTracker<unknown> {
   view ({ self, degraded }: Pick<RoleState, 'self' | 'degraded'>): unknown {
     const value = this.#select({
       self, degraded, members: [...this.#members.values()], resources: [...this.#resources.values()],
-      feeds: [...this.#feeds.values()], capabilities: this.#capabilities
+      feeds: [...this.#feeds.values()], capabilities: this.#capabilities,
+      ...this.#lineage !== undefined && { lineage: this.#lineage }
     })
     const text = JSON.stringify(value) ?? 'null'
     if (this.#view?.text !== text) this.#view = { text, value }

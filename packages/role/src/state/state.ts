@@ -69,6 +69,8 @@ export interface RoleState {
    * update of its role is complete, so it tells when a new format may be used. Agents before 0.1.3 send none.
    */
   readonly capabilities?: readonly string[] | undefined
+  /** For a role that watches resources: names the history of the log. Each recovery and restore changes it. */
+  readonly lineage?: string | undefined
 }
 
 /** Rows that are new or changed, and the ids of those that are gone. */

@@ -1,7 +1,9 @@
 /** Options and output of `backup restore` and `state import`. */
 import { addressOptions, addressSettings } from '../../agent/address-options.ts'
-import { checkedName, defaultName } from '../../agent/first-start.ts'
+import { waitingPid } from '../../agent/data-directory.ts'
+import { checkedName, defaultName, waitUntilAnswering, waitUntilLeading } from '../../agent/first-start.ts'
 import { operator, runOffline } from '../../agent/offline.ts'
+import { startAgent, watchProcess } from '../../agent/start.ts'
 import type { Context } from '../../framework/context.ts'
 import { fields, reasonOption } from '../../output/reply.ts'
 import { explainRevoked } from '../person/login.ts'
@@ -19,10 +21,13 @@ export interface Restored {
   readonly entries: number
   readonly lost: number
   /** Roles and jobs that start with the agent or, if `paused`, would have; and roles whose nodes are all gone. */
-  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>>
+  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>> &
+    { readonly namingNodes: ReadonlyArray<{ readonly role: string, readonly namesAll: boolean }> }
   readonly paused: boolean
   readonly secrets: { readonly readable: number, readonly unreadable: readonly string[], readonly keys: number }
   readonly written: ForcedEntry
+  /** Of the agent, if it runs already. */
+  readonly pid?: number
 }
 
 export const restoreOptions = {
@@ -40,29 +45,51 @@ export const restoreOptions = {
   reason: reasonOption
 } as const
 
+export interface RestoreGiven {
+  readonly name: string | undefined
+  readonly listen: string | undefined
+  readonly advertise: string | undefined
+  readonly paused: boolean
+  readonly 'recovery-key-file'?: string | undefined
+  readonly 'dry-run': boolean
+  readonly reason: string | undefined
+  /** If its file was read already. */
+  readonly recoveryKey?: string
+}
+
+/** A long log takes a while to read. */
+const START_MS = 300_000
+
 /** Create a data directory from a backup or an exported state. */
 export async function restore (
   context: Pick<Context, 'progress' | 'io'>,
   type: 'backup-restore' | 'state-import',
   file: string,
   dataDir: string,
-  given: {
-    readonly name: string | undefined
-    readonly listen: string | undefined
-    readonly advertise: string | undefined
-    readonly paused: boolean
-    readonly 'recovery-key-file'?: string | undefined
-    readonly 'dry-run': boolean
-    readonly reason: string | undefined
-  }
+  given: RestoreGiven
 ): Promise<Restored> {
   const keyFile = given['recovery-key-file']
-  const recoveryKey = keyFile === undefined ? {} : { recoveryKey: await readRecoveryKey(context, keyFile) }
+  const recoveryKey = given.recoveryKey ?? (keyFile === undefined ? undefined : await readRecoveryKey(context, keyFile))
   return await runOffline<Restored>(context, {
     type, file, dataDir, name: checkedName(given.name ?? defaultName()),
-    ...addressSettings(given), ...recoveryKey,
+    ...addressSettings(given), ...recoveryKey !== undefined && { recoveryKey },
     paused: given.paused, dryRun: given['dry-run'], reason: given.reason ?? '', actor: operator()
   })
+}
+
+/** Restore into this node's data directory. An agent that waits there, as the package's service does, takes over. */
+export async function restoreHere (
+  context: Context, type: Parameters<typeof restore>[1], file: string, given: RestoreGiven & { readonly starts?: true }
+): Promise<Restored> {
+  const { dataDir } = context.location
+  const waiting = waitingPid(dataDir)
+  const restored = await restore(context, type, file, dataDir, given)
+  if (given['dry-run'] || (waiting === null && given.starts !== true)) return restored
+  const started = waiting === null ? await startAgent(dataDir) : watchProcess(dataDir, waiting)
+  const client = await waitUntilAnswering(context, dataDir, started, START_MS)
+  await waitUntilLeading(context, dataDir, started, client, START_MS)
+  context.progress.done(`the agent runs, pid ${started.pid}`)
+  return { ...restored, pid: started.pid }
 }
 
 export function showRestored (context: Context, kind: string, restored: Restored, dryRun: boolean): void {
@@ -88,7 +115,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
   })
   if (context.output.form !== 'table') return
   if (dryRun) return context.progress.hint('(dry run: nothing was changed)')
-  context.progress.hint(`next: hivemind agent start --data-dir ${dataDir}`)
+  if (restored.pid === undefined) context.progress.hint(`next: hivemind agent start --data-dir ${dataDir}`)
   explainRevoked(context, written.revoked, dataDir)
   if (secrets.unreadable.length > 0)
     context.progress.hint('then make the secrets readable: hivemind secret unlock. Without the recovery key, set them again.')

@@ -10,9 +10,11 @@ import { stopAgents } from '../../agent/stop.ts'
 import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
+import { usageError } from '../../framework/options.ts'
 import { temporaryDirectory } from '../../framework/temporary-directory.ts'
 import { sign } from '../../output/terminal.ts'
 import { formatDuration } from '../../output/units.ts'
+import { verifyApplication } from '../application/restores/verify.ts'
 import { type BackupCheck, checkBackup } from './backup-text.ts'
 import { type Restored, restore } from './restore-options.ts'
 
@@ -20,15 +22,20 @@ interface Check { readonly check: string, readonly found: string, readonly expec
 
 export const backupVerify = defineCommand({
   name: 'backup verify',
-  about: 'Test a backup by restoring it to a temporary cluster.',
+  about: 'Test a backup by restoring it to a temporary cluster or application.',
   details: 'The temporary cluster runs on 127.0.0.1, runs no roles or jobs, and is deleted afterwards. With the ' +
     'recovery key, every secret is decrypted too.',
   examples: [
     'hivemind backup verify monday.hivebak',
-    'hivemind backup verify monday.hivebak --recovery-key-file recovery.key'
+    'hivemind backup verify monday.hivebak --recovery-key-file recovery.key',
+    'hivemind backup verify --app shop'
   ],
-  operands: [{ name: 'FILE', about: 'Backup file.' }],
+  operands: [{ name: 'FILE', about: 'Backup file.', optional: true }],
   options: {
+    app: {
+      kind: 'text', value: 'APP',
+      about: 'Instead of a file: restore this application into an isolated copy, which must pass its health checks.'
+    },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
       kind: 'duration',
@@ -37,7 +44,10 @@ export const backupVerify = defineCommand({
       about: 'Maximum time to wait until the temporary cluster works.'
     }
   },
-  async run ({ options: { wait, 'recovery-key-file': keyFile }, operands: [given = ''] }, context) {
+  async run ({ options: { app, wait, 'recovery-key-file': keyFile }, operands: [given = ''] }, context) {
+    if ((app === undefined) === (given === '')) throw usageError('backup verify needs either a FILE or --app APP')
+    if (app !== undefined && keyFile !== undefined) throw usageError('--recovery-key-file tests a FILE, not --app')
+    if (app !== undefined) return await verifyApplication(context, app)
     const file = resolve(given)
     const began = performance.now()
     const checked = await checkBackup(context, file)

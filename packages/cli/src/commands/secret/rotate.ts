@@ -4,6 +4,7 @@ import { EXIT, HivemindError, isOlder } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { reasonOf, reasonOption, showReply } from '../../output/reply.ts'
+import { followBackup, hasBackupRole } from '../backup/backup-role.ts'
 import { showRecoveryKey } from './secret-text.ts'
 
 export const secretRotate = defineCommand({
@@ -27,9 +28,20 @@ export const secretRotate = defineCommand({
     if (unreadable.length > 0) context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
     const next = own === null ? 'Run the command again' : 'The leader goes on'
     if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
-    return left.length > 0 ? EXIT.failure : EXIT.ok
+    if (left.length > 0) return EXIT.failure
+    await backUpCluster(context)
+    return EXIT.ok
   }
 })
+
+/** The admin may discard the old key as soon as the command has ended. */
+async function backUpCluster (context: Context): Promise<void> {
+  try {
+    if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
+  } catch (error) {
+    context.progress.print(`warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`)
+  }
+}
 
 /** Whether this agent and all voters use the key of the caller. Older ones make their own. */
 const takesKey = async (client: Client): Promise<boolean> => (await client.members())

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
-import { restore, restoreOptions, showRestored } from '../backup/restore-options.ts'
+import { restoreHere, restoreOptions, showRestored } from '../backup/restore-options.ts'
 
 export const stateImport = defineCommand({
   name: 'state import',
@@ -16,7 +16,7 @@ export const stateImport = defineCommand({
   isLocal: true,
   options: restoreOptions,
   async run ({ options, operands: [file = ''] }, context) {
-    const restored = await restore(context, 'state-import', resolve(file), context.location.dataDir, options)
+    const restored = await restoreHere(context, 'state-import', resolve(file), options)
     showRestored(context, 'StateImported', restored, options['dry-run'])
     return EXIT.ok
   }

@@ -1,0 +1,32 @@
+// Made by `npm run docs -- --fix` from the code of the roles; edit there.
+import type { ShippedRole } from '../shipped-role.ts'
+
+export const hivemindBackup: ShippedRole = {
+  name: "hivemind-backup",
+  about: "Backs up volumes, virtual machines, images and the cluster to restic repositories.",
+  module: "@hivemind/role-backup",
+  holders: "one",
+  systemPackages: ["restic"],
+  topics: [],
+  secrets: ["hivemind-backup.*"],
+  settings: [
+    {"name":"keepLast","type":"whole number, 1 to 400","about":"Number of the newest backups that are kept.","required":false,"default":"10"},
+    {"name":"keepHourly","type":"whole number, 0 to 400","about":"Number of hours of which the last backup is kept.","required":false,"default":"24"},
+    {"name":"keepDaily","type":"whole number, 0 to 400","about":"Number of days of which the last backup is kept.","required":false,"default":"7"},
+    {"name":"keepWeekly","type":"whole number, 0 to 400","about":"Number of weeks of which the last backup is kept.","required":false,"default":"4"},
+    {"name":"keepMonthly","type":"whole number, 0 to 400","about":"Number of months of which the last backup is kept.","required":false,"default":"6"}
+  ],
+  kinds: [
+    {"name":"hivemind-backup-job","fields":[{"name":"subject","type":"text","about":"What it is a part of.","required":true},{"name":"secret","type":"text","about":"Name of the secret that opens the repository.","required":true},{"name":"run","type":"object","about":"The backup that it is a part of: its name, the number of its jobs, and when they were ordered.","required":false,"default":"{\"name\":\"\",\"jobs\":1,\"orderedAt\":0}"},{"name":"run.name","type":"text","about":"","required":true},{"name":"run.jobs","type":"whole number, from 0","about":"","required":true},{"name":"run.orderedAt","type":"whole number, 0 to 8000000000000000","about":"","required":true},{"name":"guests","type":"list of text","about":"Ids of the volumes to save as of one moment, or of one machine.","required":false,"default":"[]"},{"name":"images","type":"list of text","about":"The images to save.","required":false,"default":"[]"},{"name":"restoreImages","type":"list of object","about":"The images to fetch from the repository, because no node has them.","required":false,"default":"[]"},{"name":"restoreImages[].sha256","type":"text","about":"","required":true},{"name":"restoreImages[].snapshot","type":"text","about":"","required":true}]},
+    {"name":"hivemind-backup-record","fields":[{"name":"subject","type":"text","about":"What was backed up.","required":true},{"name":"at","type":"whole number, 0 to 8000000000000000","about":"The moment that it shows, in milliseconds since 1970.","required":true},{"name":"secret","type":"text","about":"Name of the secret that opens the repository.","required":true},{"name":"parts","type":"list of object","about":"Its snapshots.","required":true},{"name":"parts[].type","type":"\"volume\", \"machine\", \"image\", \"cluster\"","about":"","required":true},{"name":"parts[].name","type":"text","about":"","required":true},{"name":"parts[].snapshot","type":"text","about":"","required":true},{"name":"parts[].files","type":"whole number, from 0","about":"","required":true},{"name":"parts[].bytes","type":"whole number, from 0","about":"","required":true},{"name":"parts[].addedBytes","type":"whole number, from 0","about":"","required":true},{"name":"parts[].sizeMiB","type":"whole number, from 0","about":"","required":false},{"name":"throughIndex","type":"whole number, from 0","about":"For the cluster: the log index of the last backup or release in it.","required":false},{"name":"isAdminOnly","type":"true or false","about":"Whether only an admin could change its subject then.","required":false,"default":"false"}]},
+    {"name":"hivemind-backup-repository","fields":[{"name":"subject","type":"text","about":"Whose backups it holds.","required":true},{"name":"granted","type":"text","about":"Digest of the secret that was last written for hypervisors.","required":true},{"name":"prunedAt","type":"whole number, from 0","about":"When it was last pruned, in milliseconds since 1970.","required":true}]}
+  ],
+  protects: {"reserved":[],"privileged":["hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository"],"admin":["hivemind-backup-job","hivemind-backup-record","hivemind-backup-repository"],"secrets":["hivemind-backup-job.secret","vm.secret"]},
+  asks: [
+    {"name":"backup-enable","reads":false,"permission":{"needs":"admin"}},
+    {"name":"backup-list","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
+  ],
+  actions: [],
+  commands: []
+}

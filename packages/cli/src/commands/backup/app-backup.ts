@@ -1,0 +1,23 @@
+/** `hivemind app backup`. */
+import { EXIT } from '@hivemind/base'
+import { BACKUP_ROLE } from '@hivemind/contracts'
+import { defineCommand } from '../../framework/command.ts'
+import { followBackup, summaryOf } from './backup-role.ts'
+
+export const appBackup = defineCommand({
+  name: 'app backup',
+  role: BACKUP_ROLE,
+  about: 'Back up an application now, while it runs.',
+  details: 'It saves the volumes that have a backup schedule, the images of the serving release, and then the ' +
+    'cluster. When it ends, the repository has all that new machines need. It needs an operator.',
+  examples: ['hivemind app backup shop', 'hivemind app backup volume/uploads --detach'],
+  operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
+  options: { detach: { kind: 'flag', about: 'Return without waiting.' } },
+  async run ({ operands: [name = ''], options: { detach } }, context) {
+    const backup = await followBackup(context, { ask: 'app-backup', input: { name, detach } })
+    context.output.show(backup === undefined
+      ? { kind: 'BackupOrdered', item: { name }, text: () => `ordered a backup of ${name}` }
+      : { kind: 'BackupMade', item: backup, text: () => summaryOf(backup) })
+    return EXIT.ok
+  }
+})

@@ -1,0 +1,43 @@
+/** Requests to the role that makes backups. */
+import type { RoleReply, RoleRequest } from '@hivemind/api'
+import { formatSize } from '@hivemind/base'
+import { BACKUP_ROLE, type BackupEntry, type BackupProgress } from '@hivemind/contracts'
+import { type Context, throwIfInterrupted } from '../../framework/context.ts'
+import { usageError } from '../../framework/options.ts'
+import { valueIn } from '../../framework/roles/session.ts'
+import { formatCount } from '../../output/units.ts'
+
+type Request = Pick<RoleRequest, 'ask' | 'input' | 'reads' | 'reason'>
+
+export const hasBackupRole = async (context: Context): Promise<boolean> =>
+  (await (await context.client()).call('role-list', {})).items.some(({ name }) => name === BACKUP_ROLE)
+
+export async function askBackupRole (context: Context, request: Request): Promise<RoleReply> {
+  const { globals: { timeout: deadlineMs }, io: { stop: signal } } = context
+  const client = await context.client()
+  return await client.askRole({ role: BACKUP_ROLE, signal, deadlineMs, ...request }).catch(async (error: unknown) => {
+    if (await hasBackupRole(context)) throw error
+    throw usageError('backups are not enabled', 'An admin enables them with: hivemind backup enable REPOSITORY')
+  })
+}
+
+/** Show the progress of an ask. @returns the backup that it has made, if it makes one */
+export async function followBackup (context: Context, request: Request): Promise<BackupEntry | undefined> {
+  const answer = await askBackupRole(context, request)
+  if (answer.type === 'reply') return undefined
+  let backup: BackupEntry | undefined
+  for await (const row of answer.rows) {
+    const progress = valueIn(row) as BackupProgress
+    if ('text' in progress) context.progress.step(progress.text)
+    else backup = progress.backup
+  }
+  throwIfInterrupted(context.io.stop, 'A backup that has begun goes on: hivemind backup list')
+  return backup
+}
+
+export const contentOf = ({ parts }: BackupEntry): string => parts[0]?.type === 'image'
+  ? `${parts.length} ${parts.length === 1 ? 'image' : 'images'}`
+  : parts.map(({ name }) => name).join(', ')
+
+export const summaryOf = (backup: BackupEntry): string => `backed up ${contentOf(backup)}: ` +
+  `${formatCount(backup.files)} files, ${formatSize(backup.bytes)}, ${formatSize(backup.addedBytes)} new`

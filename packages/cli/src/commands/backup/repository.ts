@@ -1,0 +1,62 @@
+/** Reads what opens a repository: its location, the keys of its server, and the recovery key. */
+import { readFileSync } from 'node:fs'
+import { encodeRecoveryKey, parseRecoveryKey } from '@hivemind/api'
+import { decodeText } from '@hivemind/base'
+import { backupLocation } from '@hivemind/contracts'
+import { accessProblem, S3_VARIABLES } from '@hivemind/system/restic'
+import type { Context } from '../../framework/context.ts'
+import { usageError } from '../../framework/options.ts'
+import { readRecoveryKey } from '../secret/secret-input.ts'
+
+export interface Repository { readonly location: string, readonly keys: Readonly<Record<string, string>> }
+
+export const keysFileOption = {
+  kind: 'text', value: 'FILE', about: 'For S3: a file with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; - for stdin.'
+} as const
+
+const KEYS_HINT = 'Give --keys-file FILE, with the lines AWS_ACCESS_KEY_ID=... and AWS_SECRET_ACCESS_KEY=...'
+const ASSIGNMENT = /^(?:export\s+)?(\w+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s"']*))(?:\s+#.*)?$/
+
+/** Reads an environment file, or a credentials file of AWS with one profile. No error quotes it, since it is secret. */
+export function parseKeys (text: string): Record<string, string> {
+  const keys: Record<string, string> = {}
+  for (const [index, line] of text.split(/\r\n?|\n/).map(line => line.trim()).entries()) {
+    if (/^($|[#;[])/.test(line)) continue
+    const [, given, ...values] = ASSIGNMENT.exec(line) ?? []
+    if (given === undefined) throw usageError(`line ${index + 1} of the keys file is not NAME=VALUE`, KEYS_HINT)
+    const name = given.toUpperCase().replace(/^(AWS_)?REGION$/, 'AWS_DEFAULT_REGION')
+    const value = values.join('')
+    if (!S3_VARIABLES.includes(name)) continue
+    if ((keys[name] ?? value) !== value) throw usageError(`the keys file has two values for ${name}`, 'Keep one.')
+    keys[name] = value
+  }
+  return keys
+}
+
+function readText (file: string): string {
+  try {
+    return decodeText(readFileSync(file === '-' ? 0 : file))
+  } catch (cause) {
+    throw usageError(`cannot read ${file}: ${(cause as Error).message}`)
+  }
+}
+
+/** @throws {HivemindError} HIVE_CLI_USAGE */
+export function readRepository (given: string, keysFile: string | undefined): Repository {
+  const { data: location, error } = backupLocation.safeParse(given.replace(/\/+$/, ''))
+  if (location === undefined) throw usageError(`the repository is invalid: ${error.issues[0]?.message}`)
+  if (keysFile !== undefined && !location.startsWith('s3:'))
+    throw usageError('only S3 takes a keys file', 'Leave it out. For sftp, each node uses its own settings of ssh.')
+  const keys = keysFile === undefined ? {} : parseKeys(readText(keysFile))
+  const problem = accessProblem({ repository: location, keys })
+  if (problem !== null) throw usageError(problem, KEYS_HINT)
+  return { location, keys }
+}
+
+/** In the spelling that is the password of the cluster's repository. @throws {HivemindError} HIVE_CLI_USAGE */
+export async function readExactRecoveryKey (context: Context, file: string | undefined): Promise<string> {
+  const key = parseRecoveryKey(await readRecoveryKey(context, file))
+  if (typeof key !== 'string') return encodeRecoveryKey(key)
+  throw usageError(`invalid recovery key: ${key}`,
+    'Give --recovery-key-file FILE, with the key that hivemind init or hivemind secret rotate has shown last.')
+}

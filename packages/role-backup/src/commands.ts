@@ -1,0 +1,107 @@
+/** The asks behind `backup enable`, `backup list` and `app backup`. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { BackupEntry, BackupProgress } from '@hivemind/contracts'
+import { type Ask, type AskContext, defineAsk, incomplete, notFound } from '@hivemind/role'
+import { formatSize } from '@hivemind/system'
+import * as z from 'zod'
+import type { Config } from './config.ts'
+import { enable, enableInput } from './enable.ts'
+import type { Holder } from './holder.ts'
+import { READ_ONLY } from './problems.ts'
+import { unsavedImages, workingHosts } from './steps.ts'
+import { type Backup, type BackupView, CLUSTER, hasData, type Subject } from './view.ts'
+import { mayWrite, type Worker } from './worker.ts'
+
+type Asked = AskContext<Config, BackupView>
+
+const POLL_MS = 200
+const name = z.string().max(160).describe('An application, volume/NAME, vm/NAME, or cluster.')
+
+/** An application may be called `cluster`; it is `app/cluster` then. */
+function subjectNamed ({ subjects }: BackupView, name: string): Subject | undefined {
+  const found = [name, `app/${name}`, `volume/${name}`, `vm/${name}`].find(one => Object.hasOwn(subjects, one))
+  return found === undefined ? undefined : subjects[found]
+}
+
+function entryOf ({ name, subject, at, parts, isAdminOnly }: Backup): BackupEntry {
+  const sum = (field: 'files' | 'bytes' | 'addedBytes'): number => parts.reduce((total, part) => total + part[field], 0)
+  return { name, subject, at, parts, isAdminOnly, files: sum('files'), bytes: sum('bytes'), addedBytes: sum('addedBytes') }
+}
+
+function list (view: BackupView, name: string | undefined): BackupEntry[] {
+  const subjects = name === undefined ? Object.values(view.subjects) : [subjectNamed(view, name)]
+  return subjects.flatMap(subject => subject?.backups ?? []).sort((one, other) => other.at - one.at).map(entryOf)
+}
+
+/** A new holder, and a new subject, have a worker within a second. */
+async function workerOf (holder: Holder, subject: string, context: Asked): Promise<Worker> {
+  for (; subject in context.view.subjects; await delay(POLL_MS, null, { signal: context.signal })) {
+    const { tenure, obstacle, workers } = holder
+    if (obstacle !== null) throw new Error(obstacle)
+    if (tenure === null) throw new Error('backups have no repository yet; run hivemind backup enable')
+    if (tenure !== undefined && !mayWrite(tenure)) throw new Error(`${READ_ONLY.cause}. ${READ_ONLY.remedy}`)
+    const worker = workers.get(subject)
+    if (worker !== undefined) return worker
+  }
+  throw notFound(`${subject} was removed`)
+}
+
+async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress, Backup, void> {
+  const earlier = new Map(worker.failures)
+  const known = new Set(worker.subject.backups.map(({ name }) => name))
+  const requestedAt = worker.request()
+  for (let shown = ''; ; await delay(POLL_MS, null, { signal: context.signal })) {
+    const { subject } = worker
+    const { name, backups, sources, jobs } = subject
+    const needsData = name === CLUSTER || sources.length > 0
+    const needsImages = unsavedImages(subject).length > 0 && workingHosts(subject, context.view).length > 0
+    const backup = backups.find(one =>
+      needsData ? hasData(one) && one.at >= requestedAt && !known.has(one.name) : !hasData(one))
+    if (backup !== undefined && !needsImages) return backup
+    if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and runs no image`)
+    if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)
+    const isDataOpen = needsData && backup === undefined
+    for (const activity of isDataOpen ? ['backup'] as const : ['backup', 'save-images'] as const) {
+      const failure = worker.failures.get(activity)
+      if (failure === undefined || failure === earlier.get(activity)) continue
+      const what = isDataOpen ? name : `the images of ${name}`
+      throw incomplete(`the backup of ${what} has failed, and will be tried again: ${failure.cause}`)
+    }
+    const bytes = jobs.reduce((sum, { fact }) => sum + (fact?.state === 'running' ? fact.doneBytes : 0), 0)
+    const text = `backing up ${name}${bytes === 0 ? '' : `, ${formatSize(bytes)}`}`
+    if (text !== shown) yield { text }
+    shown = text
+  }
+}
+
+/** A backup survives the loss of all nodes only once the cluster's own backup lists it. */
+async function * backUpWithCluster (holder: Holder, worker: Worker, context: Asked): AsyncGenerator<BackupProgress> {
+  const backup = yield * backUp(holder, worker, context)
+  if (backup.subject !== CLUSTER) yield * backUp(holder, await workerOf(holder, CLUSTER, context), context)
+  yield { backup: entryOf(backup) }
+}
+
+export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, BackupView>>> => ({
+  'backup-enable': defineAsk(enableInput, async function * (input, context: Asked): AsyncGenerator<BackupProgress> {
+    yield { text: `checking ${input.location}` }
+    await enable(holder, input, context)
+    if (!input.readOnly) yield * backUpWithCluster(holder, await workerOf(holder, CLUSTER, context), context)
+  }, { needs: 'admin', audit: ({ location }) => location }),
+
+  'backup-list': defineAsk(
+    z.strictObject({ name: name.optional() }), ({ name }, { view }: Asked) => list(view, name), { fromLog: true }
+  ),
+
+  'app-backup': defineAsk(z.strictObject({ name, detach: z.boolean().default(false) }), async (input, context: Asked) => {
+    await context.refresh()
+    const subject = subjectNamed(context.view, input.name)
+    if (subject === undefined)
+      throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule`)
+    // Each new backup lets an older one expire.
+    if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)
+    const worker = await workerOf(holder, subject.name, context)
+    if (!input.detach) return backUpWithCluster(holder, worker, context)
+    worker.request()
+    return {}
+  }, { needs: 'operator', audit: ({ name }) => name })
+})

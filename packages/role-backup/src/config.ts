@@ -1,0 +1,14 @@
+/** Settings of the role: the retention. Where backups go is a secret (target.ts), since it comes with keys. */
+import * as z from 'zod'
+
+const periods = (unit: string, count: number): z.ZodDefault<z.ZodInt> =>
+  z.int().min(0).max(400).default(count).describe(`Number of ${unit} of which the last backup is kept.`)
+
+export const config = z.strictObject({
+  keepLast: z.int().min(1).max(400).default(10).describe('Number of the newest backups that are kept.'),
+  keepHourly: periods('hours', 24),
+  keepDaily: periods('days', 7),
+  keepWeekly: periods('weeks', 4),
+  keepMonthly: periods('months', 6)
+})
+export type Config = z.output<typeof config>

@@ -1,0 +1,95 @@
+/** The holder: keeps a worker for each subject, and limits how many of them run restic at once. */
+import type { Step } from './steps.ts'
+import type { OpenStore } from './store.ts'
+import { TARGET_SECRET, type Target, target } from './target.ts'
+import { type BackupContext, type Tenure, Worker } from './worker.ts'
+
+/** The holder is a voter, and each start of restic costs half a second of a core to derive its key. */
+const RUNNING_MAX = 3
+const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'end', 'expire']
+
+/** @returns null before `backup enable` */
+export async function readTarget (context: BackupContext): Promise<Target | null> {
+  try {
+    return target.parse(JSON.parse(await context.secret(TARGET_SECRET)))
+  } catch (error) {
+    if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
+    throw error
+  }
+}
+
+export class Holder {
+  readonly openStore: OpenStore
+  readonly now: () => number
+  readonly workers = new Map<string, Worker>()
+  /** Null if there is no target; undefined while that is unknown. */
+  tenure: Tenure | null | undefined
+  /** Why it cannot work at all. */
+  obstacle: string | null = null
+  #stop = new AbortController()
+  #turn: Promise<unknown> = Promise.resolve()
+
+  constructor (openStore: OpenStore, now: () => number) {
+    this.openStore = openStore
+    this.now = now
+  }
+
+  /** Start the steps that are due. They go on after it has returned. */
+  async advance (context: BackupContext): Promise<void> {
+    await this.#inTurn(async () => {
+      if (context.signal.aborted) return
+      try {
+        if (this.tenure === undefined) this.tenure = await this.#begin(context)
+        if (this.tenure !== null) this.#startSteps(this.tenure, (await context.backup.recoveryKeys()).at(-1) ?? '')
+        this.obstacle = null
+      } catch (error) { this.obstacle = (error as Error).message }
+    })
+  }
+
+  /** End all work, and start none during `change`. The next `advance` reads the target again. */
+  async interrupt (change?: () => Promise<void>): Promise<void> {
+    await this.#inTurn(async () => {
+      this.#stop.abort()
+      await Promise.all([...this.workers.values()].map(({ running }) => running?.ended))
+      this.workers.clear()
+      this.tenure = undefined
+      await change?.()
+    })
+  }
+
+  async #inTurn (work: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(work)
+    this.#turn = done.catch(() => {}) // Its caller gets the error.
+    await done
+  }
+
+  async #begin (context: BackupContext): Promise<Tenure | null> {
+    await context.refresh()
+    const target = await readTarget(context)
+    this.#stop = new AbortController()
+    const signal = AbortSignal.any([context.signal, this.#stop.signal])
+    return target && { context, target, signal, now: this.now, openStore: this.openStore }
+  }
+
+  #startSteps (tenure: Tenure, recoveryKey: string): void {
+    const { workers } = this
+    const { subjects } = tenure.context.view
+    for (const name of Object.keys(subjects)) if (!workers.has(name)) workers.set(name, new Worker(name, tenure))
+    for (const [name, { running }] of workers) if (!(name in subjects) && running === null) workers.delete(name)
+    for (const [name, worker] of [...workers]) {
+      const step = worker.nextStep(recoveryKey)
+      if (step === undefined || !this.#hasRoomFor(step)) continue
+      worker.start(step)
+      // It goes to the end of the queue, so that subjects that keep failing do not starve the others.
+      workers.delete(name)
+      workers.set(name, worker)
+    }
+  }
+
+  #hasRoomFor ({ type }: Step): boolean {
+    const running = [...this.workers.values()].flatMap(worker => worker.running?.step.type ?? [])
+    if (type === 'prune' && running.includes('prune')) return false
+    // The agent takes only so many requests of a role at once, so writes to the log have a limit too.
+    return running.filter(other => LOG_ONLY.includes(other) === LOG_ONLY.includes(type)).length < RUNNING_MAX
+  }
+}

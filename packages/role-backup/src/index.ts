@@ -1,0 +1,38 @@
+/** The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/backups.md. */
+import { BACKUP_JOB, BACKUP_RECORD, BACKUP_ROLE, logSchemas, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { defineRole } from '@hivemind/role'
+import { asksOf } from './commands.ts'
+import { config } from './config.ts'
+import { Holder } from './holder.ts'
+import { backupMetrics, problemsOf } from './problems.ts'
+import { resticStore } from './store.ts'
+import { READ_KINDS, READ_TOPICS, REPOSITORY, selectView } from './view.ts'
+
+/** With descriptions of their fields, for the reference. */
+export const kinds = [BACKUP_JOB, BACKUP_RECORD, REPOSITORY]
+const names = kinds.map(({ name }) => name)
+
+const holder = new Holder(resticStore(process.cwd()), Date.now)
+
+export const role = defineRole({
+  name: BACKUP_ROLE,
+  version: '1.0.0',
+  about: 'Backs up volumes, virtual machines, images and the cluster to restic repositories.',
+  holders: 'one',
+  degraded: 'stop',
+  watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
+  proposes: { resources: names },
+  // A job gives its node a password, and a record decides what a restore brings back.
+  protects: { privileged: names, admin: names, secrets: [`${BACKUP_JOB.name}.secret`, REPLICA_SECRET_FIELD] },
+  secrets: [`${BACKUP_ROLE}.*`],
+  kinds: logSchemas(...kinds),
+  systemPackages: { restic: 'restic' },
+  config,
+  select: selectView,
+  reconcile: async (_view, context) => await holder.advance(context),
+  every: { steps: { ms: 1_000, run: async context => await holder.advance(context) } },
+  release: async () => await holder.interrupt(),
+  problems: () => problemsOf(holder),
+  metrics: () => backupMetrics(holder),
+  asks: asksOf(holder)
+})

@@ -1,0 +1,82 @@
+/** Problems and metrics. The age of the last success counts most, since it also shows a failure that nobody reports. */
+import { BACKUP_ROLE } from '@hivemind/contracts'
+import { gauge, type Metric, type Problem } from '@hivemind/role'
+import type { Holder } from './holder.ts'
+import { MINUTE_MS } from './retention.ts'
+import { type Activity, CLUSTER_INTERVAL_MS, newestAt } from './steps.ts'
+import { CLUSTER, hasData } from './view.ts'
+import { mayWrite, type Worker } from './worker.ts'
+
+const ENABLE = 'hivemind backup enable REPOSITORY --keys-file FILE --recovery-key-file FILE'
+const OF_ROLE = { object: `role/${BACKUP_ROLE}`, severity: 'warning' } as const
+
+export const READ_ONLY: Problem = {
+  ...OF_ROLE, type: 'backups-read-only',
+  cause: 'this cluster makes no backups: after a restore, a recovery or --read-only, it only reads the repository',
+  remedy: `If no other cluster writes there, confirm it: ${ENABLE} --yes`
+}
+
+/** One failure is normal, as when a node restarts. */
+const TRIES_MIN = 2
+/** A backup is overdue after two intervals, and this time for its upload. */
+const GRACE_MS = 10 * MINUTE_MS
+
+const FAILURES: Readonly<Record<Activity, readonly [type: string, what: string]>> = {
+  'backup': ['backup-failed', 'cannot be backed up'],
+  'save-images': ['image-backup-failed', 'has images that cannot be backed up'],
+  'fetch-images': ['image-restore-failed', 'has images that cannot be restored'],
+  'prune': ['backup-prune-failed', 'has old backups that cannot be deleted']
+}
+
+/** For each thing with a schedule, the time of its last backup. */
+function schedulesOf ({ subject }: Worker, now: number): Array<{ at: number | undefined, intervalMs: number }> {
+  return subject.name === CLUSTER
+    ? [{ at: subject.backups[0]?.at, intervalMs: CLUSTER_INTERVAL_MS }]
+    : subject.sources.map(({ name, intervalMs }) => ({ at: newestAt(subject, name, now), intervalMs }))
+}
+
+export function problemsOf ({ tenure, obstacle, workers, now }: Holder): Problem[] {
+  const stopped = (why: string, remedy: string): Problem[] =>
+    [{ ...OF_ROLE, type: 'backups-stopped', cause: `no backups are made: ${why}`, remedy }]
+  if (obstacle !== null)
+    return stopped(obstacle, `The role needs a voter that can read secrets: hivemind role show ${BACKUP_ROLE}`)
+  if (tenure === null) return stopped('there is no repository', `Choose one: ${ENABLE}`)
+  const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now())])
+  return tenure === undefined || mayWrite(tenure) ? ofSubjects : [READ_ONLY, ...ofSubjects]
+}
+
+function * subjectProblems (worker: Worker, now: number): Generator<Problem, void, void> {
+  const { subject: { name: object, backups }, failures, lost, since } = worker
+  const about = { object, severity: 'warning' } as const
+  const late = schedulesOf(worker, now).find(({ at = since, intervalMs }) => now - at > 2 * intervalMs + GRACE_MS)
+  if (late !== undefined) {
+    const cause = late.at === undefined
+      ? `${object} has data that was never backed up`
+      : `the last backup of ${object} is from ${new Date(late.at).toISOString()}`
+    const remedy = `Make one, which also shows what fails: hivemind app backup ${object}`
+    yield { ...about, type: 'backup-overdue', cause, remedy }
+  }
+  for (const [activity, { cause, tries }] of failures) {
+    const [type, what] = FAILURES[activity]
+    const remedy = `Remove the cause; it is tried again by itself. If the keys have changed: ${ENABLE}`
+    if (tries >= TRIES_MIN) yield { ...about, type, cause: `${object} ${what}: ${cause}`, remedy }
+  }
+  const missing = backups.filter(({ name }) => lost.includes(name)).length
+  if (missing === 0) return
+  yield {
+    ...about, type: 'backup-missing', cause: `the repository of ${object} lacks ${missing} of its backups`,
+    remedy: `Bring its files back, or take these backups off the list: ${ENABLE} --yes`
+  }
+}
+
+export function backupMetrics ({ workers, now }: Holder): Metric[] {
+  const samples = (read: (worker: Worker) => number): Array<readonly [{ subject: string }, number]> =>
+    [...workers].map(([subject, worker]) => [{ subject }, read(worker)])
+  // A subject without a schedule gets no finite value, and so no sample.
+  return [
+    gauge('age_seconds', 'Age of the last backup, or for how long the first one has been due.', samples(worker =>
+      Math.max(...schedulesOf(worker, now()).map(({ at = worker.since }) => (now() - at) / 1_000)))),
+    gauge('size_bytes', 'Size of the files in the last backup.', samples(({ subject }) =>
+      subject.backups.find(hasData)?.parts.reduce((sum, { bytes }) => sum + bytes, 0) ?? Number.NaN))
+  ]
+}

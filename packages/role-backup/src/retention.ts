@@ -1,0 +1,35 @@
+/**
+ * Which backups have expired. Only periods that have a backup count, so nothing expires while no new ones arrive. The
+ * log decides this and not restic, because any node with the password can add snapshots with any time. Pure.
+ */
+import type { Config } from './config.ts'
+import { type Backup, CLUSTER, hasData, newestWith, type Subject } from './view.ts'
+
+export const MINUTE_MS = 60_000
+export const HOUR_MS = 60 * MINUTE_MS
+export const DAY_MS = 24 * HOUR_MS
+
+/** In UTC. Weeks begin on Monday, and 1970 began on a Thursday. */
+const PERIODS: ReadonlyArray<readonly [keyof Config, (at: number) => number | string]> = [
+  ['keepLast', at => at],
+  ['keepHourly', at => Math.floor(at / HOUR_MS)],
+  ['keepDaily', at => Math.floor(at / DAY_MS)],
+  ['keepWeekly', at => Math.floor((at / DAY_MS + 3) / 7)],
+  ['keepMonthly', at => new Date(at).toISOString().slice(0, 7)]
+]
+
+export function expiredBackups (subject: Subject, config: Config): Backup[] {
+  const { backups, images, restoring } = subject
+  // Those of an earlier recovery key stay in their repository, which the cluster cannot open any more.
+  const isOfOldKey = ({ parts }: Backup): boolean =>
+    subject.name === CLUSTER && parts[0]?.name !== backups[0]?.parts[0]?.name
+  const data = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
+  const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
+    [...Map.groupBy(data, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([last]) => last)))
+  // A machine that was removed needs its kernel when it is restored.
+  const keepsImages = subject.name.startsWith('vm/')
+  const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>
+    restoring.includes(snapshot) ||
+    (newestWith(subject, name) === backup && (type === 'volume' || keepsImages || images.kept.includes(name))))
+  return backups.filter(backup => !retained.has(backup) && !isNeeded(backup))
+}

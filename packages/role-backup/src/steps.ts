@@ -1,0 +1,175 @@
+/** What a subject needs next. Pure. A run is the set of jobs, one for each node, that makes one backup. */
+import type { BackupJob, BackupPart } from '@hivemind/contracts'
+import type { Config } from './config.ts'
+import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
+import { type Backup, type BackupView, CLUSTER, type Job, newestWith, type Subject } from './view.ts'
+
+/** Each fails and is tried again by itself. */
+export type Activity = 'backup' | 'save-images' | 'fetch-images' | 'prune'
+
+export type Order = { readonly node: string } & Partial<Pick<BackupJob, 'guests' | 'images' | 'restoreImages'>>
+
+export type Step = { readonly activity: Activity } & (
+  | { readonly type: 'grant' | 'save-cluster' | 'prune' }
+  | { readonly type: 'order', readonly orders: readonly Order[] }
+  | { readonly type: 'record', readonly run: Run, readonly at: number, readonly parts: readonly BackupPart[] }
+  | { readonly type: 'end', readonly jobs: readonly Job[], readonly failure?: string }
+  | { readonly type: 'expire', readonly backups: readonly Backup[] }
+)
+
+type Run = readonly [Job, ...Job[]]
+
+export interface Situation {
+  readonly subject: Subject
+  readonly view: BackupView
+  readonly config: Config
+  readonly now: number
+  readonly mayWrite: boolean
+  /** The digest that the secret for hypervisors should have. */
+  readonly granted: string
+  /** The folder of the cluster's backups for the present recovery key. */
+  readonly clusterFolder: string
+  /** When somebody asked for a backup; 0 for never. */
+  readonly requestedAt: number
+  /** Since when this holder knows that there is something to back up. */
+  readonly since: number
+  /** When this holder last recorded a backup; 0 for never. */
+  readonly recordedAt: number
+  readonly stalledMs: (job: Job) => number
+}
+
+export const CLUSTER_INTERVAL_MS = HOUR_MS
+/** What happens within this time shares one backup of the cluster. */
+const COALESCE_MS = 30_000
+const STALLED_MINUTES = 15
+/** The first backup waits so long for the first release, since a database that is being created is of no use. */
+const STARTING_MS = 10 * MINUTE_MS
+/** So that the report of a node fits into one fact. */
+const IMAGES_MAX = 24
+
+const activityOf = ({ guests, images }: Job): Activity =>
+  guests.length > 0 ? 'backup' : images.length > 0 ? 'save-images' : 'fetch-images'
+
+/** All steps that are possible now, the most urgent first. */
+export function * stepsFor (at: Situation): Generator<Step, void, void> {
+  const { subject, mayWrite } = at
+  const { name, sources, backups, jobs, images, repository } = subject
+  if (name !== CLUSTER && repository === undefined && sources.length + backups.length + images.serving.length === 0)
+    return
+  if (repository?.granted !== at.granted) return yield { type: 'grant', activity: 'backup' }
+  for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
+    if (first !== undefined) yield * follow([first, ...others], at)
+  const isIdle = (activity: Activity): boolean => !jobs.some(job => activityOf(job) === activity)
+  if (isIdle('fetch-images')) yield * fetchImages(at)
+  if (!mayWrite) return
+  const expired = expiredBackups(subject, at.config)
+  if (expired.length > 0) yield { type: 'expire', activity: 'prune', backups: expired }
+  if (name === CLUSTER && isClusterDue(at)) yield { type: 'save-cluster', activity: 'backup' }
+  if (isIdle('backup')) yield * saveSources(at)
+  if (isIdle('save-images')) yield * saveImages(at)
+  if (isPruneDue(at)) yield { type: 'prune', activity: 'prune' }
+}
+
+function * follow (jobs: Run, at: Situation): Generator<Step, void, void> {
+  const [{ run }] = jobs
+  const activity = activityOf(jobs[0])
+  const end = { type: 'end', activity, jobs } as const
+  const isFetch = activity === 'fetch-images'
+  // A holder has crashed while it created or removed these jobs, or they came with a restored log.
+  if (jobs.length < run.jobs || at.subject.backups.some(({ name }) => name === run.name)) return yield end
+  if (jobs.some(({ node }) => node === '') || !(at.mayWrite || isFetch)) return yield end
+  const [failure] = jobs.flatMap(job => failureOf(job, at) ?? [])
+  if (failure !== undefined) return yield { ...end, failure }
+  const done = jobs.flatMap(({ fact }) => fact?.state === 'done' ? [fact] : [])
+  if (done.length < jobs.length) return
+  if (isFetch) return yield end
+  // The clock of a node must not decide which backups expire.
+  const moment = Math.max(run.orderedAt, Math.min(at.now, ...done.map(fact => fact.at)))
+  yield { type: 'record', activity, run: jobs, at: moment, parts: done.flatMap(({ parts }) => parts) }
+}
+
+function failureOf (job: Job, { subject, view, stalledMs }: Situation): string | null {
+  const { name: node = job.node, reachable = false } = view.nodes[job.node] ?? {}
+  const { fact, guests, images } = job
+  const sources = subject.sources.filter(({ id }) => guests.includes(id))
+  if (sources.length < guests.length) return 'a volume or machine was replaced or removed meanwhile'
+  if (fact?.state === 'failed') return `on ${node}: ${fact.problem}`
+  if (fact?.state === 'done') {
+    const listOf = (parts: ReadonlyArray<{ readonly type: string, readonly name: string }>): string =>
+      parts.map(({ type, name }) => `${type} ${name}`).sort().join()
+    const ordered = listOf([...sources, ...images.map(name => ({ type: 'image', name }))])
+    return ordered === '' || ordered === listOf(fact.parts) ? null : `${node} has not saved what was ordered`
+  }
+  if (!reachable && stalledMs(job) > MINUTE_MS) return `${node} is unreachable`
+  const isHung = stalledMs(job) > STALLED_MINUTES * MINUTE_MS
+  return isHung ? `${node} has made no progress for ${STALLED_MINUTES} minutes` : null
+}
+
+/** A time in the future comes from a clock that was wrong, and must not suspend the schedule. */
+export const newestAt = (subject: Subject, part: string, now: number): number | undefined =>
+  subject.backups.find(({ at, parts }) => at <= now + MINUTE_MS && parts.some(({ name }) => name === part))?.at
+
+function isDue ({ subject, now, requestedAt }: Situation, part: string, intervalMs: number): boolean {
+  const last = newestAt(subject, part, now)
+  return last === undefined || last < requestedAt || now - last >= intervalMs
+}
+
+/** The log index up to which a cluster that is restored now would know the backups and releases. */
+const savedIndex = ({ subjects }: BackupView): number =>
+  Math.max(0, ...subjects[CLUSTER]?.backups.map(({ throughIndex = 0 }) => throughIndex) ?? [])
+
+const isClusterDue = (at: Situation): boolean =>
+  isDue(at, at.clusterFolder, savedIndex(at.view) < at.view.newsIndex ? COALESCE_MS : CLUSTER_INTERVAL_MS)
+
+function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, view, now }: Situation): boolean {
+  if (jobs.length + restoring.length > 0 || now - (repository?.prunedAt ?? now) < DAY_MS) return false
+  // A restored cluster must find the backup that it takes for the newest.
+  const known = savedIndex(view)
+  return name === CLUSTER || backups.every(({ changedIndex }) => changedIndex <= known)
+}
+
+/** Backups that take longer than their interval would never leave the repository to the pruner. */
+const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: Situation): boolean =>
+  now - (repository?.prunedAt ?? now) >= DAY_MS && now - recordedAt < 2 * COALESCE_MS
+
+/** All volumes are saved when one is due, so that each backup restores the whole application. */
+function * saveSources (at: Situation): Generator<Step, void, void> {
+  const { subject: { sources, isStarting }, view: { nodes } } = at
+  if (isStarting && at.requestedAt === 0 && at.now - at.since < STARTING_MS) return
+  if (at.requestedAt === 0 && makesWayForPrune(at)) return
+  if (!sources.some(({ name, intervalMs }) => isDue(at, name, intervalMs))) return
+  const lost = sources.find(({ node }) => nodes[node]?.reachable !== true)
+  if (lost !== undefined) {
+    const failure = `the node of ${lost.type} ${lost.name} is ${lost.node === '' ? 'gone' : 'unreachable'}`
+    return yield { type: 'end', activity: 'backup', jobs: [], failure }
+  }
+  const orders = [...Map.groupBy(sources, ({ node }) => node)]
+    .map(([node, there]) => ({ node, guests: there.map(({ id }) => id) }))
+  yield { type: 'order', activity: 'backup', orders }
+}
+
+export const unsavedImages = (subject: Subject): string[] =>
+  [...new Set(subject.images.serving)].filter(image => newestWith(subject, image) === undefined)
+
+export const workingHosts = ({ hosts }: Subject, { nodes }: BackupView): string[] =>
+  hosts.filter(id => nodes[id]?.reachable === true && nodes[id].images !== null)
+
+function * saveImages ({ subject, view }: Situation): Generator<Step, void, void> {
+  const hosts = workingHosts(subject, view)
+  const [anyHost] = hosts
+  const unsaved = unsavedImages(subject).slice(0, IMAGES_MAX)
+  if (anyHost === undefined || unsaved.length === 0) return
+  const byNode = Map.groupBy(unsaved, image => hosts.find(id => view.nodes[id]?.images?.includes(image)) ?? anyHost)
+  yield { type: 'order', activity: 'save-images', orders: [...byNode].map(([node, images]) => ({ node, images })) }
+}
+
+/** One node fetches them, and the others get them from that node. */
+function * fetchImages ({ subject, view }: Situation): Generator<Step, void, void> {
+  const [node] = workingHosts(subject, view)
+  const restoreImages = [...new Set([...subject.images.serving, ...subject.images.wanted])]
+    .filter(image => !Object.values(view.nodes).some(({ reachable, images }) => reachable && images?.includes(image)))
+    .flatMap(image => newestWith(subject, image)?.parts.find(({ name }) => name === image) ?? [])
+    .map(({ name: sha256, snapshot }) => ({ sha256, snapshot })).slice(0, IMAGES_MAX)
+  if (node !== undefined && restoreImages.length > 0)
+    yield { type: 'order', activity: 'fetch-images', orders: [{ node, restoreImages }] }
+}

@@ -1,0 +1,34 @@
+/** Where backups go, and the repository and password of each subject there. Pure. */
+import { createHmac, hash } from 'node:crypto'
+import { BACKUP_ROLE, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
+import * as z from 'zod'
+
+/** All of it is one secret, so that `backup enable` changes it in one write. No resource names this secret. */
+export const TARGET_SECRET = `${BACKUP_ROLE}.target`
+
+export const target = z.object({
+  location: z.string(),
+  keys: repositoryAccess.shape.keys,
+  hypervisorKeys: repositoryAccess.shape.keys,
+  /** Passwords are derived from it, so a restored cluster also opens repositories that are newer than its backup. */
+  seed: z.string(),
+  /** The lineage of the log that an admin has allowed to write there. A restore begins another one. */
+  writer: z.string().nullable(),
+  /** Since when. Snapshots from before then may be those of another cluster. */
+  confirmedAt: z.number()
+})
+export type Target = z.output<typeof target>
+
+export const derive = (key: string, purpose: string): string => createHmac('sha256', key).update(purpose).digest('hex')
+
+export const digestOf = (text: string): string => hash('sha256', text, 'hex').slice(0, 32)
+
+export const accessTo = ({ location, keys, seed }: Target, subject: string): RepositoryAccess =>
+  ({ repository: `${location}/${subject}`, password: derive(seed, subject), keys })
+
+/** The name of the secret that hypervisors get by placement. That of a subject would be too long for it. */
+export const secretOf = (subject: string): string => `${BACKUP_ROLE}.${digestOf(subject)}`
+
+/** The value of that secret. */
+export const grantOf = (target: Target, subject: string): string =>
+  JSON.stringify({ ...accessTo(target, subject), keys: target.hypervisorKeys })

@@ -1,0 +1,165 @@
+/** What the role selects from the state: each subject with its sources, jobs and backups. Pure. */
+import {
+  ADMIN_ONLY_TAG, APPLICATION_TAG, BACKUP_JOB, BACKUP_JOBS, BACKUP_RECORD, type BackupJob, type BackupJobFact,
+  type BackupRecord, backupIntervalMs, backupJobFact, backupSchedule, backupSubject, type DefinitionOf, defineKind,
+  defineTopic, GUEST_KINDS, GUEST_TOPICS, needsAdmin, readFacts, readRows, restoredFrom, serviceSpec, VOLUME_DRIVER,
+  volumeResourceName
+} from '@hivemind/contracts'
+import type { ResourceRow, RoleState } from '@hivemind/role'
+import * as z from 'zod'
+
+export const CLUSTER = 'cluster'
+
+export const REPOSITORY = defineKind('hivemind-backup-repository', {
+  subject: backupSubject.describe('Whose backups it holds.'),
+  granted: z.string().max(32).describe('Digest of the secret that was last written for hypervisors.'),
+  prunedAt: z.int().min(0).describe('When it was last pruned, in milliseconds since 1970.')
+})
+
+// The fields that this role needs of the kinds and facts of others.
+const GUEST = defineKind(GUEST_KINDS.guest, {
+  driver: z.string().optional(), backup: backupSchedule.optional(), installed: z.boolean().default(false),
+  placed: z.int().default(0), restored: restoredFrom.optional(), image: z.string().optional(),
+  replica: z.unknown().optional(), copy: z.unknown().optional(), replaces: z.unknown().optional()
+})
+const KERNEL = defineKind(GUEST_KINDS.image, { format: z.literal('kernel'), sha256: z.string() })
+const APP = defineKind('hivemind-app', { wanted: z.int(), serving: z.int() })
+const RELEASE = defineKind('hivemind-release', {
+  app: z.string(), number: z.int(), services: z.record(z.string(), z.object({ revision: z.int() }))
+})
+const REVISION = defineKind('hivemind-revision', {
+  app: z.string(), service: z.string(), number: z.int(), images: z.record(z.string(), z.string()),
+  spec: z.object(serviceSpec.shape).pick({ rights: true, volumes: true, runtime: true })
+    .extend({ copy: z.unknown().optional() })
+})
+const OFFERS = defineTopic(GUEST_TOPICS.hypervisors, z.object({ node: z.object({ images: z.array(z.string()) }) }))
+
+export const READ_KINDS = [GUEST.name, KERNEL.name, GUEST_KINDS.network, APP.name, RELEASE.name, REVISION.name]
+export const READ_TOPICS = [BACKUP_JOBS, OFFERS.name]
+
+type Logged = Pick<ResourceRow, 'id' | 'name' | 'version'> & { readonly changedIndex: number }
+
+export type Backup = BackupRecord & Logged
+export type Job = BackupJob & Logged & { readonly node: string, readonly fact: BackupJobFact | undefined }
+
+/** A volume or virtual machine that has a schedule. */
+export interface Source {
+  readonly id: string
+  readonly type: 'volume' | 'machine'
+  readonly name: string
+  /** Empty if its node has left the cluster. */
+  readonly node: string
+  readonly intervalMs: number
+}
+
+export interface Subject {
+  readonly name: string
+  readonly sources: Source[]
+  /** The newest first. */
+  readonly backups: Backup[]
+  readonly jobs: Job[]
+  /** Snapshots that a node is reading. */
+  readonly restoring: string[]
+  /** Nodes that run or restore it. No other node gets the password for the sake of an image. */
+  readonly hosts: string[]
+  /** Those of the serving release, of the newest one, and of all to which it can be rolled back. */
+  readonly images: Readonly<Record<'serving' | 'wanted' | 'kept', string[]>>
+  repository?: DefinitionOf<typeof REPOSITORY> & Logged
+  isAdminOnly: boolean
+  /** Whether no release of it has served yet. */
+  isStarting: boolean
+}
+
+export interface Node { readonly name: string, readonly reachable: boolean, readonly images: readonly string[] | null }
+
+export interface BackupView {
+  readonly lineage: string
+  readonly subjects: Readonly<Record<string, Subject>>
+  readonly nodes: Readonly<Record<string, Node>>
+  /** Log index of the last backup or release, which the backup of the cluster must include. */
+  readonly newsIndex: number
+}
+
+type SubjectNamed = (name: string) => Subject
+
+export const emptySubject = (name: string): Subject => ({
+  name, sources: [], backups: [], jobs: [], restoring: [], hosts: [], images: { serving: [], wanted: [], kept: [] },
+  isAdminOnly: false, isStarting: false
+})
+
+/** A backup has either data or images, so that an image that cannot be saved does not hold up a database. */
+export const hasData = ({ parts }: BackupRecord): boolean => parts.some(({ type }) => type !== 'image')
+
+export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
+  backups.find(({ parts }) => parts.some(({ name }) => name === part))
+
+const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
+
+export function selectView ({ resources, members, feeds, lineage = '' }: RoleState): BackupView {
+  const subjects: Record<string, Subject> = { [CLUSTER]: emptySubject(CLUSTER) }
+  const subject: SubjectNamed = name => {
+    subjects[name] ??= emptySubject(name)
+    return subjects[name]
+  }
+  addApplications(resources, subject)
+  addGuests(resources, subject)
+  const records = readRows(BACKUP_RECORD, resources).map(({ row, definition }) => ({ ...definition, ...logged(row) }))
+  for (const backup of records.sort((one, other) => other.at - one.at)) subject(backup.subject).backups.push(backup)
+  for (const { row, definition } of readRows(REPOSITORY, resources))
+    subject(definition.subject).repository = { ...definition, ...logged(row) }
+  for (const { row, definition } of readRows(BACKUP_JOB, resources)) {
+    const facts = feeds.find(({ topic, origin }) => topic === BACKUP_JOBS && origin === row.parent)?.facts
+    const { data: fact } = backupJobFact.safeParse(facts?.[row.id.toLowerCase()])
+    subject(definition.subject).jobs.push({ ...definition, ...logged(row), node: row.parent, fact })
+  }
+  const offers = readFacts(OFFERS, feeds)
+  const nodes = Object.fromEntries(members.map(({ id, name, reachable }) =>
+    [id, { name, reachable, images: offers.get(id)?.facts.node.images ?? null }]))
+  const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
+  return { lineage, subjects, nodes, newsIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0) }
+}
+
+function addApplications (resources: readonly ResourceRow[], subject: SubjectNamed): void {
+  const apps = new Map(readRows(APP, resources).map(({ row, definition }) => [row.name, definition]))
+  const releases = new Map(readRows(RELEASE, resources).map(({ definition: one }) => [`${one.app}.${one.number}`, one]))
+  for (const [name, { serving }] of apps) subject(`app/${name}`).isStarting = serving === 0
+  for (const { definition: { app, service, number, images, spec } } of readRows(REVISION, resources)) {
+    if (spec.copy !== undefined) continue // It was made by `app restore --as`, and its original has the images.
+    const found = subject(`app/${app}`)
+    found.images.kept.push(...Object.values(images))
+    for (const release of ['serving', 'wanted'] as const) {
+      if (releases.get(`${app}.${apps.get(app)?.[release]}`)?.services[service]?.revision !== number) continue
+      found.images[release].push(...Object.values(images))
+      found.isAdminOnly ||= needsAdmin(spec)
+    }
+  }
+  // The tag also stays for as long as a replica of an earlier release has such rights.
+  for (const { tags: { [APPLICATION_TAG]: app = '', [ADMIN_ONLY_TAG]: closed } } of resources)
+    if (closed !== undefined && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
+}
+
+function addGuests (resources: readonly ResourceRow[], subject: SubjectNamed): void {
+  const kernels = new Map(readRows(KERNEL, resources).map(({ row, definition }) => [row.name, definition.sha256]))
+  for (const { row: { id, name: rowName, parent: node, tags }, definition } of readRows(GUEST, resources)) {
+    const { driver, backup, installed, placed, restored, image, replica, copy, replaces } = definition
+    const app = tags[APPLICATION_TAG]
+    if (restored !== undefined && replaces !== undefined) {
+      subject(restored.subject).restoring.push(restored.snapshot)
+      subject(restored.subject).hosts.push(node)
+    }
+    if (replica !== undefined && app !== undefined) subject(`app/${app}`).hosts.push(node)
+    const hasDisks = installed && (node !== '' || placed > 0)
+    if (backup === undefined || !hasDisks || copy !== undefined || replaces !== undefined) continue
+    const isVolume = driver === VOLUME_DRIVER
+    const name = isVolume ? rowName.replace(volumeResourceName(''), '') : rowName
+    // Operators can set tags, and a subject becomes a path.
+    const owner = isVolume ? backupSubject.safeParse(`app/${app ?? ''}`).data ?? `volume/${name}` : `vm/${name}`
+    const type = isVolume ? 'volume' : 'machine'
+    const { sources, hosts, images } = subject(owner)
+    sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup) })
+    hosts.push(node)
+    // The backup of a disk has the image that the disk began with, but a kernel is on no disk.
+    const kernel = kernels.get(image ?? '')
+    if (kernel !== undefined) for (const list of Object.values(images)) list.push(kernel)
+  }
+}

@@ -1,0 +1,296 @@
+/**
+ * Carries out the steps of one subject, one at a time. It may crash between any two writes, because:
+ *
+ * - a record is written after the repository has its snapshots, and before its jobs are removed;
+ * - a snapshot is forgotten only after its record is gone, and never while a job or a restore uses the repository;
+ * - a repository is created only while the log knows no backup in it;
+ * - what it keeps in memory only delays or repeats work when it is lost, or leaves a snapshot too many.
+ */
+import { BACKUP_JOB, BACKUP_RECORD, type BackupRecord } from '@hivemind/contracts'
+import type { Context } from '@hivemind/role'
+import { backoffMs } from '@hivemind/system'
+import { clusterAccess, clusterFolder, isMissing, type Snapshot } from '@hivemind/system/restic'
+import type { Config } from './config.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
+import { type Activity, type Order, type Step, stepsFor } from './steps.ts'
+import type { OpenStore, Store } from './store.ts'
+import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
+import { type Backup, type BackupView, CLUSTER, emptySubject, type Job, REPOSITORY, type Subject } from './view.ts'
+
+export type BackupContext = Pick<Context<Config, BackupView>,
+  'view' | 'config' | 'signal' | 'resources' | 'refresh' | 'secret' | 'writeSecret' | 'removeSecret' | 'backup' | 'log'>
+
+/** What the workers of one holder share, until it loses the role or an admin changes the target. */
+export interface Tenure {
+  readonly context: BackupContext
+  readonly target: Target
+  readonly signal: AbortSignal
+  readonly now: () => number
+  readonly openStore: OpenStore
+}
+
+export interface Failure { readonly cause: string, readonly tries: number }
+
+const RETRY_MS = 10_000
+/** Backups wait while restic prunes, so a prune that keeps failing must not come back as often. */
+const retryMsMax = (activity: Activity): number => activity === 'prune' ? 6 * HOUR_MS : 5 * MINUTE_MS
+
+const writerTag = ({ writer }: Target): string => `lineage=${writer}`
+
+export const mayWrite = ({ target, context }: Tenure): boolean => target.writer === context.view.lineage
+
+/** The backups of a subject that should be in its present repository. */
+export const backupsUnder = ({ name, backups }: Subject, recoveryKey: string): readonly Backup[] =>
+  name === CLUSTER ? backups.filter(({ parts }) => parts[0]?.name === clusterFolder(recoveryKey)) : backups
+
+export const isWhole = ({ parts }: { readonly parts: Readonly<Backup['parts']> }, found: readonly Snapshot[]): boolean =>
+  parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
+
+export class Worker {
+  readonly #name: string
+  readonly #tenure: Tenure
+  readonly failures = new Map<Activity, Failure>()
+  /** Names of the backups that the repository lacked when it was last listed. */
+  lost: readonly string[] = []
+  running: { readonly step: Step, readonly stop: AbortController, readonly ended: Promise<void> } | null = null
+  /** Since when it has had its present sources. */
+  since: number
+  #sources = ''
+  readonly #notBefore = new Map<Activity, number>()
+  #progress = new Map<string, { readonly doneBytes: number, readonly at: number }>()
+  /** Snapshots whose records it has removed. */
+  readonly #expired = new Set<string>()
+  #requestedAt = 0
+  #recordedAt = 0
+  /** Whether the repository is known to exist, and to have no stale lock. */
+  #isOpen = false
+  #recoveryKey = ''
+
+  constructor (name: string, tenure: Tenure) {
+    this.#name = name
+    this.#tenure = tenure
+    this.since = tenure.now()
+  }
+
+  get subject (): Subject { return this.#tenure.context.view.subjects[this.#name] ?? emptySubject(this.#name) }
+
+  /** Make a backup as soon as possible. @returns the earliest moment that it may show */
+  request (): number {
+    for (const activity of ['backup', 'save-images'] as const) this.#notBefore.delete(activity)
+    this.#requestedAt = this.#tenure.now()
+    return this.#requestedAt
+  }
+
+  /** @returns undefined while it is busy, or has nothing to do */
+  nextStep (recoveryKey: string): Step | undefined {
+    const { subject } = this
+    const { context: { view, config }, target } = this.#tenure
+    const now = this.#tenure.now()
+    this.#observe(now)
+    if (this.running !== null) return undefined
+    if (recoveryKey !== this.#recoveryKey) this.#isOpen = false
+    this.#recoveryKey = recoveryKey
+    const steps = [...stepsFor({
+      subject, view, config, now, mayWrite: mayWrite(this.#tenure), granted: digestOf(grantOf(target, this.#name)),
+      clusterFolder: clusterFolder(recoveryKey), requestedAt: this.#requestedAt, recordedAt: this.#recordedAt,
+      since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
+    })]
+    // What is no longer needed has not failed.
+    for (const activity of subject.jobs.length > 0 ? [] : this.failures.keys())
+      if (activity !== 'prune' && !steps.some(step => step.activity === activity)) this.failures.delete(activity)
+    return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
+  }
+
+  #observe (now: number): void {
+    const { jobs, sources, restoring } = this.subject
+    this.#progress = new Map(jobs.map(({ id, fact }) => {
+      const doneBytes = fact?.state === 'running' ? fact.doneBytes : 0
+      const before = this.#progress.get(id)
+      return [id, before?.doneBytes === doneBytes ? before : { doneBytes, at: now }]
+    }))
+    const names = sources.map(({ name }) => name).sort().join()
+    if (names !== this.#sources) [this.#sources, this.since] = [names, now]
+    // A restore takes no lock, and pruning moves the data that it reads.
+    if (this.running?.step.type === 'prune' && restoring.length > 0) this.running.stop.abort()
+  }
+
+  start (step: Step): void {
+    const stop = new AbortController()
+    const signal = AbortSignal.any([this.#tenure.signal, stop.signal])
+    const ended = this.#perform(step, signal).catch((error: unknown) => {
+      this.#isOpen = false
+      if (!signal.aborted) this.#fail(step.activity, (error as Error).message)
+    }).finally(() => { this.running = null })
+    this.running = { step, stop, ended }
+  }
+
+  #fail (activity: Activity, cause: string): void {
+    const tries = (this.failures.get(activity)?.tries ?? 0) + 1
+    this.failures.set(activity, { cause, tries })
+    this.#notBefore.set(activity, this.#tenure.now() + backoffMs(tries, RETRY_MS, retryMsMax(activity)))
+    this.#tenure.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
+  }
+
+  async #perform (step: Step, signal: AbortSignal): Promise<void> {
+    const { target, openStore, now } = this.#tenure
+    const clusterStore = openStore(clusterAccess(target, this.#recoveryKey), signal)
+    const store = this.#name === CLUSTER ? clusterStore : openStore(accessTo(target, this.#name), signal)
+    switch (step.type) {
+      case 'grant': return await this.#grant()
+      case 'order':
+        if (step.activity !== 'fetch-images') await this.#open(store)
+        return await this.#order(step.activity, step.orders)
+      case 'record':
+        if (!isWhole(step, await this.#list(store)))
+          return await this.#end(step.run, 'the repository lacks a snapshot that a node has reported')
+        await this.#record(step.activity, step.run[0].run.name, { at: step.at, parts: [...step.parts] })
+        return await this.#end(step.run)
+      case 'end':
+        // The node needs a moment to announce the images that it has fetched.
+        if (step.activity === 'fetch-images') this.#notBefore.set(step.activity, now() + MINUTE_MS)
+        return await this.#end(step.jobs, step.failure)
+      case 'expire': return await this.#expire(step.backups)
+      case 'save-cluster': return await this.#saveCluster(store)
+      case 'prune': return await this.#prune(store, clusterStore)
+    }
+  }
+
+  async #grant (): Promise<void> {
+    const { context, target } = this.#tenure
+    const grant = grantOf(target, this.#name)
+    // The digest is cleared first, since after a crash it would vouch for a value that the secret no longer has.
+    await this.#note({ granted: '' })
+    if (this.#name !== CLUSTER) await context.writeSecret(secretOf(this.#name), grant)
+    await this.#note({ granted: digestOf(grant) })
+  }
+
+  async #note (fields: { readonly granted?: string, readonly prunedAt?: number }): Promise<void> {
+    const { context: { resources }, now } = this.#tenure
+    const { name: subject, repository } = this.subject
+    const { granted = '', prunedAt = now() } = { ...repository, ...fields }
+    const definition = { subject, granted, prunedAt }
+    const why = { reason: 'prunedAt' in fields ? 'it was pruned' : 'its hypervisors need the keys' }
+    if (repository === undefined) await resources.create(REPOSITORY.name, digestOf(subject), { definition }, why)
+    else await resources.change(repository, () => ({ definition }), why)
+  }
+
+  async #open (store: Store): Promise<void> {
+    if (this.#isOpen) return
+    await store.unlock().catch(async (error: unknown) => {
+      if (!isMissing(error)) throw error
+      // A new repository would hide that a disk is not mounted, or that a bucket was emptied.
+      this.lost = backupsUnder(this.subject, this.#recoveryKey).map(({ name }) => name)
+      if (this.lost.length > 0) throw error
+      await store.create()
+    })
+    if (this.lost.length > 0) await this.#list(store)
+    this.#isOpen = true
+  }
+
+  async #list (store: Store): Promise<readonly Snapshot[]> {
+    const found = await store.snapshots()
+    this.lost = backupsUnder(this.subject, this.#recoveryKey).flatMap(one => isWhole(one, found) ? [] : [one.name])
+    return found
+  }
+
+  /** Such as `app.shop.20261228T103000.5d41402a`. */
+  #runName (activity: Activity, at: number): string {
+    const time = new Date(at).toISOString().replace(/[-:]|\..*/g, '')
+    const unique = digestOf(`${this.#name} ${activity} ${at}`).slice(0, 8)
+    return `${this.#name.replace('/', '.').slice(0, 64)}.${time}.${unique}`
+  }
+
+  async #order (activity: Activity, orders: readonly Order[]): Promise<void> {
+    const { context: { resources }, now } = this.#tenure
+    const orderedAt = now()
+    const run = { name: this.#runName(activity, orderedAt), jobs: orders.length, orderedAt }
+    const reason = activity === 'fetch-images' ? 'no node has these images' : 'a backup is due'
+    for (const [index, { node: parent, ...work }] of orders.entries()) {
+      const definition = { subject: this.#name, secret: secretOf(this.#name), run, ...work }
+      await resources.create(BACKUP_JOB.name, `${run.name}.${index}`, { parent, definition }, { reason })
+    }
+  }
+
+  async #record (
+    activity: Activity, name: string, content: Pick<BackupRecord, 'at' | 'parts' | 'throughIndex'>
+  ): Promise<void> {
+    const { context: { resources }, now } = this.#tenure
+    const { name: subject, isAdminOnly } = this.subject
+    const access = subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: secretOf(subject), isAdminOnly }
+    const definition = { subject, ...access, ...content }
+    await resources.create(BACKUP_RECORD.name, name, { definition }, { reason: 'the repository has it' })
+    this.failures.delete(activity)
+    this.#recordedAt = now()
+    if (activity === 'backup' && content.at >= this.#requestedAt) this.#requestedAt = 0
+  }
+
+  async #end (jobs: readonly Job[], failure?: string): Promise<void> {
+    const reason = failure === undefined ? 'it has ended' : 'it has failed'
+    for (const job of jobs) await this.#tenure.context.resources.remove(job, { reason })
+    if (failure !== undefined) throw new Error(failure)
+  }
+
+  async #expire (backups: readonly Backup[]): Promise<void> {
+    for (const backup of backups) {
+      await this.#tenure.context.resources.remove(backup, { reason: 'it has expired' })
+      for (const { snapshot } of backup.parts) this.#expired.add(snapshot)
+    }
+  }
+
+  async #saveCluster (store: Store): Promise<void> {
+    const { context, target, now } = this.#tenure
+    const checkKey = async (): Promise<void> => {
+      const keys = await context.backup.recoveryKeys()
+      if (keys.join() !== this.#recoveryKey) throw new Error('hivemind secret rotate has not finished')
+    }
+    await checkKey()
+    await this.#open(store)
+    const at = now()
+    await context.refresh()
+    const { subjects, newsIndex: throughIndex } = context.view
+    const passwords = Object.fromEntries(Object.values(subjects)
+      .filter(({ name, repository }) => name !== CLUSTER && repository !== undefined)
+      .map(({ name }) => [name, accessTo(target, name).password]))
+    const write = async (file: string): Promise<void> => {
+      await context.backup.save(file)
+      await checkKey() // The key that opens the repository must also open the secrets in it.
+    }
+    const saved = await store.saveCluster({ write, passwords, tag: writerTag(target) })
+    const parts = [{ type: 'cluster' as const, name: clusterFolder(this.#recoveryKey), ...saved }]
+    await this.#record('backup', this.#runName('backup', at), { at, parts, throughIndex })
+  }
+
+  async #prune (store: Store, clusterStore: Store): Promise<void> {
+    const { context, target, now } = this.#tenure
+    // Each of two clusters would take the snapshots of the other for leftovers.
+    const isRival = ({ at, tags }: Snapshot): boolean => at > target.confirmedAt && !tags.includes(writerTag(target))
+    if ((await clusterStore.snapshots()).some(isRival))
+      throw new Error('a copy of this cluster writes there too; stop it, and run hivemind backup enable again')
+    this.#isOpen = false // Any node that was killed since the last time has left a lock.
+    await this.#open(store)
+    const found = await this.#list(store)
+    await context.refresh() // A write whose answer was lost may have made a job or a record.
+    const { backups, jobs, restoring, sources, images } = this.subject
+    if (jobs.length + restoring.length > 0) return
+    if (this.lost.length > 0) throw new Error('backups are missing, so the remaining snapshots may be needed')
+    const recorded = new Set(backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot)))
+    const unused = found.filter(({ id, at }) => !recorded.has(id) && (at > target.confirmedAt || this.#expired.has(id)))
+    // A day is enough for a rival to show itself.
+    const old = unused.filter(({ at }) => now() - at >= DAY_MS).map(({ id }) => id)
+    if (old.length > 0) await store.forget(old)
+    for (const id of old) this.#expired.delete(id)
+    this.failures.delete('prune')
+    const isUsed = backups.length + sources.length + images.kept.length > 0 || old.length < unused.length
+    if (isUsed || this.#name === CLUSTER) return await this.#note({ prunedAt: now() })
+    await this.#retire()
+  }
+
+  /** Nothing is left of the subject, and a cluster can have only so many secrets. */
+  async #retire (): Promise<void> {
+    const { context } = this.#tenure
+    await this.#note({ granted: '' })
+    await context.removeSecret(secretOf(this.#name))
+    const { repository } = this.subject
+    if (repository !== undefined) await context.resources.remove(repository, { reason: 'it has no backups' })
+  }
+}
