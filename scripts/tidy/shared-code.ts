@@ -36,10 +36,10 @@ const SHARED: readonly SharedCode[] = [
       'role-hypervisor/src/hypervisor/drivers/container/running/output-end.ts',
       'role-hypervisor/src/hypervisor/drivers/container/runtime.ts',
       'role-hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
+      'role-hypervisor/src/hypervisor/holder.ts',
       'role-hypervisor/src/hypervisor/images/source.ts',
       'role-hypervisor/src/hypervisor/images/tools.ts',
       'role-hypervisor/src/hypervisor/transfer/tree.ts',
-      'role-hypervisor/src/hypervisor/holder.ts',
       'role-nginx/src/cache/empty-cache.ts',
       'role-ssh-proxy/src/ssh-proxy/gate/gate.ts'
     ]

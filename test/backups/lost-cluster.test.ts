@@ -76,7 +76,10 @@ t.test('a volume and the images of its release are backed up by themselves, and 
 
 t.test('no hypervisor may read a password while it has no job, and no log has a key', async t => {
   const { items } = await cluster.living.client.call('secret-list')
-  t.same(items.filter(({ name }) => name.startsWith(BACKUP_ROLE)).map(({ roles }) => roles), [[BACKUP_ROLE], [BACKUP_ROLE]])
+  t.same(
+    items.filter(({ name }) => name.startsWith(BACKUP_ROLE)).map(({ roles }) => roles),
+    [[BACKUP_ROLE], [BACKUP_ROLE]]
+  )
   const logs = ['agent.log', 'audit.log'].map(name => readFileSync(join(cluster.living.dataDir, name), 'utf8')).join()
   for (const key of [recoveryKey, S3_KEYS.AWS_SECRET_ACCESS_KEY]) t.notOk(logs.includes(key))
 })
@@ -94,8 +97,11 @@ t.test('after a rotation and the loss of all, two commands bring the site back o
   mkdirSync(dataDir, { mode: 0o700 })
   const { pid } = await fleet.launch('b', { more: ['--standby'] })
   await until('the waiting service', async () => existsSync(join(dataDir, 'agent.pid')))
-  const restore = async (input: string): Promise<CommandResult> => await fleet.run('b',
-    ['backup', 'restore', ...withKeys(newKeysFile), '--name', 'b', '--listen', address], { input, prefix: network.prefix('b') })
+  const restore = async (input: string): Promise<CommandResult> =>
+    await fleet.run('b', ['backup', 'restore', ...withKeys(newKeysFile), '--name', 'b', '--listen', address], {
+      input,
+      prefix: network.prefix('b')
+    })
   t.match(await restore(newRecoveryKey()), { code: 1, stderr: /no backup for this recovery key/ })
   t.notMatch(expectOk(await restore(recoveryKey)).stdout, 'nowhere')
   t.equal(fleet.started('b').pid, pid, 'the service has taken over')
@@ -117,5 +123,5 @@ t.test('after the confirmation backups go on, and plain restic reads them with t
   await restic({ repository: `${s3.repository}/app/${APP}`, password, keys: NEW_KEYS },
     ['restore', 'latest', '--host', 'shop_data', '--target', out])
   t.equal(readFileSync(join(out, 'volume/data/migrations'), 'utf8'), '1\nkept\nlater\n')
-  await t.rejects(listSnapshots({ ...ofCluster(), password }), { reason: 'password' }, 'a node cannot open the cluster')
+  await t.rejects(listSnapshots({ ...ofCluster(), password }), /password does not open/, 'a node cannot open it')
 })

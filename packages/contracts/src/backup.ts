@@ -71,7 +71,9 @@ export type BackupPart = z.output<typeof backupPart>
 export const BACKUP_JOB = defineKind('hivemind-backup-job', {
   subject: backupSubject.describe('What it is a part of.'),
   secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
-  run: z.object({ name: z.string().max(128), jobs: count, orderedAt: time }).default({ name: '', jobs: 1, orderedAt: 0 })
+  run: z
+    .object({ name: z.string().max(128), jobs: count, orderedAt: time })
+    .default({ name: '', jobs: 1, orderedAt: 0 })
     .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
   guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
   images: z.array(sha256).default([]).describe('The images to save.'),

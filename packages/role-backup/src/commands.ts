@@ -24,8 +24,18 @@ function subjectNamed ({ subjects }: BackupView, name: string): Subject | undefi
 }
 
 function entryOf ({ name, subject, at, parts, isAdminOnly }: Backup): BackupEntry {
-  const sum = (field: 'files' | 'bytes' | 'addedBytes'): number => parts.reduce((total, part) => total + part[field], 0)
-  return { name, subject, at, parts, isAdminOnly, files: sum('files'), bytes: sum('bytes'), addedBytes: sum('addedBytes') }
+  const sum = (field: 'files' | 'bytes' | 'addedBytes'): number =>
+    parts.reduce((total, part) => total + part[field], 0)
+  return {
+    name,
+    subject,
+    at,
+    parts,
+    isAdminOnly,
+    files: sum('files'),
+    bytes: sum('bytes'),
+    addedBytes: sum('addedBytes')
+  }
 }
 
 function list (view: BackupView, name: string | undefined): BackupEntry[] {
@@ -92,16 +102,20 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     z.strictObject({ name: name.optional() }), ({ name }, { view }: Asked) => list(view, name), { fromLog: true }
   ),
 
-  'app-backup': defineAsk(z.strictObject({ name, detach: z.boolean().default(false) }), async (input, context: Asked) => {
-    await context.refresh()
-    const subject = subjectNamed(context.view, input.name)
-    if (subject === undefined)
-      throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule`)
-    // Each new backup lets an older one expire.
-    if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)
-    const worker = await workerOf(holder, subject.name, context)
-    if (!input.detach) return backUpWithCluster(holder, worker, context)
-    worker.request()
-    return {}
-  }, { needs: 'operator', audit: ({ name }) => name })
+  'app-backup': defineAsk(
+    z.strictObject({ name, detach: z.boolean().default(false) }),
+    async (input, context: Asked) => {
+      await context.refresh()
+      const subject = subjectNamed(context.view, input.name)
+      if (subject === undefined)
+        throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule`)
+      // Each new backup lets an older one expire.
+      if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)
+      const worker = await workerOf(holder, subject.name, context)
+      if (!input.detach) return backUpWithCluster(holder, worker, context)
+      worker.request()
+      return {}
+    },
+    { needs: 'operator', audit: ({ name }) => name }
+  )
 })

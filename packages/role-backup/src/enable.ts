@@ -22,6 +22,7 @@ type EnableInput = z.output<typeof enableInput>
 export async function enable (holder: Holder, input: EnableInput, context: BackupContext): Promise<void> {
   const { recoveryKey, readOnly, yes } = input
   await context.refresh()
+  if (context.view.awaitsUpgrade) throw new Error('hypervisors make backups only after hivemind upgrade finish')
   // The cluster knows the key. This proves that the admin has it too, before anybody relies on the backups.
   if ((await context.backup.recoveryKeys()).at(-1) !== recoveryKey)
     throw new Error('that is not the present recovery key of this cluster; hivemind secret rotate makes a new one')

@@ -20,12 +20,13 @@ const PERIODS: ReadonlyArray<readonly [keyof Config, (at: number) => number | st
 
 export function expiredBackups (subject: Subject, config: Config): Backup[] {
   const { backups, images, restoring } = subject
+  const [last] = backups.toSorted((one, other) => other.changedIndex - one.changedIndex)
   // Those of an earlier recovery key stay in their repository, which the cluster cannot open any more.
   const isOfOldKey = ({ parts }: Backup): boolean =>
-    subject.name === CLUSTER && parts[0]?.name !== backups[0]?.parts[0]?.name
-  const data = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
+    subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
+  const candidates = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
   const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
-    [...Map.groupBy(data, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([last]) => last)))
+    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([newest]) => newest)))
   // A machine that was removed needs its kernel when it is restored.
   const keepsImages = subject.name.startsWith('vm/')
   const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>

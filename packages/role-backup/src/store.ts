@@ -42,8 +42,10 @@ export const resticStore = (directory: string): OpenStore => (access, signal) =>
     create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
     snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
     unlock: () => within(SHORT_MS, options => restic(access, ['unlock'], options)),
-    forget: ids => within(HOUR_MS, options => restic(access, ['forget', ...PRUNE, ...ids.slice(0, FORGET_MAX)], options)),
-    saveCluster: content => within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
+    forget: ids =>
+      within(HOUR_MS, options => restic(access, ['forget', ...PRUNE, ...ids.slice(0, FORGET_MAX)], options)),
+    saveCluster: content =>
+      within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
   }
 }
 

@@ -1,8 +1,30 @@
 /** What the role selects from the state: each subject with its sources, jobs and backups. Pure. */
 import {
-  ADMIN_ONLY_TAG, APPLICATION_TAG, BACKUP_JOB, BACKUP_JOBS, BACKUP_RECORD, type BackupJob, type BackupJobFact,
-  type BackupRecord, backupIntervalMs, backupJobFact, backupSchedule, backupSubject, type DefinitionOf, defineKind,
-  defineTopic, GUEST_KINDS, GUEST_TOPICS, needsAdmin, readFacts, readRows, restoredFrom, serviceSpec, VOLUME_DRIVER,
+  ADMIN_ONLY_TAG,
+  APPLICATION_TAG,
+  BACKUP_JOB,
+  BACKUP_JOBS,
+  BACKUP_RECORD,
+  type BackupJob,
+  type BackupJobFact,
+  type BackupRecord,
+  backupIntervalMs,
+  backupJobFact,
+  backupSchedule,
+  backupSubject,
+  type DefinitionOf,
+  defineKind,
+  defineTopic,
+  GUEST_KINDS,
+  GUEST_TOPICS,
+  needsAdmin,
+  PROTECTED_VOLUMES,
+  publishersOf,
+  readFacts,
+  readRows,
+  restoredFrom,
+  serviceSpec,
+  VOLUME_DRIVER,
   volumeResourceName
 } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
@@ -74,6 +96,8 @@ export interface Node { readonly name: string, readonly reachable: boolean, read
 
 export interface BackupView {
   readonly lineage: string
+  /** Whether hypervisors still have the manifest of a release that knows no backups. */
+  readonly awaitsUpgrade: boolean
   readonly subjects: Readonly<Record<string, Subject>>
   readonly nodes: Readonly<Record<string, Node>>
   /** Log index of the last backup or release, which the backup of the cluster must include. */
@@ -95,7 +119,7 @@ export const newestWith = ({ backups }: Subject, part: string): Backup | undefin
 
 const logged = ({ id, name, version, changedIndex = 0 }: ResourceRow): Logged => ({ id, name, version, changedIndex })
 
-export function selectView ({ resources, members, feeds, lineage = '' }: RoleState): BackupView {
+export function selectView ({ resources, members, feeds, lineage = '', capabilities = [] }: RoleState): BackupView {
   const subjects: Record<string, Subject> = { [CLUSTER]: emptySubject(CLUSTER) }
   const subject: SubjectNamed = name => {
     subjects[name] ??= emptySubject(name)
@@ -116,7 +140,10 @@ export function selectView ({ resources, members, feeds, lineage = '' }: RoleSta
   const nodes = Object.fromEntries(members.map(({ id, name, reachable }) =>
     [id, { name, reachable, images: offers.get(id)?.facts.node.images ?? null }]))
   const news = [...records.filter(one => one.subject !== CLUSTER), ...resources.filter(({ kind }) => kind === APP.name)]
-  return { lineage, subjects, nodes, newsIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0) }
+  return {
+    lineage, subjects, nodes, newsIndex: news.reduce((last, one) => Math.max(last, one.changedIndex ?? 0), 0),
+    awaitsUpgrade: publishersOf(OFFERS, members).length > 0 && !capabilities.includes(PROTECTED_VOLUMES)
+  }
 }
 
 function addApplications (resources: readonly ResourceRow[], subject: SubjectNamed): void {
@@ -131,6 +158,7 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
       if (releases.get(`${app}.${apps.get(app)?.[release]}`)?.services[service]?.revision !== number) continue
       found.images[release].push(...Object.values(images))
       found.isAdminOnly ||= needsAdmin(spec)
+      for (const volume of spec.volumes) if (volume.external) subject(`volume/${volume.name}`).isAdminOnly = true
     }
   }
   // The tag also stays for as long as a replica of an earlier release has such rights.

@@ -43,8 +43,10 @@ export const mayWrite = ({ target, context }: Tenure): boolean => target.writer 
 export const backupsUnder = ({ name, backups }: Subject, recoveryKey: string): readonly Backup[] =>
   name === CLUSTER ? backups.filter(({ parts }) => parts[0]?.name === clusterFolder(recoveryKey)) : backups
 
-export const isWhole = ({ parts }: { readonly parts: Readonly<Backup['parts']> }, found: readonly Snapshot[]): boolean =>
-  parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
+export const isWhole = (
+  { parts }: { readonly parts: Readonly<Backup['parts']> },
+  found: readonly Snapshot[]
+): boolean => parts.every(({ snapshot }) => found.some(({ id }) => id === snapshot))
 
 export class Worker {
   readonly #name: string
@@ -62,6 +64,7 @@ export class Worker {
   readonly #expired = new Set<string>()
   #requestedAt = 0
   #recordedAt = 0
+  #fetches = 0
   /** Whether the repository is known to exist, and to have no stale lock. */
   #isOpen = false
   #recoveryKey = ''
@@ -146,8 +149,9 @@ export class Worker {
         await this.#record(step.activity, step.run[0].run.name, { at: step.at, parts: [...step.parts] })
         return await this.#end(step.run)
       case 'end':
-        // The node needs a moment to announce the images that it has fetched.
-        if (step.activity === 'fetch-images') this.#notBefore.set(step.activity, now() + MINUTE_MS)
+        // The node needs a moment to announce these images, and of very many it announces only some.
+        if (step.activity === 'fetch-images')
+          this.#notBefore.set(step.activity, now() + backoffMs(++this.#fetches, MINUTE_MS, HOUR_MS))
         return await this.#end(step.jobs, step.failure)
       case 'expire': return await this.#expire(step.backups)
       case 'save-cluster': return await this.#saveCluster(store)

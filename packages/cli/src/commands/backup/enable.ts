@@ -1,7 +1,8 @@
 /** `hivemind backup enable`. */
-import { EXIT } from '@hivemind/base'
+import { EXIT, isOlder } from '@hivemind/base'
 import { BACKUP_ROLE } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
+import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption } from '../../output/reply.ts'
 import { awaitReady } from '../role/readiness.ts'
 import { followBackup, hasBackupRole, summaryOf } from './backup-role.ts'
@@ -39,16 +40,25 @@ export const backupEnable = defineCommand({
       ...hypervisorFile !== undefined && { hypervisorKeys: readRepository(given, hypervisorFile).keys }
     }
     if (!await hasBackupRole(context)) {
+      const client = await context.client()
+      const old = (await client.members()).find(({ version }) => isOlder(version, '0.1.3'))
+      if (old !== undefined)
+        throw usageError(
+          `${old.name} runs release ${old.version}`,
+          'Upgrade all nodes, and run hivemind upgrade finish.'
+        )
       context.progress.hint(`$ hivemind role enable ${BACKUP_ROLE}`)
       const body = { source: { type: 'package', at: BACKUP_ROLE } as const, ...reasonOf(reason) }
-      const { item: { role } } = await (await context.client()).call('role-enable', { body })
+      const { item: { role } } = await client.call('role-enable', { body })
       const code = await awaitReady(context, role, READY_MS)
       if (code !== EXIT.ok) return code
     }
     const backup = await followBackup(context, { ask: 'backup-enable', input, ...reasonOf(reason) }) ?? null
     context.output.show({
-      kind: 'BackupsEnabled', item: { repository: location, readOnly, backup },
-      text: () => backup === null ? `the cluster only reads ${location}` : `backups go to ${location}\n${summaryOf(backup)}`
+      kind: 'BackupsEnabled',
+      item: { repository: location, readOnly, backup },
+      text: () =>
+        backup === null ? `the cluster only reads ${location}` : `backups go to ${location}\n${summaryOf(backup)}`
     })
     return EXIT.ok
   }

@@ -124,7 +124,7 @@ export function showRestored (context: Context, kind: string, restored: Restored
   if (work.roles.length + work.jobs.length === 0) return
   context.progress.hint(paused
     ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
-    : 'These roles and jobs start with the agent. If the old cluster may still run them, run hivemind agent reset and ' +
+    : 'These roles and jobs start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent reset and ' +
       'restore with --paused.')
 }
 

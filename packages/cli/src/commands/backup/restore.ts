@@ -42,14 +42,19 @@ export const backupRestore = defineCommand({
       const repository = readRepository(found === undefined ? source : resolve(source), options['keys-file'])
       return await restoreFromRepository(context, repository, options)
     }
-    if (options['keys-file'] !== undefined) throw usageError('--keys-file needs a source such as s3:https://HOST/BUCKET')
+    if (options['keys-file'] !== undefined)
+      throw usageError('--keys-file needs a source such as s3:https://HOST/BUCKET')
     const restored = await restoreHere(context, 'backup-restore', resolve(source), options)
     showRestored(context, 'BackupRestored', restored, options['dry-run'])
     return EXIT.ok
   }
 })
 
-async function restoreFromRepository (context: Context, repository: Repository, given: RestoreGiven): Promise<ExitCode> {
+async function restoreFromRepository (
+  context: Context,
+  repository: Repository,
+  given: RestoreGiven
+): Promise<ExitCode> {
   const recoveryKey = await readExactRecoveryKey(context, given['recovery-key-file'])
   context.io.cleansUp = true
   const directory = temporaryDirectory('restore', dirname(context.location.dataDir))

@@ -1,0 +1,143 @@
+/** What the holder does over days, in the model. */
+import t from 'tap'
+import { config } from '../src/config.ts'
+import { backupMetrics, problemsOf } from '../src/problems.ts'
+import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from '../src/retention.ts'
+import { secretOf, TARGET_SECRET } from '../src/target.ts'
+import { type Backup, emptySubject } from '../src/view.ts'
+import { IMAGE, SHOP, World } from './model.ts'
+
+async function backedUp (): Promise<World> {
+  const world = new World()
+  await world.enable()
+  await world.run(10)
+  return world
+}
+
+async function passDays (world: World, days: number): Promise<void> {
+  for (let left = days; left > 0; left--) {
+    world.now += DAY_MS
+    await world.run(12)
+  }
+}
+
+t.test('volumes are saved once in their interval, and an image only once', async t => {
+  const world = await backedUp()
+  await world.run(180)
+  t.equal(world.stored.length, 1 + 4 * 2)
+})
+
+for (const [mood, cause] of [
+  ['hangs', 'a has made no progress for 15 minutes'], ['fails', 'on a: restic was ended by SIGKILL'],
+  ['lies', 'lacks a snapshot that a node has reported'], ['omits', 'a has not saved what was ordered'],
+  ['down', 'the node of volume shop_a is unreachable']
+] as const) {
+  t.test(`a lasting failure is a problem with its cause: ${cause}`, async t => {
+    const world = await backedUp()
+    const { recorded } = world
+    world.moods['a'] = mood
+    await world.run(36, 5 * MINUTE_MS)
+    t.same(world.problems, [`backup-failed ${SHOP}`, `backup-overdue ${SHOP}`])
+    t.match(problemsOf(world.holder).find(({ type }) => type === 'backup-failed')?.cause, cause)
+    t.same(world.recorded, recorded)
+    const age = backupMetrics(world.holder)[0]?.samples.find(([{ subject }]) => subject === SHOP)?.[1] ?? 0
+    t.equal(Math.floor(age / 3_600), 3)
+  })
+}
+
+t.test('a restored cluster fetches its images, and writes nothing until an admin confirms', async t => {
+  const world = await backedUp()
+  const { writes } = world
+  world.images = []
+  world.restore()
+  await passDays(world, 3)
+  t.same([world.images, world.writes], [[IMAGE], writes])
+  t.match(world.problems.join(), 'backups-read-only')
+  await t.rejects(world.enable(), /add --yes/)
+  await world.enable({ yes: true })
+  await world.run(12)
+  t.same(world.problems, [])
+})
+
+t.test('snapshots that the old cluster made after its last own backup are never pruned', async t => {
+  const world = await backedUp()
+  world.repositories.get(`/bucket/${SHOP}`)?.snapshots.push({ id: 'unlisted', at: world.now, tags: [] })
+  world.restore()
+  await world.enable({ yes: true })
+  await passDays(world, 3)
+  t.same(world.stored.filter(id => !world.recorded.includes(id)), ['unlisted'])
+})
+
+t.test('nothing is pruned once a copy of the cluster writes to the same place', async t => {
+  const world = await backedUp()
+  const [ofCluster] = world.repositories.values()
+  ofCluster?.snapshots.push({ id: 'rival', at: world.now, tags: ['lineage=7'] })
+  await passDays(world, 2)
+  t.equal(world.stored.length, 1 + 3 * 2)
+  t.same(world.problems, [`backup-prune-failed ${SHOP}`, 'backup-prune-failed cluster'])
+})
+
+t.test('a backup that is being restored does not expire, and nothing is pruned meanwhile', async t => {
+  const world = await backedUp()
+  const [snapshot = ''] = world.stored
+  world.put('vm', 'volume.new', {
+    parent: 'a',
+    definition: { restored: { subject: SHOP, snapshot, at: 0 }, replaces: {} }
+  })
+  await passDays(world, 3)
+  t.same([world.recorded.includes(snapshot), world.stored.length], [true, 1 + 4 * 2])
+})
+
+t.test('a repository that has vanished is a problem, and only an admin starts it anew', async t => {
+  const world = await backedUp()
+  world.isChecked = false
+  world.repositories.delete(`/bucket/${SHOP}`)
+  await passDays(world, 1)
+  t.match(world.problems.join(), `backup-missing ${SHOP}`)
+  t.notOk(world.repositories.has(`/bucket/${SHOP}`))
+  await t.rejects(world.enable(), /lacks 2 of the listed backups/)
+  await world.enable({ yes: true })
+  await world.run(12)
+  t.same([world.problems, world.stored.length], [[], 3])
+})
+
+t.test('the backups of the volumes of a removed application stay, and its images go', async t => {
+  const world = await backedUp()
+  for (const { name, kind } of [...world.rows.values()]) if (!kind.startsWith('hivemind-backup')) world.remove(name)
+  await passDays(world, 3)
+  t.same([world.stored, world.stored.length, world.problems], [world.recorded, 2, []])
+})
+
+t.test('a removed application without volumes leaves no secret', async t => {
+  const world = new World()
+  world.isChecked = false
+  for (const node of ['a', 'b']) world.remove(`volume.shop_${node}`)
+  world.put('vm', 'shop.db.1.1', { parent: 'a', tags: { 'hivemind-app': 'shop' }, definition: { replica: {} } })
+  await world.enable()
+  await world.run(10)
+  t.equal(world.stored.length, 1)
+  for (const name of ['shop', 'shop.1', 'shop.db.1', 'shop.db.1.1']) world.remove(name)
+  await passDays(world, 2)
+  t.same([world.stored, [...world.secrets.keys()]], [[], [TARGET_SECRET]])
+})
+
+t.test('hypervisors get their own keys, and keep them when the others change', async t => {
+  const world = new World()
+  const keysOf = (id: string): object => ({ AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: id })
+  const location = 's3:http://127.0.0.1/bucket'
+  await t.rejects(world.enable({ location, keys: keysOf('voter'), hypervisorKeys: {} }), /needs AWS_ACCESS_KEY_ID/)
+  await world.enable({ location, keys: keysOf('voter'), hypervisorKeys: keysOf('node') })
+  await world.enable({ location, keys: keysOf('changed') })
+  await world.run(1)
+  t.same(JSON.parse(world.secrets.get(secretOf(SHOP)) ?? '').keys, keysOf('node'))
+  await t.rejects(world.enable({ location: `${location}2`, keys: keysOf('voter') }), /--hypervisor-keys-file/)
+})
+
+t.test('of a year of hourly backups, the default keeps a day, and the last of days, weeks and months', async t => {
+  const backups = Array.from({ length: 365 * 24 }, (_, age) => ({
+    at: Date.UTC(2030, 5, 12, 23) - age * HOUR_MS, parts: [{ type: 'volume', name: 'data' }]
+  }) as Backup)
+  const expired = new Set(expiredBackups({ ...emptySubject(SHOP), backups }, config.parse({})))
+  const days = backups.filter(one => !expired.has(one)).map(({ at }) => new Date(at).toISOString().slice(5, 10))
+  t.equal(days.join(' '), `${'06-12 '.repeat(24)}06-11 06-10 06-09 06-08 06-07 06-06 06-02 05-31 05-26 04-30 03-31 02-28 01-31`)
+})

@@ -1,0 +1,233 @@
+/**
+ * The real holder in a model of all around it: the log, two hypervisors with a volume each, the repositories and the
+ * clock. Each effect of the holder can fail before or after it happens, and the invariants are checked after each.
+ */
+import assert from 'node:assert/strict'
+import { setImmediate as turn } from 'node:timers/promises'
+import { BACKUP_JOBS, type BackupJobFact, type RepositoryAccess, VOLUME_DRIVER } from '@hivemind/contracts'
+import type { NewResource, ResourceChange, ResourceRow } from '@hivemind/role'
+import { ResticError, type Snapshot } from '@hivemind/system/restic'
+import { config } from '../src/config.ts'
+import { enable, enableInput } from '../src/enable.ts'
+import { Holder } from '../src/holder.ts'
+import { problemsOf } from '../src/problems.ts'
+import { MINUTE_MS } from '../src/retention.ts'
+import type { Store } from '../src/store.ts'
+import { type BackupView, hasData, type Job, type Subject, selectView } from '../src/view.ts'
+import type { BackupContext } from '../src/worker.ts'
+
+export const FAULTS = ['refused', 'answer-lost', 'crash-before', 'crash-after'] as const
+export const NODE_MOODS = ['works', 'hangs', 'fails', 'lies', 'omits', 'down'] as const
+export const SHOP = 'app/shop'
+export const IMAGE = 'f'.repeat(64)
+
+interface Repository { readonly password: string, snapshots: Snapshot[], isLocked: boolean }
+type Effect = <Result>(happen: () => Result) => Promise<Result>
+
+export class World {
+  now = Date.UTC(2030, 0, 1)
+  lineage = '0'
+  recoveryKey = 'first'
+  /** Why the server refuses everything. */
+  outage: string | null = null
+  /** For the next effects, one each. */
+  faults: Array<typeof FAULTS[number] | null> = []
+  /** The node c runs nothing of the application. */
+  readonly moods: Record<string, typeof NODE_MOODS[number]> = { a: 'works', b: 'works', c: 'works' }
+  images = [IMAGE]
+  readonly repositories = new Map<string, Repository>()
+  rows = new Map<string, ResourceRow>()
+  secrets = new Map<string, string>()
+  /** What the holder and the nodes have done to repositories. */
+  writes = 0
+  /** Off while a test itself takes snapshots away. */
+  isChecked = true
+  #saved: Pick<World, 'rows' | 'secrets'> & { readonly newest: readonly string[] } | null = null
+  #facts: Record<string, BackupJobFact> = {}
+  #index = 0
+  #view: BackupView | null = null
+  #hadData = false
+  /** The holder would take an exception for a failure of its own. */
+  readonly #violations: string[] = []
+  #process = this.#start()
+
+  constructor () {
+    for (const node of ['a', 'b']) {
+      const definition = { driver: VOLUME_DRIVER, backup: 'hourly', installed: true, placed: 1 }
+      this.put('vm', `volume.shop_${node}`, { parent: node, tags: { 'hivemind-app': 'shop' }, definition })
+    }
+    const first = { app: 'shop', number: 1 }
+    this.put('hivemind-app', 'shop', { definition: { wanted: 1, serving: 1 } })
+    this.put('hivemind-release', 'shop.1', { definition: { ...first, services: { db: { revision: 1 } } } })
+    const revision = { ...first, service: 'db', images: { db: IMAGE }, spec: { volumes: [] } }
+    this.put('hivemind-revision', 'shop.db.1', { definition: revision })
+  }
+
+  get view (): BackupView {
+    const nodes = Object.keys(this.moods)
+    this.#view ??= selectView({
+      self: { id: 'a', name: 'a' }, degraded: false, lineage: this.lineage, resources: [...this.rows.values()],
+      members: nodes.map(id => ({ id, name: id, addresses: [], reachable: this.moods[id] !== 'down' })),
+      feeds: nodes.flatMap(origin =>
+        Object.entries({ [BACKUP_JOBS]: this.#facts, hypervisors: { node: { images: this.images } } }).map(
+          ([topic, facts]) => ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
+        )
+      )
+    })
+    return this.#view
+  }
+
+  get holder (): Holder { return this.#process.holder }
+  get shop (): Subject { return this.view.subjects[SHOP] ?? assert.fail('the subject is gone') }
+  get problems (): string[] { return problemsOf(this.holder).map(({ type, object }) => `${type} ${object}`).sort() }
+  get stored (): string[] { return this.repositories.get(`/bucket/${SHOP}`)?.snapshots.map(({ id }) => id) ?? [] }
+  get recorded (): string[] { return this.shop.backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot)) }
+
+  put (kind: string, name: string, fields: NewResource): void {
+    const empty = { definition: {}, tags: {}, parent: '', keys: [] }
+    this.rows.set(name, { ...empty, ...fields, id: name, kind, name, version: 1, changedIndex: ++this.#index })
+    this.#view = null
+  }
+
+  remove (name: string): void {
+    this.rows.delete(name)
+    this.#view = null
+  }
+
+  async enable (input: object = {}): Promise<void> {
+    const given = enableInput.parse({ location: '/bucket', recoveryKey: this.recoveryKey, ...input })
+    await enable(this.holder, given, this.#process.context)
+  }
+
+  /** Go back to the last backup of the cluster, in a new lineage. */
+  restore (): void {
+    const { rows, secrets } = this.#saved ?? assert.fail('the cluster has no backup')
+    Object.assign(this, { rows: new Map(rows), secrets: new Map(secrets), lineage: `${this.lineage}+` })
+    this.#view = null
+    this.#process = this.#start()
+  }
+
+  /** Let the holder and the nodes take turns, each after some time. */
+  async run (turns: number, pauseMs = MINUTE_MS): Promise<void> {
+    for (let left = turns; left > 0; left--) {
+      this.now += pauseMs
+      for (const job of this.view.subjects[SHOP]?.jobs ?? []) if (job.fact === undefined) this.#carryOut(job)
+      this.#view = null
+      await this.holder.advance(this.#process.context)
+      await turn()
+      assert.deepEqual(this.#violations, [])
+    }
+  }
+
+  #carryOut ({ id, node, secret, guests, images, restoreImages }: Job): void {
+    const mood = this.moods[node]
+    if (mood === 'hangs' || mood === 'down') return
+    const report = (fact: BackupJobFact): void => { this.#facts[id.toLowerCase()] = fact }
+    try {
+      const repository = this.#open(JSON.parse(this.secrets.get(secret) ?? ''))
+      const parts = [
+        ...guests.map(guest => ({ type: 'volume' as const, name: guest.replace('volume.', '') })),
+        ...images.map(name => ({ type: 'image' as const, name }))
+      ].map(part => ({ ...part, ...this.#save(repository), ...mood === 'lies' && { snapshot: 'e'.repeat(64) } }))
+      if (mood === 'fails') throw new Error('restic was ended by SIGKILL')
+      this.images.push(...restoreImages.map(({ sha256 }) => sha256))
+      report({ state: 'done', at: this.now, parts: mood === 'omits' ? [] : parts })
+    } catch (error) { report({ state: 'failed', problem: (error as Error).message }) }
+  }
+
+  #open ({ repository, password }: RepositoryAccess): Repository {
+    if (this.outage !== null) throw new ResticError(this.outage)
+    const found = this.repositories.get(repository)
+    if (found === undefined) throw new ResticError('there is no repository', 'missing')
+    if (found.password !== password) throw new ResticError('wrong password', 'password')
+    return found
+  }
+
+  #save (repository: Repository, tags: readonly string[] = []): Awaited<ReturnType<Store['saveCluster']>> {
+    if (repository.isLocked) throw new ResticError('the repository is locked', 'locked')
+    const snapshot = String(++this.writes).padStart(64, '0')
+    repository.snapshots.push({ id: snapshot, at: this.now, tags })
+    return { snapshot, files: 1, bytes: 100, addedBytes: 10 }
+  }
+
+  #check (): void {
+    if (!this.isChecked) return
+    const { stored, shop: { backups, jobs } } = this
+    const ofVolumes = backups.filter(hasData)
+    const invariants = {
+      'each record has its snapshots': this.recorded.every(id => stored.includes(id)),
+      'each record has both volumes': ofVolumes.every(({ parts }) => parts.length === 2),
+      'the last good backup stays': !this.#hadData || ofVolumes.length > 0,
+      'a restored cluster finds its newest backup': this.#saved?.newest.every(id => stored.includes(id)) ?? true,
+      'only nodes of the application get its password': jobs.every(({ node }) => node !== 'c')
+    }
+    this.#hadData ||= ofVolumes.length > 0
+    this.#violations.push(...Object.entries(invariants).flatMap(([text, holds]) => holds ? [] : [text]))
+  }
+
+  #start (): { readonly holder: Holder, readonly context: BackupContext } {
+    const effect: Effect = async happen => {
+      await null
+      if (this.holder !== holder) throw new Error('this process is dead')
+      const fault = this.faults.shift() ?? null
+      if (fault?.startsWith('crash') === true) this.#process = this.#start()
+      if (fault === 'refused' || fault === 'crash-before') throw new Error(fault)
+      const result = happen()
+      this.#check()
+      if (fault !== null) throw new Error(fault)
+      return result
+    }
+    const holder: Holder = new Holder(access => this.#store(access, effect), () => this.now)
+    return { holder, context: this.#context(effect) }
+  }
+
+  #context (effect: Effect): BackupContext {
+    const view = (): BackupView => this.view
+    const resources = {
+      create: (kind: string, name: string, fields: NewResource) => effect(() => this.put(kind, name, fields)),
+      change: ({ id }: ResourceRow, revise: () => ResourceChange) =>
+        effect(() => this.put(this.rows.get(id)?.kind ?? assert.fail(), id, revise())),
+      remove: ({ id }: ResourceRow) => effect(() => this.remove(id))
+    }
+    return {
+      get view () { return view() },
+      config: config.parse({ keepLast: 1, keepHourly: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 }),
+      signal: new AbortController().signal, log: () => {}, refresh: () => effect(() => {}),
+      resources: resources as unknown as BackupContext['resources'],
+      secret: async name => this.secrets.get(name) ?? Promise.reject({ code: 'HIVE_SECRET_UNKNOWN' }),
+      writeSecret: (name, value) => effect(() => { this.secrets.set(name, String(value)) }),
+      removeSecret: name => effect(() => { this.secrets.delete(name) }),
+      backup: { save: () => effect(() => {}), recoveryKeys: async () => [this.recoveryKey] }
+    }
+  }
+
+  #store (access: RepositoryAccess, effect: Effect): Store {
+    const change = (happen: (repository: Repository) => void): Promise<void> => effect(() => {
+      happen(this.#open(access))
+      this.writes++
+    })
+    const unlock = (): Promise<void> => change(repository => { repository.isLocked = false })
+    return {
+      unlock,
+      create: () => effect(() =>
+        this.repositories.set(access.repository, { password: access.password, snapshots: [], isLocked: false })),
+      snapshots: () => effect(() => [...this.#open(access).snapshots]),
+      forget: async ids => {
+        await change(repository => { repository.isLocked = true })
+        for (const id of ids)
+          await change(repository => { repository.snapshots = repository.snapshots.filter(one => one.id !== id) })
+        await unlock()
+      },
+      saveCluster: async ({ write, tag }) => {
+        await write('')
+        const newest = this.view.subjects[SHOP]?.backups.find(hasData)?.parts.map(({ snapshot }) => snapshot) ?? []
+        const state = { rows: new Map(this.rows), secrets: new Map(this.secrets), newest }
+        return await effect(() => {
+          const saved = this.#save(this.#open(access), [tag])
+          this.#saved = state
+          return saved
+        })
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** The store against the real restic, on a path and through the sftp server of OpenSSH. */
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { findProgram } from '@hivemind/system'
+import { restic } from '@hivemind/system/restic'
+import t from 'tap'
+import { resticStore } from '../src/store.ts'
+
+const SFTP_SERVER = '/usr/lib/openssh/sftp-server'
+const skip = (findProgram('restic') === undefined || !existsSync(SFTP_SERVER)) && 'needs restic and openssh-server'
+
+const directory = t.testdir()
+const access = { repository: join(directory, 'app', 'shop'), password: 'secret', keys: {} }
+const open = (repository: string) => resticStore(directory)({ ...access, repository }, new AbortController().signal)
+const store = open(access.repository)
+const contentOf = (text: string) => ({ write: (file: string) => writeFile(file, text), passwords: {}, tag: text })
+
+t.test('over sftp, a missing repository is recognised, created and written', { skip }, async t => {
+  writeFileSync(join(directory, 'ssh'), `#!/bin/sh\nexec ${SFTP_SERVER}\n`, { mode: 0o755 })
+  process.env['PATH'] = `${directory}:${process.env['PATH']}`
+  const remote = open(`sftp:127.0.0.1:${access.repository}`)
+  for (const one of [remote, store]) await t.rejects(one.unlock(), /there is no repository/)
+  await remote.create()
+  t.match(await remote.saveCluster(contentOf('old')), { snapshot: /^[0-9a-f]{64}$/, files: 2, bytes: 6 })
+  t.notOk(existsSync(join(directory, 'cluster')), 'no passwords stay on the disk')
+})
+
+t.test('a killed restic leaves no snapshot, and its lock is cleared for pruning', { skip }, async t => {
+  async function * breaking (): AsyncGenerator<Uint8Array> {
+    yield Buffer.from('half')
+    while (!readdirSync(join(access.repository, 'locks')).some(name => /^[0-9a-f]{64}$/.test(name))) await delay(20)
+    throw new Error('the source broke')
+  }
+  await t.rejects(restic(access, ['backup', '--stdin'], { input: breaking() }), /the source broke/)
+  const old = (await store.snapshots()).map(({ id }) => id)
+  t.equal(old.length, 1)
+  await store.saveCluster(contentOf('new'))
+  await t.rejects(store.forget(old), /the repository is locked/)
+  await store.unlock()
+  await store.forget(old)
+  t.same((await store.snapshots()).map(({ tags }) => tags), [['new']])
+  t.equal(await restic(access, ['dump', 'latest', '/cluster.hivebak']), 'new')
+})
