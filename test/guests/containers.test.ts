@@ -15,7 +15,7 @@ import { runSystem, unavailable } from '../support/cleanup.ts'
 import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
-const skip = unavailable('runc', 'conmon', 'busybox', 'script', 'mkfs.ext4')
+const skip = unavailable('runc', 'conmon', 'busybox', 'script', 'mkfs.ext4', 'btrfs', 'restic')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
@@ -133,11 +133,28 @@ t.test('on a terminal a program has one, and it ends when its user has gone', as
   t.notMatch(readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8'), /-input/, 'keys are not audited')
 })
 
+t.test('a volume that gets a backup schedule is converted when its container reboots, and then moves', async t => {
+  await onVoter('volume', 'define', 'notes', '--size', '16M')
+  const options = ['--volume', 'notes:/in', '--stop-signal', 'SIGKILL', '--memory', '32M']
+  await define('writer', 'exec sleep 600', ...options)
+  await onVoter('vm', 'start', 'writer')
+  const inside = async (line: string): Promise<string> =>
+    expectOk(await laptop(['vm', 'exec', 'writer', '--', 'sh', '-c', line])).stdout
+  await inside('echo first > /in/note')
+  await onVoter('volume', 'define', 'notes', '--backup', 'daily')
+  await until('the hint', async () => (await fleet.run('a', ['status'])).stdout.includes('writer still uses it'))
+  await onVoter('vm', 'reboot', 'writer')
+  t.match(await inside('echo second >> /in/note; grep " /in " /proc/mounts'), 'btrfs')
+  await onVoter('node', 'add', 'b', '--role', 'hypervisor')
+  await until('its move to b', async () => await onVoter('vm', 'migrate', 'writer', '--to', 'b'))
+  t.match(await inside('cat /in/note; grep " /in " /proc/mounts'), /^first\nsecond\n.*btrfs/)
+  await onVoter('vm', 'migrate', 'writer', '--to', 'a')
+})
+
 t.test('root on a node that drains itself reaches no file of the voter through a volume', async t => {
   const [secrets, point] = [join(fleet.agent('a').dataDir, 'of-the-voter'), join(fleet.directory, 'forged')]
   for (const path of [secrets, point]) mkdirSync(path)
   writeFileSync(join(secrets, 'marker'), 'untouched')
-  await onVoter('node', 'add', 'b', '--role', 'hypervisor')
   await onVoter('node', 'tag', 'b', 'first=yes')
   await onVoter('volume', 'define', 'rows', '--size', '16M')
   const options = ['--volume', 'rows:/in', '--stop-signal', 'SIGKILL', '--memory', '32M']

@@ -171,7 +171,7 @@ t.test('odd files come back alike from a converted volume, and a second backup s
   const before = await inFiles('odd', describeFiles)
   put('odd', { backup: 'hourly' })
   const [first] = await backUp({ guests: ['odd'] })
-  t.has(first, { type: 'volume', name: 'odd', files: 14, sizeMiB: 16 })
+  t.has(first, { type: 'volume', name: 'odd', files: 15, sizeMiB: 16 })
   t.equal(await inFiles('odd', describeFiles), before, 'the volume is unchanged')
   await inFiles('odd', files => shell('head -c 500000 /dev/urandom > more', files))
   const [second] = await backUp({ guests: ['odd'] })
@@ -185,18 +185,18 @@ t.test('odd files come back alike from a converted volume, and a second backup s
 t.test('a replica restarts for a conversion, after which backups and copies of its volumes show one moment', async t => {
   for (const name of ['one', 'plain']) await install(name, VOLUME)
   await install('two', { ...VOLUME, backup: 'hourly' })
-  start('db', `echo >> /one/starts
+  start('db', `echo | tee /one/log /two/log > /plain/log; echo >> /one/starts
     while :; do echo >> /one/log; echo >> /two/log; echo >> /plain/log; usleep 2000; done`, ['one', 'two', 'plain'])
-  await until(() => existsSync('guests/db/container/mounts/volume-plain/data/log'))
+  await until(() => existsSync('guests/db/container/mounts/volume-one/data/starts'))
   put('one', { backup: 'hourly' })
   await until(() => factOf('one').isProtected === true && factOf('db').state === 'running')
   const lines = async (id: string, name = 'log'): Promise<number> =>
     await inFiles(id, files => readFileSync(join(files, name)).length)
   const expectOneMoment = async (ids: readonly string[]): Promise<void> => {
     const counts = await Promise.all(ids.map(async id => await lines(id)))
-    // The restart may have come between two lines as well.
-    t.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 2, counts.join(' '))
+    t.ok(Math.min(...counts) > 0 && Math.max(...counts) - Math.min(...counts) <= 1, counts.join(' '))
   }
+  while (await lines('one', 'starts') < 2) await delay(10)
   const parts = await backUp({ guests: ['one', 'two'] })
   await Promise.all(['one', 'two', 'plain'].map(async of =>
     await install(`${of}-copy`, { ...VOLUME, copy: { set: 'shadow', count: 3, of, freezeSeconds: 600 } })))
@@ -271,7 +271,7 @@ t.test('the disk of a machine comes back', { skip: lacksQemu }, async t => {
   await install('machine', machine)
   shell('qemu-io -c "write -P 7 1M 64k" disks/machine/root.qcow2', home)
   const [part] = await backUp({ guests: ['machine'] })
-  t.has(part, { type: 'machine', name: 'machine', files: 1 })
+  t.has(part, { type: 'machine', name: 'machine', files: 1, sizeMiB: 8 })
   await install('machine-again', { ...machine, ...from(part) })
   t.match(shell('qemu-img compare disks/machine/root.qcow2 disks/machine-again/root.qcow2', home), /identical/)
   t.same(readdirSync('disks/machine-again'), ['root.qcow2'])

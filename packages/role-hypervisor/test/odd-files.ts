@@ -20,7 +20,7 @@ export const FILES = `mkdir -m 2770 db shared; chown 70:71 db; mkdir -m 1777 tmp
   truncate -s 20G ${LONG}; echo end >> ${LONG}; touch -d 2200-01-01 future; touch -d 1960-01-01 past
   ln -s /etc/passwd absolute; ln -s ../../.. up; chown -h 5:6 up; ln -s db/table relative
   mknod whiteout c 0 0; mknod null c 1 3; mkfifo pipe
-  ln -s "$(printf 'odd\\377')" odd-link; ln ${LONG} shared/huge; touch empty ./-n '*'; ln empty db/empty
+  ln -s "$(printf 'odd\\377')" odd-link; ln ${LONG} shared/huge; touch rest.tar empty ./-n '*'; ln empty db/empty
   truncate -s 1M "$(printf 'holes\\376')"; echo end | tee -a holes* > /dev/null; chown 70:71 .; chmod 750 .`
 export const LISTING = `find . -printf '%p %y %m %U:%G %n %T@ %l\\n' | sort
   find . -type f -size -1000 -exec sha256sum {} + | sort; stat -c '%t:%T' whiteout null

@@ -1,4 +1,5 @@
 /** Protected volumes on real btrfs: their conversion, growth, moves and snapshots, also when the role is killed. */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
@@ -7,6 +8,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { run } from '@hivemind/system'
 import t from 'tap'
+import { Survey } from '../src/hypervisor/backups/survey.ts'
 import type { Guest, VolumeFile } from '../src/hypervisor/drivers/driver.ts'
 import { MIB } from '../src/hypervisor/storages.ts'
 import { pointOf, volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
@@ -113,7 +115,7 @@ t.test('a conversion that is killed leaves all files, and so do the next one and
 
 t.test('a volume is not converted while it is mounted, or without the space', async t => {
   const guest = await made(16, {})
-  await inVolume(guest, async () => await t.rejects(convertVolume(() => fileOf(guest), guest.signal), /still uses it/))
+  await inVolume(guest, async () => t.notOk(await convertVolume(() => fileOf(guest), guest.signal)))
   await t.rejects(prepareConversion({ ...fileOf(guest), sizeMiB: 67_108_864 }), /to spare/)
   t.notOk(isProtected(volumeFile(guest)))
 })
@@ -187,6 +189,20 @@ t.test('a snapshot goes when its role is killed, and at the next look if its hol
     t.equal(await inVolume(guest, snapshotsAt), '')
   }
   t.same(readdirSync(guest.directory), [])
+})
+
+t.test('a file that was written just before its snapshot looks changed to the next backup, and others do not', async t => {
+  const guest = await made(16)
+  await inVolume(guest, async root => await write(root, 'table', 1))
+  const snapshot = await taken(guest)
+  t.teardown(async () => await snapshot.release())
+  const changedAt = (): number => statSync(join(snapshot.path, 'data/table')).ctimeMs
+  const written = changedAt()
+  for (const [ageMs, isMarked] of [[3_600_000, false], [100, true]] as const) {
+    const options = { at: written + ageMs, holeBytesMax: 0, signal: guest.signal, found: async () => {} }
+    await new Survey(snapshot.path, options).visit('data')
+    t.equal(changedAt() !== written, isMarked)
+  }
 })
 
 t.test('a move does not wait for a backup', async t => {

@@ -1,4 +1,5 @@
 /** Volumes and limited disks, with real containers and file systems. */
+
 import {
   existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync
 } from 'node:fs'
@@ -14,8 +15,10 @@ import { findContainer } from '../src/hypervisor/drivers/container/runtime.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { volume, volumeFile } from '../src/hypervisor/volumes/driver.ts'
 import { canGrowMounted, deviceOf, mountAt, unmountAt } from '../src/hypervisor/volumes/file-system.ts'
+import { protectionProblem } from '../src/hypervisor/volumes/protected/btrfs.ts'
 import { classify, restoreVm, type Vm } from '../src/shared/vm.ts'
 import { parseMount, sizeOf, volumeDefinition } from '../src/shared/volume.ts'
+import { shell } from './odd-files.ts'
 import { imageFile, tarArchive } from './tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'
@@ -57,8 +60,8 @@ function guestOf (id: string, definition: Record<string, unknown>): Guest {
 const changed = (guest: Guest, change: Partial<Vm>): Guest => ({ ...guest, vm: classify({ ...guest.vm, ...change }) })
 const sized = (guest: Guest, sizeMiB: number): Guest => changed(guest, { disks: [{ name: 'root', sizeMiB }] })
 
-async function makeVolume (name: string): Promise<Guest> {
-  const made = guestOf(`volume.${name}`, volumeDefinition(16, 'local'))
+async function makeVolume (name: string, fields: object = {}): Promise<Guest> {
+  const made = guestOf(`volume.${name}`, { ...volumeDefinition(16, 'local'), ...fields })
   volumes.set(name, made)
   await volume.provision(made)
   return made
@@ -175,6 +178,42 @@ t.test('a stopped container is exported with its changes and volumes, and keeps 
   t.ok(readFileSync(join(target, 'root.tar')).includes('own-42'))
   t.ok(readFileSync(join(target, 'volume-saved.tar')).includes('row-42'))
   while (deviceOf(volumeFile(saved)) !== null) await delay(10)
+})
+
+const lacksBtrfs = (await protectionProblem()) ?? false
+t.test(
+  'a running container is exported with its image, changes and volumes of one moment',
+  { skip: lacksBtrfs },
+  async t => {
+    await makeVolume('plain')
+    await makeVolume('protected', { backup: 'daily' })
+    const guest = await makeContainer('running', 'plain:/plain', 'protected:/protected')
+    await begin(
+      guest,
+      `rm -r /db /var/db; mkdir /var/db; touch /var/db/second
+    while :; do echo >> /log; echo >> /plain/log; echo >> /protected/log; usleep 2000; done`
+    )
+    while (!existsSync(join(guest.directory, 'container/mounts/volume-protected/data/log'))) await delay(10)
+    const target = mkdtempSync(join(directory, 'archive-'))
+    await copyContainer(guest, ['plain', 'protected'], [], target)
+    t.match(await findContainer(guest), { status: 'running' })
+    await container.stop(guest)
+    t.equal(
+      shell('tar -tf root.tar | grep -E "db|busybox" | sort', target),
+      './bin/busybox\n./var/db/\n./var/db/second\n'
+    )
+    const counts = ['root', 'volume-plain', 'volume-protected'].map(
+      name => shell(`tar -xOf ${name}.tar ./log`, target).length
+    )
+    t.ok(Math.max(...counts) - Math.min(...counts) <= 1, counts.join(' '))
+  }
+)
+
+t.test('a pause ends after its time, whatever this process does', async t => {
+  const guest = await makeContainer('limited-pause')
+  await begin(guest, 'sleep 600')
+  const work = async (): Promise<void> => { while ((await findContainer(guest))?.status === 'paused') await delay(10) }
+  await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
 })
 
 t.test('a container that an export has left paused goes on when it is next looked at', async t => {

@@ -89,7 +89,8 @@ async function captureRoot (guest: Guest, isRunning: boolean, path: string): Pro
   for (const [at, layer] of overlay.lower.entries()) symlinkSync(layer, join(work, String(at)))
   // Nobody else sees that mount, and it ends with tar. `mountOverlay` explains the short names and the variable.
   const options = `ro,nodev,lowerdir=${['changes', ...overlay.lower.keys()].join(':')}`
-  const script = `cd "$1" && LIBMOUNT_FORCE_MOUNT2=always mount -t overlay -o ${options} overlay all && shift && exec "$@"`
+  const mount = `LIBMOUNT_FORCE_MOUNT2=always mount -t overlay -o ${options} overlay all`
+  const mounted = ['unshare', '--mount', 'sh', '-c', `cd "$0" && ${mount} && exec "$@"`, work]
   return {
     bytes: await usedBytes(overlay.upper),
     async during () {
@@ -98,10 +99,7 @@ async function captureRoot (guest: Guest, isRunning: boolean, path: string): Pro
       await run('cp', words, { signal: guest.signal })
     },
     async after (signal) {
-      await copyToFile(
-        packTree(join(work, 'all'), signal, ['unshare', '--mount', 'sh', '-c', script, 'sh', work]),
-        path
-      )
+      await copyToFile(packTree(join(work, 'all'), signal, mounted), path)
       await removeTree(work)
     }
   }

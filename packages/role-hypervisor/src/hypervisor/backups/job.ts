@@ -137,7 +137,7 @@ export class Job {
       const now = this.#node.lookup.find(machine.id)
       if (now?.install !== machine.install || !now.installed)
         throw new Error(`${machine.name} was wiped while it was copied`)
-      return { at, parts: [await saveMachine(this.#repository, machine.name, disks, work)] }
+      return { at, parts: [await saveMachine(this.#repository, machine, disks, work)] }
     })
   }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { BackupPart } from '@hivemind/contracts'
 import { syncDirectory } from '@hivemind/system'
 import { description, diskEntry } from '../../shared/archive.ts'
+import type { Vm } from '../../shared/vm.ts'
 import { checkDisks } from '../archives/machines.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
 import { diskPath } from '../drivers/qemu/command-line.ts'
@@ -13,13 +14,18 @@ import type { Repository } from './repository.ts'
 const LIST = 'disks.json'
 const LIST_BYTES_MAX = 4_096
 
-/** @param work - has these disks, from `copyMachine` */
+const unusable = (why: string): Error => new Error(`its backup is unusable: ${why}`)
+
+/** @param work - has these disks, from `copyMachine`. @returns a part with the size of the first disk */
 export async function saveMachine (
-  repository: Repository, name: string, disks: readonly string[], work: string
+  repository: Repository, vm: Vm, disks: readonly string[], work: string
 ): Promise<BackupPart> {
   writeFileSync(join(work, LIST), JSON.stringify(disks))
-  const part = await repository.save({ type: 'machine', name, directory: work, paths: [LIST, ...disks.map(diskEntry)] })
-  return { ...part, files: disks.length }
+  // What a restore would refuse is no backup.
+  const [first] = await checkDisks(vm, { disks: [...disks] }, work, repository.use.signal, unusable)
+  const paths = [LIST, ...disks.map(diskEntry)]
+  const part = await repository.save({ type: 'machine', name: vm.name, directory: work, paths })
+  return { ...part, files: disks.length, sizeMiB: first?.sizeMiB }
 }
 
 /** Each node that has had the password may have written the disks, so they are checked like those of an import. */
@@ -30,13 +36,7 @@ export async function restoreDisks (repository: Repository, snapshot: string, pl
     const disks = description.shape.disks.safeParse(JSON.parse(readFileSync(join(work, LIST), 'utf8'))).data
     if (disks === undefined) throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a machine`)
     for (const disk of disks) await repository.download(snapshot, diskEntry(disk), join(work, diskEntry(disk)))
-    await checkDisks(
-      place.vm,
-      { disks },
-      work,
-      repository.use.signal,
-      why => new Error(`its backup is unusable: ${why}`)
-    )
+    await checkDisks(place.vm, { disks }, work, repository.use.signal, unusable)
     for (const disk of disks) renameSync(join(work, diskEntry(disk)), diskPath(place.disks, disk))
   } finally { rmSync(work, { recursive: true }) }
   syncDirectory(place.disks)

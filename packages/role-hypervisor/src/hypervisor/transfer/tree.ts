@@ -42,10 +42,8 @@ export const packListed = (directory: string, list: string, signal: AbortSignal)
 
 /** Like `packTree`, as fast as it can be: the file is neither hashed nor synced. */
 export async function packTreeInto (path: string, directory: string, signal: AbortSignal): Promise<void> {
-  await run('tar', ['--create', '--blocking-factor=512', ...ATTRIBUTES, ...treeOptions(directory, path)], {
-    signal,
-    env
-  })
+  const options = ['--blocking-factor=512', ...ATTRIBUTES, ...treeOptions(directory, path)]
+  await run('tar', ['--create', ...options], { signal, env })
 }
 
 /** Only the content of some plain files of a directory, in this order. */

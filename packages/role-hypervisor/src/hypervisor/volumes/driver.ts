@@ -7,16 +7,7 @@ import type { Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
 import {
-  deviceOf,
-  expectUnmounted,
-  type Fill,
-  fileSystemProblem,
-  growFileSystem,
-  inTurn,
-  makeFileSystem,
-  percentUsed,
-  sizeMiBOf,
-  unmountAt
+  deviceOf, type Fill, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
 } from './file-system.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
@@ -46,6 +37,10 @@ export async function makeVolume (
     chmodSync(contentOf(root), 0o755) // Whatever the umask of the agent is.
     await fill(contentOf(root))
   })
+}
+
+function expectUnmounted (file: string): void {
+  if (deviceOf(file) !== null) throw new Error('a container still uses it')
 }
 
 /** End the mounts that no container has made. A snapshot that is being read takes a moment longer. */

@@ -242,10 +242,6 @@ export function deviceOf (file: string): string | null {
   return found === undefined ? null : `/dev/${found}`
 }
 
-export function expectUnmounted (file: string): void {
-  if (deviceOf(file) !== null) throw new Error('a container still uses it')
-}
-
 /** Devices, and where they are mounted. */
 function mounts (): ReadonlyArray<{ readonly device: string, readonly point: string }> {
   return readFileSync('/proc/self/mounts', 'utf8').split('\n').map(line => {

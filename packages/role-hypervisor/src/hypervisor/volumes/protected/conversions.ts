@@ -11,7 +11,6 @@ import { isVolume, type Vm, type Volume } from '../../../shared/vm.ts'
 import { DisksBusyError, type VolumeFile } from '../../drivers/driver.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices } from '../../guests/services.ts'
-import { deviceOf } from '../file-system.ts'
 import { RETRY_MS, unmountLimitMs, uses } from '../growth-watch.ts'
 import { isProtected } from './btrfs.ts'
 import { convertVolume, dropConversion, prepareConversion } from './convert.ts'
@@ -19,7 +18,7 @@ import { convertVolume, dropConversion, prepareConversion } from './convert.ts'
 const LOOK_MS = 100
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
-type Node = Pick<NodeServices, 'self' | 'volume' | 'shutdownMs' | 'log'>
+type Node = Pick<NodeServices, 'self' | 'find' | 'volume' | 'shutdownMs' | 'log'>
 
 interface Conversion {
   readonly volume: Volume
@@ -109,6 +108,7 @@ export class Conversions {
     const find = (): VolumeFile => {
       signal.throwIfAborted()
       if (this.#guests.get(volume.id)?.fact?.kept !== undefined) throw new DisksBusyError('it is kept as it is')
+      if (this.#node.find(volume.id)?.name !== volume.name) throw new DisksBusyError('another volume has its name')
       return this.#node.volume(volume.volumeName)
     }
     const found = find()
@@ -119,24 +119,24 @@ export class Conversions {
       this.#node.log('info', `${volume.name}: it is converted for backups, for which its replicas stop`)
       conversion.isPrepared = true
       this.#wake(volume)
-      await this.#awaitUnmounted(conversion, found.file, signal)
-      await convertVolume(find, signal)
+      await this.#convertOnceUnmounted(conversion, find, signal)
       this.#node.log('info', `${volume.name}: it is converted, and can be backed up`)
     } finally { await dropConversion(found) }
   }
 
-  /** It also ends when the replicas have had their time, so that they do not wait for another user of the file. */
-  async #awaitUnmounted (conversion: Conversion, file: string, signal: AbortSignal): Promise<void> {
+  /** @throws when the replicas have had their time, so that they do not wait for another user of the file */
+  async #convertOnceUnmounted (conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
     const { volume } = conversion
     const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
-    for (let sinceMs = performance.now(); deviceOf(file) !== null && performance.now() < sinceMs + limitMs;) {
+    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs;) {
       const blocker = this.#blockerOf(volume)
-      if (blocker !== undefined) sinceMs = performance.now()
       const hint = blocker?.type === 'container' ? `; restart it: hivemind vm reboot ${blocker.name}` : ''
       conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`
+      if (blocker !== undefined) sinceMs = performance.now()
+      else if (await convertVolume(find, signal)) return
       await delay(LOOK_MS, undefined, { signal })
     }
-    conversion.failure = ''
+    throw new Error('it stays mounted although its replicas were stopped')
   }
 
   #settle (conversion: Conversion, failure: string): void {

@@ -11,7 +11,7 @@ import { MIB } from '../../storages.ts'
 import { PARTIAL_SUFFIX } from '../../transfer/protocol.ts'
 import { packExactly, unpackExactly } from '../../transfer/tree.ts'
 import {
-  expectUnmounted,
+  deviceOf,
   inTurn,
   makeFileSystem,
   reserveFor,
@@ -32,18 +32,22 @@ export async function prepareConversion (volume: VolumeFile): Promise<void> {
   await inTurn(volume.file, async () => await reserveFor(volume.file, protectedFileMiB(sizeToConvert(volume)) * MIB))
 }
 
-/** @param find - throws unless the volume is on this node, and stays there */
-export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<void> {
-  await inTurn(find().file, async () => {
+/**
+ * @param find - throws unless the volume is on this node, and stays there
+ * @returns false while somebody has it mounted
+ */
+export async function convertVolume (find: () => VolumeFile, signal: AbortSignal): Promise<boolean> {
+  return await inTurn(find().file, async () => {
     const volume = find()
     const { file } = volume
-    if (isProtected(file)) return
-    expectUnmounted(file)
+    if (isProtected(file)) return true
+    if (deviceOf(file) !== null) return false
     await makeFileSystem(file, { sizeMiB: sizeToConvert(volume), isProtected: true }, pointOf(volume), async root => {
       const archive = packExactly(dirname(file), withOwnMount(file, dirname(file)), signal)
       try { await unpackExactly(Readable.from(archive), root, signal) } finally { await archive.return() }
-      find()
+      find() // On a shared storage, another node may have it by now.
     })
+    return true
   })
 }
 

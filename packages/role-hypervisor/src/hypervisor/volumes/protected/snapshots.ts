@@ -85,8 +85,10 @@ export class VolumeSnapshot {
   /** Says that it is given up, and why. Its user must then stop reading, and release it at once. */
   get signal (): AbortSignal { return this.#givenUp.signal }
 
-  /** Write what waits in memory, so that `take` has little to do. */
-  async flush (): Promise<void> { await btrfs('filesystem', 'sync', this.#point) }
+  /** Write what waits in memory, so that `take` has little to do. The second round has what came during the first. */
+  async flush (): Promise<void> {
+    for (let round = 0; round < 2; round++) await btrfs('filesystem', 'sync', this.#point)
+  }
 
   async take (): Promise<void> {
     this.signal.throwIfAborted()
