@@ -141,12 +141,28 @@ export function replacementRows (
 export interface RestoreStatus {
   readonly id: string
   readonly phase: 'filling' | 'switching' | 'done'
-  /** What `placement` waits for, or what a node says: its progress, or why it fails. */
-  readonly note: string
+  /** How far a node is with its download; empty if none says. */
+  readonly progress: string
+  /** What `placement` waits for, or why a node fails; empty for nothing. */
+  readonly obstacle: string
 }
 
-/** A note that stays the same for so long is an obstacle, and no progress. */
-export const RESTORE_STALL_MS = 60_000
+/** How the report of a node begins that is no failure. */
+export const RESTORE_PROGRESS = 'restoring its backup'
+
+/**
+ * Tells when an obstacle will not go away by itself. A node tries again and again, so its failure comes and goes.
+ *
+ * @returns whether a text was first seen so long ago
+ */
+export function stallWatch (limitMs = 60_000): (obstacle: string, nowMs: number) => boolean {
+  const firstSeenMs = new Map<string, number>()
+  return (obstacle, nowMs) => {
+    const sinceMs = firstSeenMs.get(obstacle) ?? nowMs
+    firstSeenMs.set(obstacle, sinceMs)
+    return obstacle !== '' && nowMs - sinceMs > limitMs
+  }
+}
 
 /** @param problemOf - what the node of a resource reports about it */
 export function restoreStatus<Row extends GuestRow> (
@@ -155,10 +171,16 @@ export function restoreStatus<Row extends GuestRow> (
   const set = replacementSets(rows).findLast(({ phase }) => phase !== 'cancelled')
   if (set === undefined) {
     const [last] = rows.flatMap(row => replacedIn(row) ?? []).sort((one, other) => other.at - one.at)
-    return last && { id: last.set, phase: 'done', note: '' }
+    return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
   const reports = set.members.filter(({ row }) => problemOf(row) !== '')
     .map(({ row, replaces }) => `${replaces.name}: ${problemOf(row)}`)
-  const note = String(set.head?.row.definition['problem'] || reports.slice(0, 3).join('; '))
-  return { id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching', note }
+  const progress = reports.find(text => text.includes(RESTORE_PROGRESS)) ?? ''
+  const failure = reports.find(text => !text.includes(RESTORE_PROGRESS)) ?? ''
+  const obstacle = String(set.head?.row.definition['problem'] || failure)
+  return { id: set.id, phase: set.phase === 'filling' ? 'filling' : 'switching', progress, obstacle }
 }
+
+/** For people, while it is underway. */
+export const restoreText = ({ phase, progress, obstacle }: RestoreStatus): string =>
+  obstacle || progress || (phase === 'filling' ? 'preparing the data' : 'switching to it')

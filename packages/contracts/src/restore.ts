@@ -2,7 +2,6 @@
  * Where a restore takes its data from: a recorded backup, the disks that the last restore has replaced, or nothing.
  * The deployer orders restores for applications, and `placement` for other volumes and for machines. Pure.
  */
-import { parseDuration } from '@hivemind/base'
 import * as z from 'zod'
 import { BACKUP_RECORD, type BackupPart, type BackupRecord, PROTECTED_VOLUMES } from './backup.ts'
 import { readRows } from './kind.ts'
@@ -30,34 +29,7 @@ export function checkRestore (
     throw new Error(`--${cancel ? 'cancel' : 'undo'} cannot be combined with --${other}. Nothing was changed`)
 }
 
-const DAY_MS = 86_400_000
-const UNITS_MS = new Map(
-  Object.entries({ second: 1_000, minute: 60_000, hour: 3_600_000, day: DAY_MS, week: 7 * DAY_MS })
-)
-const DATE_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(\.\d{3})?)? ?(Z|UTC|[+-]\d\d:\d\d)?)?$/
-
-function ageMs (text: string): number {
-  const [, count, word = ''] = /^(\d{1,6}) ([a-z]+?)s?$/.exec(text) ?? []
-  const unitMs = UNITS_MS.get(word)
-  try { return unitMs === undefined ? parseDuration(text) : Number(count) * unitMs } catch { return Number.NaN }
-}
-
-/**
- * A time means the end of the day, minute or second that it names, so that one copied from a list finds its backup.
- *
- * @returns milliseconds since 1970; NaN if it is no time
- */
-export function parseMoment (text: string, now: number): number {
-  if (text.endsWith(' ago')) return now - ageMs(text.slice(0, -' ago'.length))
-  const [, date, minute = '23:59', second = ':59', fraction, zone = 'Z'] = DATE_TIME.exec(text) ?? []
-  // `Date.parse` takes February 31 for a day in March.
-  if (!z.iso.date().safeParse(date).success) return Number.NaN
-  return Date.parse(`${date}T${minute}${second}${fraction === undefined ? '.999' : ''}${zone.replace('UTC', 'Z')}`)
-}
-
 export interface Backup extends BackupRecord { readonly name: string }
-
-export const isoTime = (ms: number): string => new Date(ms).toISOString()
 
 export const partIn = (backup: Backup | undefined, name: string): BackupPart | undefined =>
   backup?.parts.find(part => part.name === name && (part.type === 'volume' || part.type === 'machine'))
@@ -68,25 +40,25 @@ export interface BackupQuery {
   readonly names: readonly string[]
   /** A time, or the name of a record. */
   readonly at: string | undefined
-  readonly now: number
+  /** That time in milliseconds since 1970; NaN if it is none. */
+  readonly atMs: number
 }
 
 /** The newest backup up to a time that has one of the names. @throws when there is none */
-export function chooseBackup ({ subject, names, at, now }: BackupQuery, rows: readonly GuestRow[]): Backup {
+export function chooseBackup ({ subject, names, at, atMs }: BackupQuery, rows: readonly GuestRow[]): Backup {
   const all = readRows(BACKUP_RECORD, rows.filter(({ definition }) => definition['subject'] === subject))
     .map(({ row, definition }): Backup => ({ ...definition, name: row.name }))
     .filter(backup => names.some(name => partIn(backup, name) !== undefined))
     .sort((one, other) => other.at - one.at)
   const named = all.find(({ name }) => name === at)
   if (named !== undefined) return named
-  const limit = at === undefined ? Number.POSITIVE_INFINITY : parseMoment(at, now)
+  const limit = at === undefined ? Number.POSITIVE_INFINITY : atMs
   if (Number.isNaN(limit))
     throw new Error(`"${at}" is no backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
-  const [found, oldest] = [all.find(backup => backup.at <= limit), all.at(-1)]
+  const found = all.find(backup => backup.at <= limit)
   if (found !== undefined) return found
-  throw new Error(oldest === undefined
-    ? `there is no backup of ${names.slice(0, 8).join(' or ') || subject}; hivemind backup list shows all`
-    : `the oldest backup of ${subject} is that of ${isoTime(oldest.at)}, which is later than ${at}`)
+  const sought = `${names.slice(0, 8).join(' or ') || subject}${at === undefined ? '' : ` from before ${at}`}`
+  throw new Error(`there is no backup of ${sought}; hivemind backup list shows all`)
 }
 
 /** The fields with which a node fills a new resource from a backup. */

@@ -26,6 +26,7 @@ t.test('a new database gets a volume, and keeps it whatever its next image decla
   const deployer = deployerWithVolumeAt('/data')
   t.match((await deployer.plan({ cache: redis })).notes, [/get a volume .*: cache \(\/data\)$/])
   await deployer.deploy({ cache: redis })
+  deployer.put('vm', 'volume.shop_cache.data', {}, { 'hivemind-app': 'shop' })
   t.notOk((await deployer.plan({ cache: redis })).changed)
   t.equal((await deployer.apply({ cache: { runtime: {}, content: 'v2' } })).losses, undefined)
   t.same(volumesOfRevisions(deployer), [['cache.data'], ['cache.data']])

@@ -16,7 +16,7 @@ import { clashesOf, TAGS } from '../rollout/index.ts'
 import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from './history.ts'
 import { type Inventory, inventoryOf } from './inventory.ts'
 import { changeApp, type OrderContext } from './order.ts'
-import { presentSchedules, repeatedSchedules, schedulesIn } from './plan/backups.ts'
+import { presentSchedules, repeatedSchedules, schedulesIn, withSchedules } from './plan/backups.ts'
 import { someOf } from './plan/changes.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
 import type { WantedService } from './plan/draft.ts'
@@ -69,7 +69,7 @@ export async function rollBack (
   if (hasNotServed && services.some(one => one.spec.job))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
   return await orderRelease(
-    { ...repeating(release, application), origin: 'rollback', at, services },
+    { ...repeating(release, services, application), origin: 'rollback', at },
     inventory,
     context
   )
@@ -88,13 +88,16 @@ export async function restart (
   for (const name of names) refuseJob(findService(name, all, app))
   const chosen = new Set(names)
   const services = all.map(one => ({ ...one, restarts: !one.spec.job && (names.length === 0 || chosen.has(one.name)) }))
-  return await orderRelease({ ...repeating(release, application), origin: 'restart', at, services }, inventory, context)
+  return await orderRelease({ ...repeating(release, services, application), origin: 'restart', at }, inventory, context)
 }
 
-function repeating (release: Release, application: Application): Pick<ReleaseRequest, 'app' | 'restores' | 'backups'> {
+function repeating (
+  release: Release, earlier: readonly WantedService[], application: Application
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'backups'> {
   const present = servicesOf(application, currentOf(application.app))
   const backups = repeatedSchedules(release.backups ?? {}, presentSchedules(application), present)
-  return { app: release.app, restores: sourceOf(release), backups }
+  const services = earlier.map(one => ({ ...one, spec: withSchedules(one.spec, backups) }))
+  return { app: release.app, restores: sourceOf(release), services, backups }
 }
 
 function refuseJob ({ name, spec }: Pick<ReleasedService, 'name' | 'spec'>): void {

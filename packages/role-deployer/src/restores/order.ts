@@ -1,7 +1,7 @@
 /** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
 import { randomBytes } from 'node:crypto'
 import {
-  cancelledReplacement, checkRestore, GUEST_KINDS, isoTime, type Plan, type RestorePlan, replacementRows,
+  cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, type RestorePlan, replacementRows,
   type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
@@ -48,7 +48,7 @@ function answer (
   id: string,
   stranded: readonly string[] = []
 ): RestorePlan {
-  const source = backup && { record: backup.name, at: isoTime(backup.at) }
+  const source = backup && { record: backup.name, at: new Date(backup.at).toISOString() }
   return { ...plan, restore: { id, ...source, volumes: volumes.map(({ shown }) => shown), stranded } }
 }
 

@@ -4,6 +4,7 @@ import {
   restoredFields, type restoreRequest, type UndoTerms, undoDraft, volumeLike
 } from '@hivemind/contracts'
 import { notFound, type ResourceRow } from '@hivemind/role'
+import { parseMoment } from '@hivemind/system'
 import type * as z from 'zod'
 import type { ReleasedService } from '../applications.ts'
 import { someOf } from '../releases/plan/changes.ts'
@@ -61,7 +62,8 @@ export class AppVolumes {
   fromBackup ({ volumes, empty, record, at = record, as }: Request, now: number): Selection {
     const [named, emptied] = [this.#find(volumes), this.#find(empty)]
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
-    const query = { subject: `app/${this.#app}`, names: wanted.map(name => volumeName(this.#app, name)), at, now }
+    const names = wanted.map(name => volumeName(this.#app, name))
+    const query = { subject: `app/${this.#app}`, names, at, atMs: parseMoment(at ?? '', now) }
     const backup =
       wanted.length === 0 && emptied.length > 0 ? undefined : chooseBackup(query, this.#cluster.view.resources)
     const restored = wanted.filter(name => partIn(backup, volumeName(this.#app, name)) !== undefined)

@@ -16,7 +16,7 @@ import {
   readNetwork,
   readNodeAddress
 } from '../shared/network.ts'
-import { validRows } from '../shared/valid-rows.ts'
+import { validRows } from '../shared/selection.ts'
 import { readVm, VM_KIND } from '../shared/vm.ts'
 import { TrackedLog } from './kept/tracked-log.ts'
 import { NetworkTracker, type NetworkView, NO_NETWORK_VIEW } from './networks/network-view.ts'

@@ -1,7 +1,7 @@
 /** Finds guests by the names that users type. Pure. */
 import { didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { matcherOf } from '../shared/names.ts'
+import { matcherOf } from '../shared/selection.ts'
 import { readVm, type Vm } from '../shared/vm.ts'
 import type { PlacementView } from './view.ts'
 

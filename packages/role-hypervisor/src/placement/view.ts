@@ -16,7 +16,7 @@ import {
   readNetwork,
   readNodeAddress
 } from '../shared/network.ts'
-import { validRows } from '../shared/valid-rows.ts'
+import { validRows } from '../shared/selection.ts'
 import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'state')

@@ -32,6 +32,14 @@ export function repeatedSchedules (earlier: Schedules, today: Schedules, present
   return { ...Object.fromEntries(Object.entries(earlier).filter(([name]) => !mounted.has(name))), ...today }
 }
 
+export const withSchedules = (spec: ServiceSpec, schedules: Schedules): ServiceSpec => ({
+  ...spec,
+  volumes: spec.volumes.map(({ backup: _backup, ...volume }) => {
+    const backup = volume.external ? undefined : ownValue(schedules, volume.name)
+    return backup === undefined ? volume : { ...volume, backup }
+  })
+})
+
 export const backupRefusals = (schedules: Schedules, { capabilities }: View): string[] =>
   Object.keys(schedules).length === 0 || capabilities?.includes(PROTECTED_VOLUMES) === true
     ? []

@@ -3,7 +3,7 @@
 import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
 import { factName, type GuestFact } from '../../shared/facts.ts'
-import { matcherOf } from '../../shared/names.ts'
+import { matcherOf } from '../../shared/selection.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
 import { isGuest, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
 import { formatMount } from '../../shared/volume.ts'

@@ -2,7 +2,7 @@
 import { didYouMean, notFound, type Problem } from '@hivemind/role'
 import { factName } from '../../shared/facts.ts'
 import { isInUse, type KeptFact } from '../../shared/kept.ts'
-import { matcherOf } from '../../shared/names.ts'
+import { matcherOf } from '../../shared/selection.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { successorOf } from '../replacements/sets.ts'
 import type { Host, PlacementView } from '../view.ts'

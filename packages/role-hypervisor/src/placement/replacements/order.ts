@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
-  isStranded, RESTORE_STALL_MS, type ReplacementDraft, replacementRows, restoreStatus
+  isStranded, type ReplacementDraft, replacementRows, restoreStatus, restoreText, stallWatch
 } from '@hivemind/contracts'
 import { incomplete, type ResourceRow } from '@hivemind/role'
 import { definedFields, isGuest, VM_KIND, type Vm } from '../../shared/vm.ts'
@@ -68,16 +68,16 @@ export async function * orderReplacements (
 }
 
 async function * awaitSwitch (ids: readonly string[], context: PlacementAskContext): Messages {
-  for (let [shown, sinceMs] = ['', 0]; ; await delay(LOOK_MS, undefined, { signal: context.signal })) {
+  const isStalled = stallWatch()
+  for (let shown = ''; ; await delay(LOOK_MS, undefined, { signal: context.signal })) {
     const { view } = context
     const status = restoreStatus(ids.flatMap(id => view.rows.get(id) ?? []), row => factAbout(row, view)?.problem ?? '')
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
     if (status.phase === 'done') return
-    const message = status.note || (status.phase === 'filling' ? 'preparing the data' : 'switching to it')
-    if (message !== shown) {
-      [shown, sinceMs] = [message, performance.now()]
-      yield { message }
-    } else if (status.note !== '' && performance.now() - sinceMs > RESTORE_STALL_MS)
+    const message = restoreText(status)
+    if (message !== shown) yield { message }
+    shown = message
+    if (isStalled(status.obstacle, performance.now()))
       throw incomplete(`${message}. The restore is tried further, unless you give it up with --cancel`)
   }
 }

@@ -1,6 +1,6 @@
 /** Shows a restore until its services work. The cluster drives it, so the end of this command changes nothing. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { type AppStatus, RESTORE_STALL_MS, type RestorePlan } from '@hivemind/contracts'
+import { type AppStatus, type RestorePlan, restoreText, stallWatch } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { errorOf } from '../../../errors.ts'
 import { type Context, pause, throwIfInterrupted } from '../../../framework/context.ts'
@@ -14,9 +14,11 @@ import { withRetries } from '../retry.ts'
 const POLL_MS = 250
 /** Time for a node that answers from its copy of the log to learn of the order. */
 const ARRIVAL_MS = 10_000
+/** For a service to get its image and to recover its data. */
+const START_MS = 900_000
 
 export interface RestoreEnding {
-  /** `ordered`: nobody has waited for it. `stalled`: it is tried further. `failed`: a copy does not work. */
+  /** `ordered`: nobody has waited for it. `stalled`: it is tried further. `failed`: a service does not work. */
   readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed'
   readonly reason: string
   /** The output of a replica that has failed. */
@@ -37,8 +39,7 @@ export function restorePlanText (plan: RestorePlan, style: Style): string {
 
 /** What a restore that the cluster knows still waits for; null for nothing. Pure. */
 function waitOf ({ restore: { stranded } }: RestorePlan, { restore, services, state }: AppStatus): string | null {
-  if (restore?.phase === 'filling') return restore.note || 'preparing the data'
-  if (restore?.phase === 'switching') return restore.note || 'switching to it'
+  if (restore !== undefined && restore.phase !== 'done') return restoreText(restore)
   const late = services.find(
     one => one.state !== 'finished' && one.ready < one.wanted && !stranded.includes(one.service)
   )
@@ -50,7 +51,8 @@ function waitOf ({ restore: { stranded } }: RestorePlan, { restore, services, st
 export async function awaitRestore (context: Context, plan: RestorePlan, waitMs: number): Promise<RestoreEnding> {
   const left = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
-  for (let [shown, sinceMs, seenMs] = ['', beganMs, beganMs]; ; await pause(POLL_MS, context.io.stop)) {
+  const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
+  for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, left)
     const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
     const nowMs = performance.now()
@@ -64,8 +66,8 @@ export async function awaitRestore (context: Context, plan: RestorePlan, waitMs:
       return { ...ending('failed', failed.reason), lastLines: await lastLinesOf(context, failed.replica) }
     const wait = waitOf(plan, status)
     if (wait === null) return ending('restored')
-    if (wait !== shown) [shown, sinceMs] = [wait, nowMs]
-    if (status.restore.note !== '' && nowMs - sinceMs > RESTORE_STALL_MS) return ending('stalled', wait)
+    if (isStalled(status.restore.obstacle, nowMs)) return ending('stalled', wait)
+    if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return ending('failed', wait)
     if (nowMs - beganMs > waitMs) {
       const message = `${plan.app} is not back after ${formatDuration(waitMs)}: ${wait}`
       throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))

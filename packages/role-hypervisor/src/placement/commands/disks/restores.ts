@@ -1,9 +1,10 @@
 /** `hivemind volume restore` and `vm restore-backup`. The deployer restores the volumes of applications. */
 import {
-  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, isoTime, partIn,
+  APPLICATION_TAG, type Backup, type BackupPart, cancelledReplacement, checkRestore, chooseBackup, partIn,
   type ReplacementDraft, restoredFields, restoreOptions, undoDraft, volumeLike
 } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
+import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { isVolume } from '../../../shared/vm.ts'
@@ -46,11 +47,11 @@ function expectFree (name: string, { view }: PlacementAskContext): void {
 interface Source { readonly backup: Backup, readonly part: BackupPart, readonly message: string }
 
 function sourceOf (type: 'volume' | 'vm', name: string, at: string | undefined, context: PlacementAskContext): Source {
-  const query = { subject: `${type}/${name}`, names: [name], at, now: Date.now() }
+  const query = { subject: `${type}/${name}`, names: [name], at, atMs: parseMoment(at ?? '', Date.now()) }
   const backup = chooseBackup(query, [...context.view.rows.values()])
   if (backup.isAdminOnly && !context.caller.isAdmin) throw refusal(`only an admin may restore this backup of ${name}`)
   const part = partIn(backup, name) as BackupPart
-  return { backup, part, message: `${name}: from the backup of ${isoTime(backup.at)}` }
+  return { backup, part, message: `${name}: from the backup of ${new Date(backup.at).toISOString()}` }
 }
 
 async function * cancel (names: readonly string[], { view, resources }: PlacementAskContext): Messages {

@@ -1,4 +1,5 @@
-/** Patterns for the names of guests. Pure. */
+/** Selects resources: by a pattern for their names, or by their kind. Pure. */
+import type { ResourceRow } from '@hivemind/role'
 
 /** Whether a name matches a pattern, in which * stands for any characters. */
 export function matcherOf (pattern: string): (name: string) => boolean {
@@ -16,3 +17,12 @@ export function matcherOf (pattern: string): (name: string) => boolean {
     return true
   }
 }
+
+/**
+ * The resources of a kind, without those that cannot be used.
+ *
+ * @param read - returns what is wrong with such a resource
+ */
+export const validRows = <One extends object>(
+  rows: readonly ResourceRow[], kind: string, read: (row: ResourceRow) => One | string
+): readonly One[] => rows.filter(row => row.kind === kind).map(read).filter(one => typeof one !== 'string')
