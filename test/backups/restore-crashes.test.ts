@@ -137,7 +137,7 @@ async function run (seed: number): Promise<readonly string[]> {
   // The node with the data is lost for good, and the last order must succeed without it.
   const lost = model.node(model.volumes[0]?.parent || 'a')
   for (const node of model.nodes) node.downSince = node === lost ? model.now : null
-  await model.wait(6_000)
+  await model.wait(6_000 * model.random())
   const last = model.order()
   await model.until(() => model.origins.join() === last && replacementSets(model.log.rows).length === 0 &&
     model.replicas.some(({ definition }) => definition['ready'] === true))

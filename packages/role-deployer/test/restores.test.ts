@@ -9,7 +9,7 @@ const OWNED = { 'hivemind-app': 'shop' }
 const DRY = { ...ADMIN, dryRun: true }
 
 const shop = (backup?: string, more: object = {}): Services =>
-  ({ db: { volumes: [{ name: 'data', path: '/data', backup }, { name: 'logs', path: '/logs' }], ...more } })
+  ({ db: { volumes: [{ name: 'data', path: '/data', ...backup && { backup } }, { name: 'logs', path: '/logs' }], ...more } })
 
 function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false): void {
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }

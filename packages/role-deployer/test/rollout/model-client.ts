@@ -52,7 +52,8 @@ export class ModelClient {
       const isSame = (number = 0): boolean => isDeepStrictEqual(
         this.#log.find(REVISION.name, revisionName({ app, service, number }))?.definition['spec'], spec)
       const number = known.map(release => release[service]?.revision).find(isSame) ?? wanted + 1
-      const revision = { app, service, number, spec, images: {}, secret: '', secretBytes: 0 }
+      const images = { [spec.image]: 'a'.repeat(64) }
+      const revision = { app, service, number, spec, images, secret: '', secretBytes: 0 }
       if (number > wanted) this.#replace(REVISION.name, revisionName(revision), revision)
       return [service, { revision: number, replicas: given.replicas }]
     }))

@@ -1,6 +1,6 @@
 /** The first installation of a volume or machine that has `restored`. An interrupted one begins again. */
 import { join } from 'node:path'
-import type { RestoredFrom } from '@hivemind/contracts'
+import { RESTORE_PROGRESS, type RestoredFrom } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { isVolume, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type GuestPlace } from '../drivers/driver.ts'
@@ -47,7 +47,7 @@ export async function restoreGuest (
     const bytes = downloaded + written - writtenBefore
     if (bytes !== last.bytes) last = { bytes, atMs: performance.now() }
     const seconds = Math.round((performance.now() - begunMs) / 1_000)
-    if (bytes >= SHOWN_BYTES_MIN) say(`restoring its backup: ${formatSize(bytes)} in ${seconds} s`)
+    if (bytes >= SHOWN_BYTES_MIN) say(`${RESTORE_PROGRESS}: ${formatSize(bytes)} in ${seconds} s`)
     if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
       throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
   }

@@ -86,13 +86,21 @@ class Step {
 
   /** @returns why a member gets no node; empty for nothing */
   #place (members: readonly Vm[], set: RowSet): string {
+    const orphans = members.filter(vm => vm.placed > 0 && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
+    for (const vm of orphans) this.#change(vm, { placed: 0 }, 'its node is away', { parent: '' })
     const vm = members.find(({ placed }) => placed === 0)
-    if (vm === undefined || this.#hasPlaced) return ''
+    if (vm === undefined || orphans.length > 0 || this.#hasPlaced) return ''
     const choice = chooseNode(vm, set, this.#view, this.#scorer)
     if ('refusal' in choice) return choice.refusal
     this.#hasPlaced = true
     this.#change(vm, { placed: vm.install }, choice.reason, { parent: choice.node })
     return ''
+  }
+
+  /** Archives and kept disks are on one node, and on a shared storage the first node may still be writing. */
+  #mayLeave ({ imported, adopted, parent, storage }: Vm): boolean {
+    const isLocal = this.#view.hosts.get(parent)?.offer?.storages[storage]?.shared === false
+    return isLocal && imported === undefined && adopted === undefined
   }
 
   /** What would keep a switch from ending, once it has stopped the containers; empty for nothing. */
