@@ -13,6 +13,7 @@ import t from 'tap'
 import { Model } from '../../packages/role-deployer/test/rollout/model.ts'
 import { stepReplacements } from '../../packages/role-hypervisor/src/placement/replacements/step.ts'
 import { type PlacementView, trackPlacement } from '../../packages/role-hypervisor/src/placement/view.ts'
+import { NETWORKS_FEATURE } from '../../packages/role-hypervisor/src/shared/exposure.ts'
 import { RUN_OPTIONS } from '../../packages/role-hypervisor/src/shared/run-options.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 60
@@ -20,7 +21,7 @@ const VOLUMES = ['data', 'wal', 'files']
 const NAMES = VOLUMES.map(name => `volume.shop_${name}`)
 const OFFER = {
   cpus: 8, memoryMiB: 8_192, drivers: ['container', 'hivemind-volume'], storages: { local: { freeMiB: 1e6 } },
-  features: ['replicas', RUN_OPTIONS]
+  features: ['replicas', RUN_OPTIONS, NETWORKS_FEATURE]
 }
 
 class RestoreModel extends Model {
