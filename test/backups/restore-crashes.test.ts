@@ -21,7 +21,7 @@ const VOLUMES = ['data', 'wal', 'files']
 const NAMES = VOLUMES.map(name => `volume.shop_${name}`)
 const OFFER = {
   cpus: 8, memoryMiB: 8_192, drivers: ['container', 'hivemind-volume'], storages: { local: { freeMiB: 1e6 } },
-  features: ['replicas', RUN_OPTIONS, NETWORKS_FEATURE]
+  features: ['replicas', 'wireguard', RUN_OPTIONS, NETWORKS_FEATURE]
 }
 
 class RestoreModel extends Model {

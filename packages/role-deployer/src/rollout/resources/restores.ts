@@ -62,18 +62,17 @@ export function failureBySwitch (at: Situation): Failure | undefined {
 
 /** End and remove the replicas whose volumes are being switched. `placement` waits for that. @returns the others */
 export function makeWay (replicas: readonly Replica[], at: Situation): readonly Replica[] {
-  const switched = ({ row }: Replica): readonly boolean[] => listOf<{ name: string }>(row.definition['volumes'])
-    .map(({ name }) => at.cluster.isRestoring(volumeResourceName(name), 'switching'))
+  const isUser = ({ row }: Replica): boolean => listOf<{ name: string }>(row.definition['volumes'])
+    .some(({ name }) => at.cluster.isRestoring(volumeResourceName(name), 'switching'))
   const { users = [], partners = [], others = [] } = Object.groupBy(replicas, replica => {
-    if (switched(replica).includes(true)) return 'users'
+    if (isUser(replica)) return 'users'
     const version = replica.isPinned ? at.versionOf(replica.revision, 0) : undefined
     return version !== undefined && at.awaitsSwitch(version) ? 'partners' : 'others'
   })
   // Those that only share a network namespace go first, because `placement` does not wait for them.
   for (const replica of partners.length > 0 ? partners : users) {
-    const isAway = replica.node?.reachable === false || isSilent(replica, at)
-    // It may still run there, which is harmless only if its successor gets none of its volumes.
-    if (isAway && !switched(replica).includes(false))
+    // It may still run there. Its node lets no successor mount a volume that it has.
+    if (replica.node?.reachable === false || isSilent(replica, at))
       at.write({ type: 'remove', row: replica.row }, 'its node is away, and its volumes are restored')
     else retire(replica, 'nothing', at)
   }
@@ -88,9 +87,10 @@ export function makeWay (replicas: readonly Replica[], at: Situation): readonly 
 export function endRestores (at: Situation): boolean {
   const { application, cluster, name, timers } = at
   if (application === undefined) return true
-  const isTemporary = copyOf(application)?.isTemporary === true
+  const { row, app, releases } = application
+  // After any other release it may have data of its own, also if somebody has rolled that back.
+  const isTemporary = releases.get(app.wanted)?.origin === 'restore' && copyOf(application)?.isTemporary === true
   if (!at.isRemoving) {
-    const { row, app } = application
     if (isTemporary && app.rollout?.phase === 'done' && timers.hasLasted(`temporary ${name}`, LIMITS_MS.temporary))
       at.write(
         { type: 'change', row, fields: { definition: { ...row.definition, removing: true } } },

@@ -103,7 +103,7 @@ class Step {
     return isLocal && imported === undefined && adopted === undefined
   }
 
-  /** What would keep a switch from ending, once it has stopped the containers; empty for nothing. */
+  /** Why the containers could not run after a switch, or must not stop now; empty for nothing. */
   #obstacleOf (members: readonly Vm[], { names }: RowSet): string {
     const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
     const away = members.find(vm => vm.placed > 0 && isAway(vm))
@@ -137,17 +137,16 @@ class Step {
   /** @returns whether it is out of the way */
   #stop (vm: Vm, { names }: RowSet, isLate: boolean): boolean {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
-    const isReplaced = names.has(vm.name)
-    if (vm.parent === '' || (isReplaced && !isReachable(vm.parent, this.#view))) return true
+    if (vm.parent === '') return true
     if (vm.wanted === 'running') {
       this.#change(vm, { wanted: 'stopped', force: false, resumes: true }, 'it stops for a restore')
       return false
     }
     const { state = 'unknown' } = factAbout(vm, this.#view) ?? {}
-    if (state === 'stopped' || state === 'installing') return true
+    if (state === 'stopped' || state === 'installing' || !isReachable(vm.parent, this.#view)) return true
     if (isLate && !vm.force && vm.stopSeconds === undefined) this.#change(vm, { force: true }, 'it does not shut down')
     // One whose disks are damaged may never report, and needs its restore most.
-    return isLate && isReplaced && state === 'unknown'
+    return isLate && names.has(vm.name) && state === 'unknown'
   }
 
   /** Three writes: note the old resource, remove it without the mark that lets disks expire, and take its name. */
