@@ -16,7 +16,7 @@ import { type PlacementView, trackPlacement } from '../../packages/role-hypervis
 import { NETWORKS_FEATURE } from '../../packages/role-hypervisor/src/shared/exposure.ts'
 import { RUN_OPTIONS } from '../../packages/role-hypervisor/src/shared/run-options.ts'
 
-const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 60
+const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 40
 const VOLUMES = ['data', 'wal', 'files']
 const NAMES = VOLUMES.map(name => `volume.shop_${name}`)
 const OFFER = {

@@ -8,8 +8,15 @@ const HOUR_MS = 3_600_000
 const OWNED = { 'hivemind-app': 'shop' }
 const DRY = { ...ADMIN, dryRun: true }
 
-const shop = (backup?: string, more: object = {}): Services =>
-  ({ db: { volumes: [{ name: 'data', path: '/data', ...backup && { backup } }, { name: 'logs', path: '/logs' }], ...more } })
+const shop = (backup?: string, more: object = {}): Services => ({
+  db: {
+    volumes: [
+      { name: 'data', path: '/data', ...(backup && { backup }) },
+      { name: 'logs', path: '/logs' }
+    ],
+    ...more
+  }
+})
 
 function record (deployer: Deployer, name: string, hoursAgo: number, isAdminOnly = false): void {
   const counts = { files: 3, bytes: 9, addedBytes: 9, sizeMiB: 4_096 }
@@ -48,8 +55,11 @@ t.test('only the first backup of a volume restarts its service, and a rollback k
 t.test('a restore takes the newest backup up to its time, and bad input changes nothing', async t => {
   const deployer = await deployed()
   const chosen = async (input: Record<string, unknown>): Promise<unknown> =>
-    (await deployer.order('restore', input, DRY) as RestorePlan).restore.record
-  t.same([await chosen({}), await chosen({ at: '2 hours ago' }), await chosen({ record: 'old' })], ['new', 'old', 'old'])
+    ((await deployer.order('restore', input, DRY)) as RestorePlan).restore.record
+  t.same(
+    [await chosen({}), await chosen({ at: '2 hours ago' }), await chosen({ record: 'old' })],
+    ['new', 'old', 'old']
+  )
   for (const [input, error] of [
     [{ at: '1 week ago' }, /no backup .* from before/], [{ at: 'noon' }, /expected a time/],
     [{ volumes: ['date'] }, /has no volume "date"/], [{ volumes: ['data', 'logs'] }, /lacks the volume logs/],
@@ -62,7 +72,10 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
 t.test('a restore and a release exclude each other', async t => {
   const deployer = await deployed()
   await deployer.order('restore')
-  t.match(deployer.rows('vm').at(-1)?.definition, { disks: [{ sizeMiB: 4_096 }], replaces: { name: 'volume.shop_data' } })
+  t.match(deployer.rows('vm').at(-1)?.definition, {
+    disks: [{ sizeMiB: 4_096 }],
+    replaces: { name: 'volume.shop_data' }
+  })
   await t.rejects(deployer.order('restart'), /is being restored/)
   await deployer.order('restore', { cancel: true })
   await deployer.order('restart')

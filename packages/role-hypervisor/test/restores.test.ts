@@ -1,5 +1,6 @@
 /** `placement` restores volumes and machines that belong to no application, also while their node is away. */
 import { randomUUID } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { BACKUP_RECORD, PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { PROTECTION_FEATURE } from '../src/shared/protection.ts'
@@ -10,7 +11,7 @@ const ADMIN = { asker: { permission: 'admin' } } as const
 async function follow (cluster: Cluster, ask: string, input: object): Promise<void> {
   const timer = setInterval(() => cluster.update(), 10)
   try {
-    await Array.fromAsync(await cluster.role.ask(ask, input, ADMIN) as AsyncIterable<unknown>)
+    await Readable.from(await cluster.role.ask(ask, input, ADMIN) as AsyncIterable<unknown>).toArray()
   } finally { clearInterval(timer) }
 }
 
@@ -46,7 +47,12 @@ t.test('--backup takes a schedule or none, and is refused for a container', asyn
   const cluster = await running(t)
   await t.rejects(cluster.run('define', { name: 'db', backup: 'daily' }), /only volumes and virtual machines/)
   await t.rejects(cluster.run('define', { name: 'web', backup: 'often' }), /expected hourly/)
-  t.same(await cluster.run('define', { name: 'web', backup: 'none' }), { name: 'web', state: 'changed', note: '', removed: [] })
+  t.same(await cluster.run('define', { name: 'web', backup: 'none' }), {
+    name: 'web',
+    state: 'changed',
+    note: '',
+    removed: []
+  })
   t.equal(cluster.vm('web').backup, undefined)
 })
 
@@ -99,7 +105,11 @@ t.test('while a node is away, an import replaces its guest, and after a fence on
   const cluster = await running(t)
   const { networks } = cluster.vm('web')
   loseB(cluster)
-  const archive = { node: 'c', id: randomUUID(), guest: { name: 'web', tags: {}, definition: { networks }, volumes: [] } }
+  const archive = {
+    node: 'c',
+    id: randomUUID(),
+    guest: { name: 'web', tags: {}, definition: { networks }, volumes: [] }
+  }
   await t.rejects(follow(cluster, 'vm-import', archive), /add --replace/)
   await follow(cluster, 'vm-import', { ...archive, replace: true })
   t.match(cluster.vm('web'), { parent: 'c', wanted: 'running', networks, backup: 'daily' })

@@ -13,7 +13,17 @@ t.test('a time means the end of what it names', async t => {
 })
 
 t.test('other texts are no time', async t => {
-  for (const text of ['', '5', '5 ago', ' ago', '2 months ago', '-1h ago', '2027-02-31', '2027-02-03T25:00', '03/02/2027'])
+  for (const text of [
+    '',
+    '5',
+    '5 ago',
+    ' ago',
+    '2 months ago',
+    '-1h ago',
+    '2027-02-31',
+    '2027-02-03T25:00',
+    '03/02/2027'
+  ])
     t.ok(Number.isNaN(parseMoment(text, NOW)), text)
 })
 

@@ -78,10 +78,17 @@ class Step {
     const obstacle = members.length === head.replaces.head?.count
       ? this.#place(members, set) || this.#obstacleOf(members, set)
       : 'its order is incomplete; if it was interrupted, repeat it'
-    if (obstacle === '' && rivals[0] === set && members.every(vm => this.#isComplete(vm))) {
-      const replaces = { ...head.replaces, head: { ...head.replaces.head, phase: 'switching', since: this.#now } }
-      this.#change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
-    } else this.#note(head, obstacle)
+    if (obstacle === '' && rivals[0] === set && members.every(vm => this.#isComplete(vm))) this.#commit(members, head)
+    else this.#note(head, obstacle)
+  }
+
+  /** Each member is first bound to its node. A write that would take it from there may still be on its way. */
+  #commit (members: readonly Vm[], head: Member): void {
+    const unbound = members.filter(({ made, install }) => made !== install)
+    for (const vm of unbound) this.#change(vm, { made: vm.install }, 'its disks are complete')
+    if (unbound.length > 0) return
+    const replaces = { ...head.replaces, head: { ...head.replaces.head, phase: 'switching', since: this.#now } }
+    this.#change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
   }
 
   /** @returns why a member gets no node; empty for nothing */
@@ -97,10 +104,10 @@ class Step {
     return ''
   }
 
-  /** Archives and kept disks are on one node, and on a shared storage the first node may still be writing. */
-  #mayLeave ({ imported, adopted, parent, storage }: Vm): boolean {
+  /** An archive and bound disks are on one node, and on a shared storage the first node may still be writing. */
+  #mayLeave ({ imported, made, parent, storage }: Vm): boolean {
     const isLocal = this.#view.hosts.get(parent)?.offer?.storages[storage]?.shared === false
-    return isLocal && imported === undefined && adopted === undefined
+    return isLocal && imported === undefined && made === undefined
   }
 
   /** Why the containers could not run after a switch, or must not stop now; empty for nothing. */
@@ -151,7 +158,7 @@ class Step {
 
   /** Three writes: note the old resource, remove it without the mark that lets disks expire, and take its name. */
   #takeName ({ row, replaces: { set, at, name, fields } }: Member, old: Vm | undefined): void {
-    const { replaced = { set, at, ids: [] }, install, type } = this.#view.vms.get(row.id) ?? {}
+    const { replaced = { set, at, ids: [] }, type } = this.#view.vms.get(row.id) ?? {}
     if (old !== undefined) {
       if (old.placed === 0 || replaced.ids.includes(old.id)) this.#remove(old, 'a restore replaces it')
       else this.#change(row, { replaced: withPredecessor(replaced, old, row.id) }, `it replaces ${name}`)
@@ -161,7 +168,7 @@ class Step {
     const taken = new Set([...this.#view.rows.values()].flatMap(({ keys }) => keys))
     const isFree = (card: Card): boolean => !vmKeys(row, { networks: [card] }).some(key => taken.has(key))
     const change = {
-      ...others, replaced, made: install, problem: '', replaces: undefined, secret: undefined,
+      ...others, replaced, problem: '', replaces: undefined, secret: undefined,
       networks: (networks as Card[] | undefined)?.map(card => isFree(card) ? card : { network: card.network }),
       // Its volumes may not have their names yet.
       resumes: wanted === 'running' || undefined,

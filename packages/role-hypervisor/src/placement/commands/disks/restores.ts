@@ -129,8 +129,16 @@ async function * restoreMachine (request: z.output<typeof machineRequest>, conte
   // Its new disks are complete without an image, but a kernel is needed for each start.
   const image = view.images.some(one => one.name === vm.image && one.format === 'kernel') ? vm.image : ''
   // The first disk may have had its size from that image, and the next node of a move must know it.
-  const disks = vm.disks.map((disk, at) => at > 0 ? disk : { ...disk, sizeMiB: Math.max(disk.sizeMiB, part.sizeMiB ?? 0) })
-  const definition = { ...guestLike(vm), image, disks, ...restoredFields(backup, part), ...as !== undefined && ISOLATED }
+  const disks = vm.disks.map((disk, at) =>
+    at > 0 ? disk : { ...disk, sizeMiB: Math.max(disk.sizeMiB, part.sizeMiB ?? 0) }
+  )
+  const definition = {
+    ...guestLike(vm),
+    image,
+    disks,
+    ...restoredFields(backup, part),
+    ...(as !== undefined && ISOLATED)
+  }
   yield { message }
   yield * orderReplacements([{ name: as ?? name, tags: vm.tags, definition }], newSetId(), context)
 }
