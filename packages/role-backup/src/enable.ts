@@ -14,13 +14,15 @@ export const enableInput = z.strictObject({
   hypervisorKeys: repositoryAccess.shape.keys.optional(),
   recoveryKey: z.string().max(256),
   readOnly: z.boolean().default(false),
+  /** Apart from `yes`, so that a mistyped location does not cost a restored cluster its list. */
+  forgetMissing: z.boolean().default(false),
   yes: z.boolean().default(false)
 })
 type EnableInput = z.output<typeof enableInput>
 
 /** @throws if the target cannot be used; the cluster then goes on with the one that it had */
 export async function enable (holder: Holder, input: EnableInput, context: BackupContext): Promise<void> {
-  const { recoveryKey, readOnly, yes } = input
+  const { recoveryKey, readOnly, forgetMissing, yes } = input
   await context.refresh()
   if (context.view.awaitsUpgrade) throw new Error('hypervisors make backups only after hivemind upgrade finish')
   // The cluster knows the key. This proves that the admin has it too, before anybody relies on the backups.
@@ -28,15 +30,16 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
     throw new Error('that is not the present recovery key of this cluster; hivemind secret rotate makes a new one')
   const before = await readTarget(context)
   const target = targetOf(input, before, context.view.lineage)
-  const isTakeover = before?.location === target.location && before.writer !== target.writer
-  if (isTakeover && !readOnly && !yes)
-    throw new Error('this cluster only reads that repository; if no other cluster writes there any more, add --yes')
   const store = holder.openStore(clusterAccess(target, recoveryKey), context.signal)
   const found = await store.snapshots().catch(error => { if (readOnly || !isMissing(error)) throw error })
+  // Without a target, it may have been restored from a file that is older than the first `backup enable`.
+  const isTakeover = before === null ? (found ?? []).length > 0 : before.writer !== target.writer
+  if (isTakeover && !readOnly && !yes)
+    throw new Error('this cluster may be a copy; if no other cluster writes to that repository any more, add --yes')
   const lost = readOnly ? [] : await lostBackups(holder, target, recoveryKey, context)
-  if (lost.length > 0 && !yes) {
-    throw new Error(`${target.location} lacks ${lost.length} of the listed backups; copy them there, or add --yes to ` +
-      'take them off the list')
+  if (lost.length > 0 && !forgetMissing) {
+    throw new Error(`${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
+      '--forget-missing to take them off the list')
   }
   if (found === undefined) await store.create()
   await holder.interrupt(async () => {

@@ -36,6 +36,7 @@ export class Holder {
 
   /** Start the steps that are due. They go on after it has returned. */
   async advance (context: BackupContext): Promise<void> {
+    if (this.tenure?.context.signal.aborted === true) await this.interrupt() // The role was granted anew.
     await this.#inTurn(async () => {
       if (context.signal.aborted) return
       try {
@@ -53,6 +54,7 @@ export class Holder {
       await Promise.all([...this.workers.values()].map(({ running }) => running?.ended))
       this.workers.clear()
       this.tenure = undefined
+      this.obstacle = null
       await change?.()
     })
   }

@@ -65,7 +65,7 @@ function * subjectProblems (worker: Worker, now: number): Generator<Problem, voi
   if (missing === 0) return
   yield {
     ...about, type: 'backup-missing', cause: `the repository of ${object} lacks ${missing} of its backups`,
-    remedy: `Bring its files back, or take these backups off the list: ${ENABLE} --yes`
+    remedy: `Bring its files back, or take these backups off the list: ${ENABLE} --forget-missing`
   }
 }
 

@@ -26,7 +26,7 @@ export function expiredBackups (subject: Subject, config: Config): Backup[] {
     subject.name === CLUSTER && parts[0]?.name !== last?.parts[0]?.name
   const candidates = backups.filter(backup => hasData(backup) && !isOfOldKey(backup))
   const retained = new Set(PERIODS.flatMap(([setting, periodOf]) =>
-    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([newest]) => newest)))
+    [...Map.groupBy(candidates, ({ at }) => periodOf(at)).values()].slice(0, config[setting]).map(([first]) => first)))
   // A machine that was removed needs its kernel when it is restored.
   const keepsImages = subject.name.startsWith('vm/')
   const isNeeded = (backup: Backup): boolean => backup.parts.some(({ type, name, snapshot }) =>

@@ -26,17 +26,16 @@ export const backupEnable = defineCommand({
     'hypervisor-keys-file': { ...keysFileOption, about: 'Keys with fewer rights, which hypervisors get instead.' },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key; - for stdin.' },
     'read-only': { kind: 'flag', about: 'Only restore from it: make no backups, and delete none.' },
-    yes: {
-      kind: 'flag', short: 'y',
-      about: 'Let a cluster write that only reads, and take backups that the repository lacks off the list.'
-    },
+    'forget-missing': { kind: 'flag', about: 'Take backups that the repository lacks off the list.' },
+    yes: { kind: 'flag', short: 'y', about: 'Confirm that no other cluster writes there, after a restore or --read-only.' },
     reason: reasonOption
   },
   async run ({ operands: [given = ''], options }, context) {
     const { 'hypervisor-keys-file': hypervisorFile, 'read-only': readOnly, yes, reason } = options
     const { location, keys } = readRepository(given, options['keys-file'])
     const input = {
-      location, keys, readOnly, yes, recoveryKey: await readExactRecoveryKey(context, options['recovery-key-file']),
+      location, keys, readOnly, yes, forgetMissing: options['forget-missing'],
+      recoveryKey: await readExactRecoveryKey(context, options['recovery-key-file']),
       ...hypervisorFile !== undefined && { hypervisorKeys: readRepository(given, hypervisorFile).keys }
     }
     if (!await hasBackupRole(context)) {
