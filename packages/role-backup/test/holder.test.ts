@@ -77,6 +77,15 @@ t.test('nothing is pruned once a copy of the cluster writes to the same place', 
   t.same(world.problems, [`backup-prune-failed ${SHOP}`, 'backup-prune-failed cluster'])
 })
 
+t.test('while the cluster cannot be backed up, the snapshots that its last backup lists stay', async t => {
+  const world = await backedUp()
+  const [ofCluster] = world.repositories.values()
+  Object.defineProperty(ofCluster, 'isLocked', { get: () => true, set: () => {} }) // A lock that is not stale.
+  await passDays(world, 3)
+  t.equal(world.stored.length, 1 + 4 * 2)
+  t.same(world.problems, ['backup-failed cluster', 'backup-overdue cluster'])
+})
+
 t.test('a backup that is being restored does not expire, and nothing is pruned meanwhile', async t => {
   const world = await backedUp()
   const [snapshot = ''] = world.stored
