@@ -32,8 +32,10 @@ export function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer
   const capacity = new ClusterCapacity(future, scorer)
   const possible = capacity.rank(largest).filter(({ score }) => score !== null)
   const old = [...view.vms.values()].find(({ name }) => name === vm.name)
-  const best = possible.find(({ id }) => id === old?.parent) ??
-    possible.find(({ id }) => set.members.some(({ row }) => row.parent === id)) ?? possible[0]
+  const siblings = set.members.map(({ row }) => row.parent)
+  // Without a container nothing tells which volumes belong together, and those that do would have to move again.
+  const preferred = isGuest(largest) ? [old?.parent, ...siblings] : [...siblings, old?.parent]
+  const [best = possible[0]] = preferred.flatMap(node => possible.filter(({ id }) => id === node))
   return best === undefined
     ? { refusal: `no node can take ${vm.name}: ${capacity.explainRefusal(largest)}` }
     : { node: best.id, reason: `${best.name} has room for the new ${vm.name}` }
