@@ -4,7 +4,9 @@ import { Readable } from 'node:stream'
 import { BACKUP_RECORD, PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { PROTECTION_FEATURE } from '../src/shared/protection.ts'
+import { RUN_OPTIONS } from '../src/shared/run-options.ts'
 import { Cluster } from './placement-cluster.ts'
+import { replicaOf } from './replica-order.ts'
 
 const ADMIN = { asker: { permission: 'admin' } } as const
 
@@ -116,4 +118,21 @@ t.test('while a node is away, an import replaces its guest, and after a fence on
   await t.rejects(cluster.run('undefine', { names: ['db'] }), /db is unknown/)
   await cluster.run('fence', { node: 'b', reason: 'unplugged' })
   t.match(await cluster.run('undefine', { names: ['db'] }), [{ state: 'undefined', note: /until discarded/ }])
+})
+
+t.test('an archive takes effect only on a node that can run the replicas of its volumes', async t => {
+  const cluster = await running(t)
+  const tags = { 'hivemind-app': 'shop' }
+  const definition = { ...replicaOf({ volumes: [{ name: 'shop_data', path: '/data' }] }), placed: 1 }
+  const replica = { id: 'Rdb', kind: 'vm', name: 'shop.db.1.1', parent: 'b', keys: [], version: 1, tags, definition }
+  cluster.role.apply({ resources: [...cluster.role.resources, replica] })
+  const guest = { name: replica.name, tags, definition: {}, volumes: [{ name: 'shop_data', sizeMiB: 64 }] }
+  const messages = await cluster.role.ask('vm-import', { node: 'c', id: randomUUID(), guest, replace: true }, ADMIN)
+  for await (const { message } of messages as AsyncIterable<{ message: string }>) if (/no node can/.test(message)) break
+  for (const [features, phase] of [[[], 'filling'], [['replicas', RUN_OPTIONS], 'switching']]) {
+    cluster.offers['c'] = { features }
+    cluster.update()
+    await cluster.role.settled()
+    t.match(cluster.rows.find(({ name }) => name.includes('.new-')), { definition: { replaces: { head: { phase } } } })
+  }
 })

@@ -25,18 +25,8 @@ export interface Write { readonly row: ResourceRow, readonly fact: RoleFact & Wr
 const SHUTDOWN_MS = 30_000
 const PREDECESSORS_MAX = 16
 /** With these, a node recognises the disks that it keeps. */
-const DISK_FIELDS = [
-  'driver',
-  'image',
-  'disks',
-  'storage',
-  'install',
-  'move',
-  'moved',
-  'stamp',
-  'imported',
-  'restored'
-] as const
+const DISK_FIELDS =
+  ['driver', 'image', 'disks', 'storage', 'install', 'move', 'moved', 'stamp', 'imported', 'restored'] as const
 
 /** @param now - in milliseconds since 1970 */
 export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
@@ -111,13 +101,18 @@ class Step {
   }
 
   /** Why the containers could not run after a switch, or must not stop now; empty for nothing. */
-  #obstacleOf (members: readonly Vm[], { names }: RowSet): string {
+  #obstacleOf (members: readonly Vm[], set: RowSet): string {
+    const { names } = set
     const isAway = ({ parent }: Vm): boolean => !isReachable(parent, this.#view)
     const away = members.find(vm => vm.placed > 0 && isAway(vm))
     if (away !== undefined) return `the node of ${away.name} is unreachable; to use another one, repeat the restore`
     const users = usersOf(names, this.#view).filter(({ name, parent }) => !names.has(name) && parent !== '')
     const stuck = users.find(vm => isAway(vm) && (vm.type !== 'replica' || !mountedBy(vm).every(one => names.has(one))))
     if (stuck !== undefined) return `${stuck.name} has other data on its node, which is unreachable`
+    // The node of an archive was chosen without a look at the replicas that have to run there.
+    const imported = users.some(({ type }) => type === 'replica') ? members.find(vm => vm.imported) : undefined
+    const choice = imported && chooseNode(imported, set, this.#view, this.#scorer)
+    if (choice !== undefined && 'refusal' in choice) return choice.refusal
     const job = users.find(vm => isPendingJob(vm) && !isAway(vm))
     return job === undefined ? '' : `the job ${job.name} has not ended`
   }
@@ -183,11 +178,8 @@ class Step {
     for (const vm of this.#view.vms.values()) {
       if (vm.resumes !== true || awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name)))
         continue
-      this.#change(
-        vm,
-        { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined },
-        'its restore has ended'
-      )
+      const start = { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }
+      this.#change(vm, start, 'its restore has ended')
     }
   }
 

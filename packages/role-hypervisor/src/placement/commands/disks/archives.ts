@@ -118,8 +118,8 @@ function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): Repl
   const { name, parent, definition } = row
   const [vm, old, app] = [expectVm(row), rowNamed(name, view), guest.tags[APPLICATION_TAG]]
   if (old !== undefined && expectVm(old).type !== vm.type) throw refusal(`${name} exists, and is no ${vm.type}`)
-  const { wanted, backup } = old?.definition ?? definition
-  if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, backup } }
+  const { wanted, run, backup } = old?.definition ?? definition
+  if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, run, backup } }
   const tags = old?.tags ?? (app !== undefined && vm.volumeName.startsWith(`${app}_`) ? { [APPLICATION_TAG]: app } : {})
   return { name, parent, tags, definition: { ...definition, ...old && volumeLike(old, sizeOf(vm)) } }
 }

@@ -69,10 +69,7 @@ function undo (names: readonly string[], context: PlacementAskContext): Messages
   const all = [...view.vms.values()].filter(
     ({ name, replaced }) => names.includes(name) || (replaced?.last !== undefined && sets.includes(replaced.set))
   )
-  checkTargets(
-    all.map(({ name }) => name),
-    context
-  )
+  checkTargets(all.map(({ name }) => name), context)
   const keepersOf = (id: string): string[] =>
     allKept(view).filter(kept => kept.id === id && kept.host.reachable).map(({ host }) => host.id)
   const set = newSetId()
