@@ -7,6 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { lacksForGuests } from '../../packages/role-hypervisor/test/guest-image.ts'
 import { get } from '../applications/load.ts'
 import { APP, DB, migrationsAt, Shop } from '../applications/shop.ts'
 import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
@@ -48,6 +49,7 @@ t.before(async () => {
   mkdirSync(repository)
   const file = new Shop(fleet.directory).write('1')
   writeFileSync(file, readFileSync(file, 'utf8').replace('replicas: 3', 'replicas: 0')
+    .replace('interval: 1m', 'interval: 3s')
     .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }'))
   expectOk(await cluster.apply(file, ['--yes']))
   await write('saved')
@@ -94,4 +96,31 @@ t.test('an export goes back into its application with one command', async t => {
   t.match(await cluster.run(['vm', 'import', archive]), { stderr: /add --replace/ })
   await cluster.hivemind('vm', 'import', archive, '--replace')
   t.same(await rows(), ['1', 'saved', 'later'])
+})
+
+const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
+
+t.test('a volume of no application is restored under its running container', async t => {
+  const { image } = (await cluster.status(APP)).services[0] ?? {}
+  const command = ['sh', '-c', 'echo start >> /data/starts; echo starts=$(wc -l < /data/starts); sleep 999']
+  const starts = async (): Promise<string> => (await type('vm logs box')).match(/starts=\d/g)?.join() ?? ''
+  await type('volume define plain --size 16M --backup daily')
+  await type(`vm define box --driver container --image ${image} --memory 32M --volume plain:/data --stop-timeout 1s`)
+  await cluster.hivemind('vm', 'define', 'box', '--command', JSON.stringify(command))
+  await type('vm start box')
+  await type('app backup volume/plain')
+  await type('vm reboot box')
+  t.match(await type('volume restore plain --yes'), /box: running/)
+  t.equal(await starts(), 'starts=1,starts=2,starts=2')
+})
+
+t.test('a virtual machine runs again on restored disks, and on its old ones', { skip: lacksForGuests() }, async t => {
+  await type('image import demo --demo')
+  await type('vm define web --image demo --memory 100M --disk 32M --backup daily --stop-timeout 1s')
+  await type('vm start web')
+  await type('app backup vm/web')
+  t.match(await type('vm restore-backup web --yes'), /from the backup of .*web: running/s)
+  t.match(await type('vm restore-backup web --undo --yes'), /web: running/)
+  t.match(await type('vm disks'), /\nweb .* a restore has replaced them/)
+  await type('vm stop web')
 })
