@@ -4,6 +4,7 @@
  */
 import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
+import { backupSchedule } from './backup.ts'
 import { isStream, matchProblem } from './route-match.ts'
 import { parseTestRequest } from './route-test.ts'
 import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
@@ -105,6 +106,8 @@ const volume = z.strictObject({
   path: mountPath,
   readOnly: z.boolean().default(false),
   sizeMiB: z.int().min(16).max(MIB_MAX).optional(),
+  /** A revision keeps the schedule that it began with. The one that counts is in the release. */
+  backup: backupSchedule.optional(),
   external: z.literal(true).optional(),
   /** The deployer has added it for a `VOLUME` of the image. */
   ofImage: z.literal(true).optional()
@@ -201,7 +204,9 @@ export const serviceSpec = serviceDraft.extend({
   /** For people: the reference that it was pulled from, or `build`. */
   imageSource: z.string().max(512).default(''),
   /** Name of the `image` resource that has the sources of `files`. */
-  filesImage: imageName.optional()
+  filesImage: imageName.optional(),
+  /** The deployer sets it in a copy that a restore makes. Such a service reaches nothing outside its application. */
+  copy: z.strictObject({ of: applicationName, isAdminOnly: z.boolean(), isTemporary: z.boolean() }).optional()
 })
   .refine(({ files, filesImage }) => files.length === 0 || filesImage !== undefined, 'expected a filesImage for files')
   .refine(spec => areDistinct(mountPathsOf(spec)), 'expected one mount for each path')
@@ -223,6 +228,7 @@ export const privatePart = z.strictObject({
 export type PrivatePart = z.output<typeof privatePart>
 
 export const compiledService = z.strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
+  .refine(({ spec }) => spec.copy === undefined, 'expected no field copy, which only a restore sets')
 export type CompiledService = z.output<typeof compiledService>
 
 export const compiledApplication = z.strictObject({

@@ -4,10 +4,10 @@
  * admin's `vm adopt`. Pure.
  */
 import type { ResourceRow, RoleFact } from '@hivemind/role'
-import { readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
-import { isVolume } from '../shared/volume.ts'
+import { isGuest, readVm, startDefinition, VM_KIND, type Vm } from '../shared/vm.ts'
 import { applicationProblem } from './checks/applications.ts'
 import { networkProblem } from './checks/networks.ts'
+import { successorOf } from './replacements/sets.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
 import { resourceOf } from './volumes/checks.ts'
@@ -26,6 +26,7 @@ export function adoptions (view: PlacementView): readonly Adoption[] {
     if (!reachable) continue
     for (const { unknown, run, install, origin } of guests.values()) {
       if (unknown?.adopt !== true || rows.has(unknown.id) || found.has(unknown.id)) continue
+      if (successorOf(unknown.id, view) !== undefined) continue
       const name = names.has(unknown.name) ? `${unknown.name}-${unknown.id.toLowerCase()}` : unknown.name
       names.add(name)
       const order = {
@@ -48,5 +49,5 @@ export function adoptions (view: PlacementView): readonly Adoption[] {
 
 /** Whether its node has its volumes already, and an operator could have given it these and its networks. */
 const takesNothing = (vm: Vm, row: ResourceRow, view: PlacementView): boolean =>
-  !isVolume(vm) && (vm.volumes ?? []).every(({ name }) => resourceOf(name, view)?.parent === vm.parent) &&
+  isGuest(vm) && (vm.volumes ?? []).every(({ name }) => resourceOf(name, view)?.parent === vm.parent) &&
   (networkProblem(row, view) ?? applicationProblem(row, view)) === null

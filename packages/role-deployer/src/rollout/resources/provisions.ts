@@ -4,11 +4,14 @@
  * A pool that no service names any more loses its `--sizes`, and shrinks to its minimum.
  */
 import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { ownValue } from '../../applications.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
 import type { Outcome } from '../services/order.ts'
 import type { Situation, Surroundings } from '../situation.ts'
+import { hadData } from './restores.ts'
 
 /** Balancers and ssh proxies keep operators and users out of its networks then. A clone has the same data. */
 function isAdminOnly ({ cluster, name }: Situation): boolean {
@@ -21,7 +24,8 @@ function isAdminOnly ({ cluster, name }: Situation): boolean {
 export function stepNetworks (at: Situation, { newNetworks }: Surroundings): void {
   const { cluster, name: app } = at
   const wanted = new Map([...at.target.values(), ...at.fallback.values()]
-    .flatMap(({ spec }) => spec.networks.map(network => [networkName(app, network), network.internal] as const)))
+    .flatMap(({ spec }) => spec.networks.map(network =>
+      [networkName(app, network, spec), { ...network, isSealed: at.isClone || spec.copy !== undefined }] as const)))
   const isClosed = isAdminOnly(at)
   const closing = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}
   for (const row of cluster.ownedBy(app, GUEST_KINDS.network)) {
@@ -32,14 +36,14 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
         `its application is ${isClosed ? 'admin-only' : 'open to operators'}`)
     }
   }
-  for (const [name, internal] of wanted) {
+  for (const [name, { internal, isSealed }] of wanted) {
     if (cluster.find(GUEST_KINDS.network, name) !== undefined) continue
     const networks = [...cluster.networks.map(({ definition }) => definition), ...newNetworks]
     const definition = networkDefinition({ ...cluster.view, networks }, internal)
     if (definition === null) continue
     newNetworks.push(definition)
     const tags = { [TAGS.app]: app, ...closing }
-    const fields = { definition: { ...definition, ...at.isClone && { sealed: true } }, tags }
+    const fields = { definition: { ...definition, ...isSealed && { sealed: true } }, tags }
     at.write({ type: 'create', kind: GUEST_KINDS.network, name, fields }, 'its services need it')
   }
 }
@@ -48,22 +52,36 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
 export function stepVolumes (at: Situation): void {
   const mounts = [...at.target.values()].flatMap(({ spec: { volumes, runtime } }) =>
     volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: runtime !== undefined })))
-  for (const [name, uses] of Map.groupBy(mounts, volume => volumeResource(at.name, volume))) {
-    const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
+  const { backups = {} } = at.application?.releases.get(at.release) ?? {}
+  for (const [volume, uses] of Map.groupBy(mounts, ({ name }) => name)) {
+    const name = volumeResource(at.name, { name: volume })
     const row = at.cluster.find(GUEST_KINDS.guest, name)
-    const [disk] = listOf<{ readonly sizeMiB: number }>(row?.definition['disks'])
-    const { grows: grew = false, ...present } = row?.definition ?? {}
-    const grows = sizeMiB === 0 && (grew === true || uses.some(({ mayGrow }) => mayGrow))
+    const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
+    const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
+    const backup = ownValue(backups, volume)
+    const settings = { ...grows && { grows }, ...backup !== undefined && { backup } }
     if (row === undefined) {
-      const definition = { ...volumeDefinition(sizeMiB || undefined), ...grows && { grows } }
+      if (at.cluster.isRestoring(name) || hadData(volume, at.name, at.cluster)) continue
+      const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
       const fields = { definition, tags: { [TAGS.app]: at.name } }
       at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')
-    } else if (row.tags[TAGS.app] === at.name && disk !== undefined && (disk.sizeMiB < sizeMiB || grows !== grew)) {
-      const disks = [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }]
-      const why = grows ? 'it may grow' : disk.sizeMiB < sizeMiB ? 'it grows' : 'it has a size now'
-      at.write({ type: 'change', row, fields: { definition: { ...present, disks, ...grows && { grows } } } }, why)
-    }
+    } else if (row.tags[TAGS.app] === at.name) updateVolume(row, sizeMiB, settings, at)
   }
+}
+
+interface VolumeSettings { readonly grows?: true, readonly backup?: string }
+
+function updateVolume (row: ResourceRow, sizeMiB: number, settings: VolumeSettings, at: Situation): void {
+  const { grows, backup, ...present } = row.definition
+  const [disk] = listOf<{ readonly sizeMiB: number }>(present['disks'])
+  if (disk === undefined) return
+  const why = [
+    disk.sizeMiB < sizeMiB && 'it grows',
+    Boolean(grows) !== Boolean(settings.grows) && (settings.grows ? 'it may grow' : 'it has a size now'),
+    backup !== settings.backup && 'its backup schedule has changed'
+  ].find(reason => reason !== false)
+  const definition = { ...present, disks: [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }], ...settings }
+  if (why !== undefined) at.write({ type: 'change', row, fields: { definition } }, why)
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Exports the guests of this node, and unpacks the archives of those that are imported. */
+
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -6,9 +7,13 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { REPLICA_DEFAULTS } from '@hivemind/contracts'
 import PQueue from 'p-queue'
-import { ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description } from '../../shared/archive.ts'
-import { definedFields, readVm, restoreVm, type Vm, withDefinition } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import {
+  ARCHIVE_FILES, type ArchivedContent, type ArchivedGuest, type Description, volumeEntry
+} from '../../shared/archive.ts'
+import {
+  definedFields, isContainer, isGuest, isVolume, readVm, restoreVm, type Vm
+} from '../../shared/vm.ts'
+import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -16,8 +21,11 @@ import { syncFile } from '../images/copy-file.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import type { ImageFacts } from '../images/import-image.ts'
 import type { GuestLookup } from '../lookup.ts'
+import { MIB } from '../storages.ts'
 import type { View } from '../view.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
+import { isProtected } from '../volumes/protected/btrfs.ts'
+import { holding, usersOf } from '../volumes/users.ts'
 import { notArchive, packArchive, unpackArchive } from './archive-file.ts'
 import { copyContainer, makeImage } from './containers.ts'
 import { checkDisks, copyMachine } from './machines.ts'
@@ -37,12 +45,19 @@ export interface ArchiveNeeds {
   readonly images: ImageStore
 }
 
+/** The name that an imported guest will have, and whether it takes the place of one that has it. */
+interface ImportTarget { readonly name?: string | undefined, readonly replace?: boolean | undefined }
+
 /** What `placement` defines a guest from. */
 export interface Unpacked { readonly id: string, readonly guest: ArchivedGuest, readonly image?: ImageFacts }
 
 /** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
 const definitionOf = (vm: Vm): Description['definition'] =>
   definedFields(vm.replica?.sharesMemory === true ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
+
+/** A protected volume can hold more than its size, in the room for its snapshots. */
+const neededMiB = (file: string, archive: string): number =>
+  Math.max(sizeMiBOf(file), isProtected(file) ? Math.ceil(statSync(archive).size / MIB) : 0)
 
 export class Archives {
   readonly #node: ArchiveNeeds
@@ -80,7 +95,7 @@ export class Archives {
       throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
     if (worker.fact.kept !== undefined)
       throw new Error(`the disks of ${vm.name} differ from the log: hivemind vm disks`)
-    if (vm.driver === 'container' || vm.driver === 'qemu') return { vm, worker }
+    if (isContainer(vm) || vm.driver === 'qemu') return { vm, worker }
     throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
   }
 
@@ -100,13 +115,14 @@ export class Archives {
       )
     } else {
       const names = volumes.map(({ name }) => name)
-      const others = this.#sharing(vm, names)
-      content = await holding([worker, ...others.map(other => other.worker)], async () => {
+      const others = usersOf(names, this.#node.view(), this.#node.worker).filter(one => one.vm.id !== id)
+      content = await holding([{ vm, worker }, ...others], async () => {
         this.#find(id) // It may have begun to move.
         const guest = { ...place, image, links: [], signal, log, volume }
         const copied = await copyContainer(guest, names, others.map(one => one.worker.placeOf(one.vm)), directory)
         // Only now, because a volume may grow until its containers pause.
-        volumes = volumes.map(one => ({ ...one, sizeMiB: Math.max(one.sizeMiB, sizeMiBOf(volume(one.name).file)) }))
+        volumes = volumes.map(({ name, sizeMiB }) =>
+          ({ name, sizeMiB: Math.max(sizeMiB, neededMiB(volume(name).file, join(directory, volumeEntry(name)))) }))
         return copied
       })
     }
@@ -127,24 +143,14 @@ export class Archives {
     })
   }
 
-  /** The other containers of this node that have one of these volumes, or still run with it. */
-  #sharing ({ id }: Vm, names: readonly string[]): ReadonlyArray<{ readonly vm: Vm, readonly worker: GuestWorker }> {
-    return [...this.#node.view().here.values()].flatMap(row => {
-      const [vm, worker] = [readVm(row), this.#node.worker(row.id)]
-      if (typeof vm === 'string' || worker === undefined || vm.id === id || vm.driver !== 'container') return []
-      const mounts = [vm, withDefinition(vm, worker.startedWith)].flatMap(({ volumes = [] }) => volumes)
-      return mounts.some(({ name }) => names.includes(name)) ? [{ vm, worker }] : []
-    })
-  }
-
-  /** Read and check an archive. Its files stay until the guest is installed. @param name - that the guest will have */
+  /** Read and check an archive. Its files stay until the guest is installed. */
   async unpack (
-    archive: AsyncIterable<Buffer>, name: string | undefined, signal: AbortSignal, say: (text: string) => void
+    archive: AsyncIterable<Buffer>, target: ImportTarget, signal: AbortSignal, say: (text: string) => void
   ): Promise<Unpacked> {
     const id = randomUUID()
     const directory = this.#begin(id)
     try {
-      const about = await unpackArchive(archive, directory, found => this.#check(found, name ?? found.name))
+      const about = await unpackArchive(archive, directory, found => this.#check(found, target))
       const { config, parameters, tags, volumes, instance } = about
       const vm = restoreVm('', about.name, about.definition)
       say('checking it')
@@ -169,15 +175,16 @@ export class Archives {
   }
 
   /** What can be refused before gigabytes are sent. */
-  #check ({ definition, config, parameters, disks, volumes }: Description, name: string): void {
+  #check (about: Description, { name = about.name, replace = false }: ImportTarget): void {
+    const { definition, config, parameters, disks, volumes } = about
     const vm = readVm({ id: '', kind: '', name, definition, tags: {}, parent: '', keys: [], version: 1 })
     if (typeof vm === 'string') throw notArchive(vm)
-    const isContainer =
-      vm.driver === 'container' && config !== undefined && parameters === undefined && disks.length === 0
-    const isMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
-    if (!isContainer && !isMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
-    if ([...this.#node.view().vms.values()].some(row => row.name === name))
-      throw new Error(`there is a guest ${name} already; give the new one another name. Nothing was imported`)
+    const fitsContainer =
+      isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
+    const fitsMachine = vm.driver === 'qemu' && config === undefined && volumes.length === 0
+    if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
+    if (!replace && [...this.#node.view().vms.values()].some(row => row.name === name))
+      throw new Error(`there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`)
   }
 
   /** Delete what nobody needs any more, also what a crash has left. */
@@ -190,7 +197,7 @@ export class Archives {
       const users = imports.filter(vm => importOf(vm)?.id === name)
       if (users.some(({ id, installed }) => installed && this.#node.worker(id)?.fact?.install !== 1)) continue
       // Volumes are defined before their container.
-      const isDone = users.some(vm => !isVolume(vm))
+      const isDone = users.some(vm => isGuest(vm))
       if (isDone || Date.now() - statSync(path).mtimeMs > UNCLAIMED_MS) await rm(path, { recursive: true })
     }
   }
@@ -204,10 +211,3 @@ export class Archives {
     return path
   }
 }
-
-/** No step of these guests runs at the same time as the work. */
-const holding = async <Result>(
-  [first, ...rest]: readonly GuestWorker[],
-  work: () => Promise<Result>
-): Promise<Result> =>
-  first === undefined ? await work() : await first.exclusively(async () => await holding(rest, work))

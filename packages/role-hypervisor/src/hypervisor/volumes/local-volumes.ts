@@ -1,7 +1,7 @@
 /** Finds the volumes that a container of this node may mount. */
 import type { ResourceRow } from '@hivemind/role'
-import { readVm, type Vm } from '../../shared/vm.ts'
-import { isVolume, resourceNameOf, sizeOf } from '../../shared/volume.ts'
+import { isVolume, readVm, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { DisksBusyError, type VolumeFile } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
@@ -22,8 +22,10 @@ export function findVolume (
   const worker = guests?.get(vm.id)
   const { state, install, origin } = worker?.fact ?? {}
   const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
-  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved)
-    return { file: volumeFile(worker.placeOf(vm)), sizeMiB: sizeOf(vm), grows: vm.grows }
+  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved) {
+    const place = worker.placeOf(vm)
+    return { file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows }
+  }
   const failure = worker?.report.failure ?? ''
   throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
 }
