@@ -63,3 +63,8 @@ t.test('a guest that was received for a move that did not happen starts from its
   t.equal(nextStep(vm, local, around).action, 'stop')
   t.equal(nextStep({ ...vm, moved: 1 }, local, around).action, 'resume')
 })
+
+t.test("a team's own field with the name of a later one leaves its guest usable", async t => {
+  const { backup, replaces } = restoreVm('v', 'web', { backup: true, replaces: 'old-web' })
+  t.same([backup, replaces], [undefined, undefined])
+})

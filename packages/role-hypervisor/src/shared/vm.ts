@@ -41,6 +41,9 @@ const networkCard = z.object({
 })
 export type NetworkCard = z.output<typeof networkCard>
 
+/** A team may have had a field of that name, such as `backup: true`. Its value is left alone, and has no effect. */
+const added = <Field extends z.ZodType>(field: Field) => field.optional().catch(undefined)
+
 const fields = z.object({
   driver: word.default('qemu').describe('`qemu`, `container`, or a driver of your own.'),
   image: z.string().max(63).default('').describe('Name of an `image` resource.'),
@@ -58,7 +61,7 @@ const fields = z.object({
     .describe('For containers: variables besides those of the image.'),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
-  backup: backupSchedule.optional().describe('For a volume or a virtual machine: how often it is backed up.'),
+  backup: added(backupSchedule).describe('For a volume or a virtual machine: how often it is backed up.'),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
@@ -83,10 +86,10 @@ const fields = z.object({
   moved: z.int().min(0).default(0)
     .describe('Number of the last move that is complete: the node before it deletes its copy.'),
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
-  restored: restoredFrom.optional().describe('The backup that its first installation comes from.'),
-  replaces: replacesField.optional().describe('During a restore: the resource whose name it takes once it is filled.'),
-  replaced: replacedField.optional().describe('After a restore: the resources whose place it has taken.'),
-  resumes: z.boolean().optional().describe('Whether it is stopped only until a restore has switched its volumes.'),
+  restored: added(restoredFrom).describe('The backup that its first installation comes from.'),
+  replaces: added(replacesField).describe('During a restore: the resource whose name it takes once it is filled.'),
+  replaced: added(replacedField).describe('After a restore: the resources whose place it has taken.'),
+  resumes: added(z.boolean()).describe('Whether it is stopped only until a restore has switched its volumes.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
   task: z.string().default('')
