@@ -5,7 +5,7 @@
  * Roles: all.
  */
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -70,12 +70,14 @@ async function appears (t: Test, what: string, shown: Locator, isTrue: () => Pro
   t.comment(`${what}: shown after ${Math.max(0, Math.round(shownAt - trueAt))} ms`)
 }
 
-async function apply (version: number): Promise<void> {
+/** @param volumes - of the file; its service mounts each */
+async function apply (version: number, volumes = {}): Promise<void> {
   const file = join(fleet.directory, 'compose.yaml')
   const command = ['sh', '-c', `trap 'exit 0' TERM; echo '${HTML} ${version}'; httpd -f -p 8000 & wait`]
   const deploy = { resources: { limits: { memory: '32M' } } }
-  const web = { image: IMAGE, command, storage_opt: { size: '64M' }, deploy }
-  writeFileSync(file, JSON.stringify({ name: 'shop', services: { web } }))
+  const mounts = Object.keys(volumes).map(name => `${name}:/${name}`)
+  const web = { image: IMAGE, command, storage_opt: { size: '64M' }, deploy, volumes: mounts }
+  writeFileSync(file, JSON.stringify({ name: 'shop', services: { web }, volumes }))
   expectOk(await cluster.apply(file, ['--yes']))
 }
 
@@ -266,6 +268,28 @@ t.test('a rollout and a new problem appear without a reload', t => visit(t, asyn
   await fleet.agent('b').client.call('debug-set', { body: { logLevel: 'debug' } })
   await appears(t, 'a problem of another node', text(page, /the log level is debug/i), async () =>
     (await client.call('problem-list')).items.some(({ type }) => type === 'log-level-changed'))
+}))
+
+t.test('an operator makes a backup, and restores it', t => visit(t, async visitor => {
+  const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
+  const repository = join(fleet.directory, 'backups')
+  mkdirSync(repository)
+  await apply(3, { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } })
+  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+  const inShop = async (line: string): Promise<string> => expectOk(
+    await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', line])).stdout
+  const page = await visitor.open(await laptopLink())
+  await heading(page, 'Overview').waitFor()
+  await show(page, 'applications/shop')
+  await page.getByRole('table', { name: '1 backup' }).waitFor()
+  await inShop('echo saved > /data/note')
+  await confirm(page, 'Back up now')
+  await page.getByRole('table', { name: '2 backups' }).waitFor()
+  await inShop('echo spoilt > /data/note')
+  await button(page, 'Restore data').first().click()
+  await button(page.getByRole('dialog'), 'Restore data').click()
+  await text(page, 'Last restore').waitFor()
+  await until('the saved note', async () => await inShop('read note < /data/note; echo $note') === 'saved\n')
 }))
 
 t.test('ten tabs share one stream, and survive a restart of the agent', t => visit(t, async visitor => {

@@ -1,7 +1,9 @@
 /** All that the console changes. Each action does what its command does. */
 import type { JoinRequest } from '@hivemind/api'
+import type { BackupEntry } from '@hivemind/contracts'
+import { dateText } from '../model/format.ts'
 import { call } from './calls.ts'
-import { DEPLOYER, type Right } from './queries.ts'
+import { BACKUP, DEPLOYER, type Right } from './queries.ts'
 
 export interface Action {
   /** Of its button, and of the one that confirms it. */
@@ -19,7 +21,7 @@ export interface Action {
 }
 
 type Request = Pick<Action, 'right' | 'run'>
-type Input = Readonly<Record<string, string | number>>
+type Input = Readonly<Record<string, string | number | boolean>>
 
 const given = (reason: string): Input => reason === '' ? {} : { reason }
 
@@ -84,6 +86,19 @@ export const promote = (name: string): Action => ({
   label: 'Promote', question: `Promote the canary of ${name}?`, consequence: 'The new release gets all requests.',
   command: ['app', 'promote', name], done: `The canary of ${name} is promoted.`,
   ...order(DEPLOYER, 'app-promote', () => ({ name }))
+})
+
+export const backUp = (name: string): Action => ({
+  label: 'Back up now', question: `Back up ${name}?`, consequence: 'Its services go on meanwhile.',
+  command: ['app', 'backup', name], done: `The backup of ${name} has begun.`,
+  ...order(BACKUP, 'app-backup', () => ({ name: `app/${name}`, detach: true }))
+})
+
+export const restoreData = (name: string, { name: record, at }: BackupEntry): Action => ({
+  label: 'Restore data', question: `Restore the volumes of ${name} as they were on ${dateText(at)}?`,
+  consequence: 'Their services restart without what was written since. The present data is kept on its node.',
+  command: ['app', 'restore', name, '--at', new Date(at).toISOString()], isDisruptive: true,
+  done: `${name} is being restored.`, ...order(DEPLOYER, 'app-restore', () => ({ name, record }))
 })
 
 export const disableUser = (name: string): Action => ({

@@ -1,12 +1,13 @@
 /** All that the console reads, and when it may have changed. */
 import type { Args, Reply, RouteName } from '@hivemind/api'
-import type { AppStatus, RouteHistoryRow, ShadowReport } from '@hivemind/contracts'
+import type { AppStatus, BackupEntry, RouteHistoryRow, ShadowReport } from '@hivemind/contracts'
 import { mergeRouteHistories } from '@hivemind/contracts/route-history'
 import type * as answers from './answers.ts'
 import { ask, askAll, call } from './calls.ts'
 import type { Answer, Query } from './query-cache.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
+export const BACKUP = 'hivemind-backup'
 
 /** How often to read without a sign of a change: what somebody watches happen, measurements, and the rest. */
 const [WATCHED_MS, MEASURED_MS, SETTLED_MS] = [1_000, 4_000, 15_000]
@@ -76,6 +77,8 @@ export const log = (search: LogSearch) => query(['log', search], ['log'], SETTLE
 const APP_KINDS = ['hivemind-app', 'hivemind-release', 'vm']
 export const applications = ofRole<readonly answers.AppRow[]>(DEPLOYER, 'app-list', {}, APP_KINDS, WATCHED_MS)
 export const application = (name: string) => ofRole<AppStatus>(DEPLOYER, 'app-show', { name }, APP_KINDS, WATCHED_MS)
+export const backups = (app: string) =>
+  ofRole<readonly BackupEntry[]>(BACKUP, 'backup-list', { name: `app/${app}` }, ['hivemind-backup-record'], SETTLED_MS)
 
 export const guests = (filter: { readonly node?: string } = {}) =>
   ofRole<readonly answers.GuestRow[]>('placement', 'vm-list', filter, ['vm'])

@@ -16,6 +16,7 @@ import { capitalised } from '../model/format.ts'
 import { canRollBack, readyShare, releaseText, revisionsOf, rolloutText } from '../model/rollout.ts'
 import { toneOf } from '../model/states.ts'
 import { useParameter } from '../navigation.ts'
+import { Backups } from './backups.tsx'
 import { Output } from './guests.tsx'
 import { RouteChart } from './route.tsx'
 import { Shadows } from './shadows.tsx'
@@ -75,6 +76,7 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
       <Shadows routes={routes.map(({ name }) => name)} />
       {route && <RouteChart route={route.name} />}
       {app && <ReplicaOutput app={app} />}
+      {app && <Backups app={app} />}
     </Columns>
   </Page>
 }
