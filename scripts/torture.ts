@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { buildPackages } from './testing/build.ts'
+import { tortureBackups } from './torture/applications/backups.ts'
 import { tortureApplications } from './torture/applications/run.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
 import { FAULTS } from './torture/faults.ts'
@@ -26,6 +27,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
        npm run torture -- [--updates N] [--rollouts N] [--seed N]
+       npm run torture -- --backups N [--seed N]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
   --cycles N    cycles of each fault. Without --minutes and --faults: kill the leader N times during appends
@@ -40,6 +42,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --upgrade COMMIT  instead: upgrade three voters of that release under writes, and print the longest pause
   --updates N   instead: update an application N times under load, then apply three bad versions
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
+  --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
 examples:
   npm run torture -- --cycles 50
   npm run torture -- --minutes 10 --faults power,cuts
@@ -67,6 +70,7 @@ const { values } = parseArgs({
     upgrade: { type: 'string' },
     updates: { type: 'string' },
     rollouts: { type: 'string' },
+    backups: { type: 'string' },
     help: { type: 'boolean' }
   }
 })
@@ -96,6 +100,7 @@ async function hurt (): Promise<number> {
 
 async function broken (): Promise<number> {
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
+  if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
   if (isForApplications) {
     const [updates = 0, rollouts = 0] = [values.updates, values.rollouts].map(text =>
       text === undefined ? 0 : whole(text, 1)
@@ -117,7 +122,7 @@ async function broken (): Promise<number> {
 if (values.help === true) {
   say(USAGE)
 } else {
-  if (isForApplications) enterOwnNetwork()
+  if (isForApplications || values.backups !== undefined) enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }

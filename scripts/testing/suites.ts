@@ -39,6 +39,7 @@ const COMPUTING: readonly string[] = [
   ...inPackage('kernel', 'next-deadline.property random-inputs.property log-relay thousand-joins text second-hand-reports'),
   ...inPackage('net', 'fuzz'),
   ...inPackage('raft', 'partitions.property random-inputs.property leader-lease.property'),
+  ...inPackage('role-backup', 'crashes'),
   ...inPackage('role-deployer', 'rollout/crashes rollout/shadows'),
   ...inPackage('role-dns', 'answers workers'),
   ...inPackage('role-fleet', 'crashes computed-pool'),
@@ -55,7 +56,8 @@ const WAITING: readonly string[] = [
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'user-data machine-namespaces'),
   ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
-    volume-moves volumes`),
+    volume-moves volumes backup-jobs protected-volumes`),
+  ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
     websockets`)
 ]
@@ -71,7 +73,8 @@ export const LONGEST: readonly string[] = [
   ...QUICK_SCENARIOS,
   ...[
     'upgrade/previous-release', 'installation/system', 'installation/install-from-git', 'upgrade/second-release',
-    'upgrade/first-release', 'applications/applications', 'docker/conformance',
+    'upgrade/first-release', 'applications/applications', 'docker/conformance', 'backups/restores',
+    'backups/lost-cluster',
     'manual/applications', 'guests/vms', 'manual/traffic', 'guests/node-reboot',
     'monitoring/monitoring', 'monitoring/problems', 'console/console', 'installation/install', 'manual/guests',
     'manual/cluster', 'commands/lab-demos', 'security/bad-input', 'security/role-permissions', 'upgrade/command-lines'

@@ -77,14 +77,26 @@ export class Network {
     this.configure(host, `route change ${NETWORK}.0/24 dev eth0 src ${this.ip(host)} rto_min 30s`)
   }
 
+  processesOf (host: string): readonly number[] {
+    return (runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? []).map(Number)
+  }
+
+  /** Put a new machine in the place of a host, without its processes, devices and rules. */
+  replaceHost (host: string): void {
+    this.killProcesses([host])
+    runSystem('ip', '-n', this.#space('bridge'), 'link', 'delete', `to-${host}`)
+    runSystem('ip', 'netns', 'delete', this.#space(host))
+    this.#connect(this.#space('bridge'), host, false)
+    for (const other of this.#hosts) this.configure(other, 'neighbour flush all')
+  }
+
   /** Kill every process on the hosts but this one. Only what was started there is in their namespaces. */
-  killProcesses (): void {
+  killProcesses (hosts = this.#hosts): void {
     const done = new Set([process.pid])
     // One may have started another since it was listed, as nginx does at a reload.
     for (let count = 0; count < done.size;) {
       count = done.size
-      const pids = this.#hosts.flatMap(host => runSystem('ip', 'netns', 'pids', this.#space(host)).match(/\d+/g) ?? [])
-      for (const pid of pids.map(Number).filter(pid => !done.has(pid))) {
+      for (const pid of hosts.flatMap(host => this.processesOf(host)).filter(pid => !done.has(pid))) {
         try {
           process.kill(pid, 'SIGKILL')
           done.add(pid)

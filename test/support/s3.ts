@@ -1,7 +1,7 @@
 /** A real S3 server with one bucket, which checks the keys of its clients. Starts SeaweedFS and curl. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
@@ -15,8 +15,7 @@ export const s3Unavailable = (): string | false =>
 
 export const S3_KEYS = { AWS_ACCESS_KEY_ID: 'test-access', AWS_SECRET_ACCESS_KEY: 'secret-of-the-bucket' } as const
 
-const PARTS = ['s3', 'master', 'volume', 'filer']
-const PORTS = PARTS.flatMap(part => [`${part}.port`, `${part}.port.grpc`])
+const PORTS = ['s3', 'master', 'volume', 'filer'].flatMap(part => [`${part}.port`, `${part}.port.grpc`])
 
 export class S3Server {
   readonly directory = mkdtempSync(join(tmpdir(), 's3-'))
@@ -25,6 +24,8 @@ export class S3Server {
   readonly #host: string
   readonly #port: number
   #child: ChildProcess | null = null
+  /** SeaweedFS names a socket after each of its gRPC ports, in a folder that no option changes. */
+  #sockets: readonly string[] = []
 
   private constructor (host: string, port: number) {
     this.#host = host
@@ -37,11 +38,10 @@ export class S3Server {
     cleanup.add(() => {
       server.#child?.kill('SIGKILL')
       rmSync(server.directory, { recursive: true, force: true, maxRetries: 10 })
-      // No option moves these sockets.
-      for (const [at, part] of PARTS.entries())
-        rmSync(`/tmp/seaweedfs-${part}-grpc-${server.#port + 2 * at + 1}.sock`, { force: true })
+      for (const path of server.#sockets) rmSync(path, { force: true })
     })
-    writeFileSync(server.keysFile, Object.entries(S3_KEYS).map(([name, value]) => `${name}=${value}\n`).join(''))
+    const lines = Object.entries(S3_KEYS).map(([name, value]) => `${name}=${value}\n`)
+    writeFileSync(server.keysFile, lines.join(''))
     await server.start()
     return server
   }
@@ -73,6 +73,8 @@ export class S3Server {
       await run('curl', [...put, '--fail', '--data', 'ready', `${this.#bucket}/probe`])
       return true
     })
+    const own = new RegExp(`/\\S+/seaweedfs-\\w+-grpc-(${PORTS.map((_, at) => this.#port + at).join('|')})\\.sock`, 'g')
+    this.#sockets = readFileSync('/proc/net/unix', 'utf8').match(own) ?? []
   }
 
   async kill (): Promise<void> {

@@ -20,7 +20,7 @@ const { cluster, hivemind, json, step } = upgrade
 const FILE = cluster.path('notes/compose.yaml')
 
 /** Each start of the service adds a line to a file in its volume, which it serves. Release 0.1.2 ignores `ulimits`. */
-const composeOf = (version: string): string => `name: notes
+const composeOf = (version: string, volume: string): string => `name: notes
 services:
   web:
     image: box
@@ -31,11 +31,13 @@ services:
     storage_opt: { size: 64M }
     volumes: ["data:/data"]
     x-hivemind: { route: notes.test, port: 80 }
-volumes: { data: {} }
+volumes: { data: ${volume} }
 `
 
-async function apply (release: Release, version: string): Promise<unknown> {
-  writeFileSync(FILE, composeOf(version))
+const PROTECTED = '{ x-hivemind: { backup: daily } }'
+
+async function apply (release: Release, version: string, volume = '{}'): Promise<unknown> {
+  writeFileSync(FILE, composeOf(version, volume))
   return (await json(release, 'a', `apply -f ${FILE} --yes --wait 5m`)).item
 }
 
@@ -87,6 +89,7 @@ step('a node with a volume is drained from the old release to the new one, and t
   await upgrade.addClient('the application', notes, new RegExp(`^${MOVED}$`))
   await upgrade.clientsGoOn(t, 'the drains')
   t.match(await apply('new', 'one'), { changed: false }, 'the new command applies a file to the mixed cluster')
+  await t.rejects(apply('new', 'one', PROTECTED), /upgrade finish/, 'a node of 0.1.2 could not mount btrfs')
   lastNode = await nodeOfVolume()
 })
 
@@ -132,6 +135,14 @@ step('the next release of the application finds the data in its volume', async t
   const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
   const limits = await run([...exec, '--', '/bin/busybox', 'cat', '/proc/1/limits'])
   t.match(limits, { stdout: /open files +777 / }, 'it runs as under Docker')
+})
+
+step('the volume of 0.1.2 is converted for backups, with its data', async t => {
+  t.match(await apply('new', 'three', PROTECTED), { outcome: 'serving', release: 3 })
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
+  await until('btrfs', async () =>
+    (await run([...exec, '--', '/bin/busybox', 'cat', '/proc/mounts'])).stdout.includes('/data btrfs'))
+  t.match(await until('its answer', async () => /^200 .*three.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
 })
 
 step('the role of the team keeps its name, its kind and its commands', upgrade.useRoleOfTeam)

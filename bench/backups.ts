@@ -1,0 +1,123 @@
+/**
+ * PostgreSQL under pgbench on three nodes, with backups to a real S3 server. It measures the write rate before and
+ * after the volume is protected, and what clients notice of backups. Then the database's node is lost, and then all
+ * nodes are. Options: --backups N (10), --scale N (10) as for pgbench.
+ *
+ * No request may fail during the backups, and no transaction may take longer than a second. After each loss, all that
+ * was confirmed before the backup must be there, and pg_amcheck must pass. Needs root, and what the long tests install.
+ */
+import { renameSync } from 'node:fs'
+import { parseArgs } from 'node:util'
+import { formatSize } from '@hivemind/system'
+import { Backups } from '../test/database/backups.ts'
+import { Bank, serviceText } from '../test/database/bank.ts'
+import { HOSTS } from '../test/support/app-hosts.ts'
+import { Cleanup, runSystem } from '../test/support/cleanup.ts'
+import { expectOk, until } from '../test/support/fleet.ts'
+import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { loadAverageText } from './measure/comparison.ts'
+
+const LONGEST_MS = 1_000
+const { values } = parseArgs({
+  options: { backups: { type: 'string', default: '10' }, scale: { type: 'string', default: '10' } }
+})
+const [count, scale] = [Number(values.backups), Number(values.scale)]
+if (![count, scale].every(one => Number.isInteger(one) && one >= 1)) throw new Error('expected whole numbers from 1')
+
+function report (summary: string, errors: readonly string[]): void {
+  console.log([summary, ...errors.slice(0, 10).map(error => `  MISSED: ${error}`)].join('\n'))
+  if (errors.length > 0) process.exitCode = 1
+}
+
+const secondsSince = (startMs: number): string => `${((performance.now() - startMs) / 1_000).toFixed(1)} s`
+
+async function protect (bank: Bank): Promise<void> {
+  const measure = async (): Promise<number> =>
+    Number(/^tps = (\d+)/m.exec(await bank.client('pgbench', ['--no-vacuum', '--client=4', '--time=10']))?.[1])
+  const plain = await measure()
+  await bank.apply({ backup: 'hourly' })
+  await bank.served()
+  const errors = await bank.audit()
+  const rate = await measure()
+  report(`transactions a second: ${plain} on ext4, ${rate} protected (${(rate / plain).toFixed(2)} x)`, errors)
+  await bank.query('CHECKPOINT')
+}
+
+async function backUpUnderLoad (bank: Bank, backups: Backups): Promise<void> {
+  /** What PostgreSQL has written to its log and its tables so far. */
+  const written = async (): Promise<number> => Number(await bank.query(`SELECT pg_current_wal_lsn() - '0/0' +
+    8192 * (buffers_checkpoint + buffers_clean + buffers_backend) FROM pg_stat_bgwriter`))
+  const { bytes } = await backups.take()
+  const stored = (): number => Number.parseInt(runSystem('du', '--bytes', '--summarize', backups.s3.directory), 10)
+  const before = { written: await written(), stored: stored() }
+  let added = 0
+  const service = await bank.underLoad(async () => {
+    for (let nth = 0; nth < count; nth++) added += (await backups.take()).addedBytes
+  })
+  report(`${count} backups: ${serviceText(service)}`,
+    [...service.failures, ...service.longestMs > LONGEST_MS ? ['a transaction took longer than a second'] : []])
+  const [changed, sent] = [await written() - before.written, stored() - before.stored].map(one => formatSize(one))
+  console.log(`of a volume with ${formatSize(bytes)}, the database wrote ${changed}`)
+  console.log(`the S3 server has grown by ${sent}; before compression, the backups added ${formatSize(added)}`)
+  console.log(loadAverageText())
+}
+
+/** @returns the moment that the backup shows */
+async function lastBackup (bank: Bank, backups: Backups): Promise<number> {
+  let atMs = 0
+  await bank.underLoad(async () => { atMs = (await backups.take()).at })
+  return atMs
+}
+
+async function loseNode (bank: Bank, backups: Backups): Promise<void> {
+  const { cluster } = bank
+  const [node, atMs] = [await bank.avoidDatabaseNode(), await lastBackup(bank, backups)]
+  await cluster.lose(node)
+  await until('the report of the loss', async () => /unreachable/.test(await cluster.hivemind('member', 'list')))
+  const startMs = performance.now()
+  await cluster.hivemind('app', 'restore', 'bank', '--yes')
+  await bank.served()
+  report(`${node} is lost: the site serves ${secondsSince(startMs)} after app restore began`, await bank.audit(atMs))
+  await cluster.bringBack(node)
+  const seen = new Set<string>()
+  const watch = setInterval(() => { for (const host of bank.databaseNodes()) seen.add(host) }, 100)
+  await until('its kept disk', async () => (await cluster.hivemind('vm', 'disks')).includes('volume.bank_data'))
+  const errors = await bank.audit()
+  clearInterval(watch)
+  report(`${node} is back, and keeps its copy; the database runs on ${[...seen].join(' and ')}`,
+    [...errors, ...seen.size === 1 ? [] : ['expected one database']])
+}
+
+async function loseCluster (bank: Bank, backups: Backups): Promise<void> {
+  const { cluster, cluster: { fleet, network } } = bank
+  const atMs = await lastBackup(bank, backups)
+  await backups.rotateKey()
+  for (const host of HOSTS) await cluster.lose(host)
+  for (const host of HOSTS) {
+    const { client, dataDir } = fleet.agent(host)
+    client.close()
+    fleet.agents.delete(host)
+    network.replaceHost(host)
+    renameSync(dataDir, `${dataDir}-destroyed`)
+  }
+  network.cut([])
+  const startMs = performance.now()
+  const { address, prefix } = await fleet.addAgent('a')
+  const restore = ['backup', 'restore', ...backups.place, '--name', 'a', '--listen', address]
+  expectOk(await fleet.run('a', restore, { prefix }))
+  fleet.started('a')
+  for (const host of HOSTS.slice(1)) await fleet.join(host, 'a', ['--voter'])
+  await cluster.hivemind('app', 'restore', 'bank', '--yes')
+  await bank.served()
+  report(`all nodes are lost: the site serves ${secondsSince(startMs)} after backup restore began`,
+    await bank.audit(atMs))
+}
+
+enterOwnNetwork()
+const cleanup = new Cleanup()
+try {
+  const bank = await Bank.start(cleanup, {}, scale)
+  await protect(bank)
+  const backups = await Backups.enable(cleanup, bank.cluster)
+  for (const step of [backUpUnderLoad, loseNode, loseCluster]) await step(bank, backups)
+} finally { cleanup.run() }
