@@ -13,7 +13,7 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/tutorial.md'],
-    installed('applications', 'releases', 'README')
+    installed('applications', 'releases', 'README', 'restores')
   ],
   guests: [
     installed('vms'),
