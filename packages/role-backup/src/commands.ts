@@ -68,7 +68,7 @@ async function * backUp (holder: Holder, worker: Worker, context: Asked): AsyncG
     const backup = backups.find(one =>
       needsData ? hasData(one) && one.at >= requestedAt && !known.has(one.name) : !hasData(one))
     if (backup !== undefined && !needsImages) return backup
-    if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and runs no image`)
+    if (!needsData && !needsImages) throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
     if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)
     const isDataOpen = needsData && backup === undefined
     for (const activity of isDataOpen ? ['backup'] as const : ['backup', 'save-images'] as const) {
@@ -107,8 +107,10 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
     async (input, context: Asked) => {
       await context.refresh()
       const subject = subjectNamed(context.view, input.name)
-      if (subject === undefined)
-        throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule`)
+      if (subject === undefined) {
+        throw notFound(`there is no application "${input.name}", and no such volume or machine with a backup schedule ` +
+          'that has been in use')
+      }
       // Each new backup lets an older one expire.
       if (subject.isAdminOnly && !context.caller.isAdmin) throw new Error(`only an admin may back up ${subject.name}`)
       const worker = await workerOf(holder, subject.name, context)

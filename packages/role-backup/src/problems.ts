@@ -56,7 +56,14 @@ function * subjectProblems (worker: Worker, now: number): Generator<Problem, voi
     const remedy = `Make one, which also shows what fails: hivemind app backup ${object}`
     yield { ...about, type: 'backup-overdue', cause, remedy }
   }
-  for (const [activity, { cause, tries }] of failures) {
+  for (const [activity, { cause, tries, isDamage }] of failures) {
+    if (isDamage) {
+      yield {
+        ...about, type: 'backup-damaged', cause: `even new backups of ${object} may not be restorable: ${cause}`,
+        remedy: 'Bring its files back, or repair it: docs/backups.md#repair-a-repository'
+      }
+      continue
+    }
     const [type, what] = FAILURES[activity]
     const remedy = `Remove the cause; it is tried again by itself. If the keys have changed: ${ENABLE}`
     if (tries >= TRIES_MIN) yield { ...about, type, cause: `${object} ${what}: ${cause}`, remedy }

@@ -18,6 +18,7 @@ export interface Store {
   readonly snapshots: () => Promise<readonly Snapshot[]>
   /** Remove the locks of dead processes on this host, and those that nobody has renewed for 30 minutes. */
   readonly unlock: () => Promise<unknown>
+  /** Forget these, if any, and prune. It fails if the repository lacks data that another snapshot needs. */
   readonly forget: (snapshots: readonly string[]) => Promise<unknown>
   readonly saveCluster: (content: ClusterContent) => Promise<Omit<BackupPart, 'type' | 'name'>>
 }
@@ -26,7 +27,7 @@ export type OpenStore = (access: RepositoryAccess, signal: AbortSignal) => Store
 
 const SHORT_MS = 5 * MINUTE_MS
 /** Backups wait while it prunes, so it leaves the rest for the next day. */
-const PRUNE = ['--prune', '--max-repack-size', '4G', '--quiet']
+const PRUNE = ['--max-repack-size', '4G', '--quiet']
 /** So many fit on a command line. */
 const FORGET_MAX = 10_000
 
@@ -42,8 +43,10 @@ export const resticStore = (directory: string): OpenStore => (access, signal) =>
     create: () => within(SHORT_MS, options => restic(access, ['init'], options)),
     snapshots: () => within(SHORT_MS, options => listSnapshots(access, options)),
     unlock: () => within(SHORT_MS, options => restic(access, ['unlock'], options)),
-    forget: ids =>
-      within(HOUR_MS, options => restic(access, ['forget', ...PRUNE, ...ids.slice(0, FORGET_MAX)], options)),
+    forget: ids => {
+      const command = ids.length === 0 ? ['prune'] : ['forget', '--prune', ...ids.slice(0, FORGET_MAX)]
+      return within(HOUR_MS, options => restic(access, [...command, ...PRUNE], options))
+    },
     saveCluster: content =>
       within(HOUR_MS, options => saveCluster(access, content, join(directory, 'cluster'), options))
   }

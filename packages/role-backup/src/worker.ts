@@ -9,7 +9,7 @@
 import { BACKUP_JOB, BACKUP_RECORD, type BackupRecord } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
-import { clusterAccess, clusterFolder, isMissing, type Snapshot } from '@hivemind/system/restic'
+import { clusterAccess, clusterFolder, isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
 import type { Config } from './config.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 import { type Activity, type Order, type Step, stepsFor } from './steps.ts'
@@ -29,7 +29,7 @@ export interface Tenure {
   readonly openStore: OpenStore
 }
 
-export interface Failure { readonly cause: string, readonly tries: number }
+export interface Failure { readonly cause: string, readonly tries: number, readonly isDamage: boolean }
 
 const RETRY_MS = 10_000
 /** Backups wait while restic prunes, so a prune that keeps failing must not come back as often. */
@@ -122,14 +122,15 @@ export class Worker {
     const signal = AbortSignal.any([this.#tenure.signal, stop.signal])
     const ended = this.#perform(step, signal).catch((error: unknown) => {
       this.#isOpen = false
-      if (!signal.aborted) this.#fail(step.activity, (error as Error).message)
+      if (!signal.aborted) this.#fail(step.activity, error as Error)
     }).finally(() => { this.running = null })
     this.running = { step, stop, ended }
   }
 
-  #fail (activity: Activity, cause: string): void {
+  #fail (activity: Activity, error: Error): void {
+    const cause = error.message
     const tries = (this.failures.get(activity)?.tries ?? 0) + 1
-    this.failures.set(activity, { cause, tries })
+    this.failures.set(activity, { cause, tries, isDamage: isDamaged(error) })
     this.#notBefore.set(activity, this.#tenure.now() + backoffMs(tries, RETRY_MS, retryMsMax(activity)))
     this.#tenure.context.log('warn', `${activity} has failed`, { subject: this.#name, cause })
   }
@@ -281,7 +282,8 @@ export class Worker {
     const unused = found.filter(({ id, at }) => !recorded.has(id) && (at > target.confirmedAt || this.#expired.has(id)))
     // A day is enough for a rival to show itself.
     const old = unused.filter(({ at }) => now() - at >= DAY_MS).map(({ id }) => id)
-    if (old.length > 0) await store.forget(old)
+    // Also with none: a prune that failed has forgotten its snapshots already, and only pruning notices lost data.
+    await store.forget(old)
     for (const id of old) this.#expired.delete(id)
     this.failures.delete('prune')
     const isUsed = backups.length + sources.length + images.kept.length > 0 || old.length < unused.length

@@ -1,4 +1,5 @@
 /** What the holder does over days, in the model. */
+import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
 import { backupMetrics, problemsOf } from '../src/problems.ts'
@@ -76,6 +77,18 @@ t.test('nothing is pruned once a copy of the cluster writes to the same place', 
   t.equal(world.stored.length, 1 + 3 * 2)
   t.same(world.problems, [`backup-prune-failed ${SHOP}`, 'backup-prune-failed cluster'])
 })
+
+for (const [reason, type] of [['other', 'backup-prune-failed'], ['damaged', 'backup-damaged']] as const) {
+  t.test(`${type} lasts until a prune succeeds, although nothing is left to forget`, async t => {
+    const world = await backedUp()
+    world.pruneError = new ResticError('it cannot prune', reason)
+    await passDays(world, 2)
+    t.same(world.problems, [`${type} ${SHOP}`])
+    world.pruneError = null
+    await passDays(world, 1)
+    t.same(world.problems, [])
+  })
+}
 
 t.test('while the cluster cannot be backed up, the snapshots that its last backup lists stay', async t => {
   const world = await backedUp()

@@ -25,6 +25,8 @@ interface Repository { readonly password: string, snapshots: Snapshot[], isLocke
 type Effect = <Result>(happen: () => Result) => Promise<Result>
 
 export class World {
+  /** Pruning the application fails with it, after its snapshots are forgotten. */
+  pruneError: Error | null = null
   now = Date.UTC(2030, 0, 1)
   lineage = '0'
   recoveryKey = 'first'
@@ -217,6 +219,7 @@ export class World {
         for (const id of ids)
           await change(repository => { repository.snapshots = repository.snapshots.filter(one => one.id !== id) })
         await unlock()
+        if (this.pruneError !== null && access.repository.endsWith(SHOP)) throw this.pruneError
       },
       saveCluster: async ({ write, tag }) => {
         await write('')

@@ -1,5 +1,6 @@
 /** The store against the real restic, on a path and through the sftp server of OpenSSH. */
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -42,4 +43,11 @@ t.test('a killed restic leaves no snapshot, and its lock is cleared for pruning'
   await store.forget(old)
   t.same((await store.snapshots()).map(({ tags }) => tags), [['new']])
   t.equal(await restic(access, ['dump', 'latest', '/cluster.hivebak']), 'new')
+})
+
+t.test('pruning notices lost data, also when no snapshot has expired', { skip }, async t => {
+  const found = await restic(access, ['find', '--show-pack-id', '--blob', hash('sha256', 'new')])
+  const [, pack = 'none'] = /belongs to pack (\w{64})/.exec(found) ?? []
+  rmSync(join(access.repository, 'data', pack.slice(0, 2), pack))
+  await t.rejects(store.forget([]), /the repository has lost data/)
 })

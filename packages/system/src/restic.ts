@@ -44,6 +44,7 @@ const FAILURES = [
   ['password', /wrong password or no key found/, 'the password does not open the repository'],
   ['locked', /repository is already locked/, 'the repository is locked'],
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
+  ['damaged', /packs from index missing in repo|index is not complete/, 'the repository has lost data'],
   ['missing', /unable to open config file.*(does not exist|no such file)/, 'there is no repository']
 ] as const
 
@@ -60,6 +61,7 @@ export class ResticError extends Error {
 }
 
 export const isMissing = (error: unknown): boolean => error instanceof ResticError && error.reason === 'missing'
+export const isDamaged = (error: unknown): boolean => error instanceof ResticError && error.reason === 'damaged'
 
 /**
  * The cluster has one repository for each recovery key. A new password for the same repository would keep restic's
