@@ -5,6 +5,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption } from '../../output/reply.ts'
 import { awaitReady } from '../role/readiness.ts'
+import { outdatedRoles } from '../upgrade/finish.ts'
 import { followBackup, hasBackupRole, summaryOf } from './backup-role.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
 
@@ -46,6 +47,9 @@ export const backupEnable = defineCommand({
           `${old.name} runs release ${old.version}`,
           'Upgrade all nodes, and run hivemind upgrade finish.'
         )
+      // The role would refuse too, but once it is enabled, no node can go back to the release before.
+      if ((await outdatedRoles(client)).some(({ name }) => name === 'hypervisor'))
+        throw usageError('hypervisors make backups only after the upgrade is finished', 'Run hivemind upgrade finish.')
       context.progress.hint(`$ hivemind role enable ${BACKUP_ROLE}`)
       const body = { source: { type: 'package', at: BACKUP_ROLE } as const, ...reasonOf(reason) }
       const { item: { role } } = await client.call('role-enable', { body })

@@ -55,7 +55,7 @@ function commonVersion (members: readonly Member[]): string {
 const NAMES_SHOWN = 5
 
 /** New defaults of settings apply without an update. One role at a time, since each needs a process. */
-async function outdatedRoles (client: Client): Promise<readonly Role[]> {
+export async function outdatedRoles (client: Client): Promise<readonly Role[]> {
   const { items } = await client.call('role-list')
   const outdated: Role[] = []
   for (const role of items.filter(({ name, source }) => shippedRoleOf(name, source) !== undefined)) {
