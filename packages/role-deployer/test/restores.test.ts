@@ -69,6 +69,15 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
   t.same(deployer.names('vm'), ['volume.shop_data', 'volume.shop_logs'])
 })
 
+t.test('the restore of a removed application says how to get its last backup', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  await t.rejects(deployer.order('restore'), /there is no application/)
+  record(deployer, 'new', 1)
+  record(deployer, 'old', 3)
+  const at = new Date(deployer.nowMs - HOUR_MS).toISOString()
+  await t.rejects(deployer.order('restore'), new RegExp(`Apply its file again.* --at ${at}$`))
+})
+
 t.test('a restore and a release exclude each other', async t => {
   const deployer = await deployed()
   await deployer.order('restore')

@@ -1,8 +1,8 @@
 /** The order `app restore`: new volumes for an application, or for an isolated copy of it. */
 import { randomBytes } from 'node:crypto'
 import {
-  cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, type RestorePlan, replacementRows,
-  type ServiceChange, type ServiceSpec
+  BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, type RestorePlan, readRows,
+  replacementRows, type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import { type Application, servicesOf } from '../applications.ts'
@@ -33,13 +33,23 @@ interface Order {
 export async function restore (request: Request, context: OrderContext, now: number): Promise<RestorePlan> {
   checkRestore(request, context.view.capabilities)
   const inventory = inventoryOf(context.view)
-  const application = findApplication(request.name, inventory.applications)
   const cluster = new Cluster(context.view)
+  if (cluster.find(APP.name, request.name) === undefined) throwIfBackedUp(request.name, context)
+  const application = findApplication(request.name, inventory.applications)
   const order = { request, application, inventory, cluster, context, now, set: randomBytes(6).toString('hex') }
   if (request.cancel) return await cancel(order)
   const release = application.releases.get(application.app.serving)
   if (release === undefined) throw new Error(`${request.name} has no release that serves: apply its file first`)
   return request.as === undefined ? await restoreInPlace(order) : await restoreCopy(request.as, release, order)
+}
+
+/** The error names the time, because the empty volumes of the next `apply` may become the newest backup. */
+function throwIfBackedUp (app: string, { view }: OrderContext): void {
+  const times = readRows(BACKUP_RECORD, view.resources).flatMap(({ definition: { subject, parts, at } }) =>
+    subject === `app/${app}` && parts.some(({ type }) => type === 'volume') ? [at] : [])
+  if (times.length === 0) return
+  throw notFound(`${app} was removed, but its volumes have backups. Apply its file again, and then run: ` +
+    `hivemind app restore ${app} --at ${new Date(Math.max(...times)).toISOString()}`)
 }
 
 function answer (

@@ -52,6 +52,8 @@ export async function awaitRestore (context: Context, plan: RestorePlan, waitMs:
   const left = `The cluster goes on with the restore: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
+  const isLate = stallWatch()
+  let isAdvised = false
   for (let seenMs = beganMs; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, left)
     const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
@@ -68,6 +70,10 @@ export async function awaitRestore (context: Context, plan: RestorePlan, waitMs:
     if (wait === null) return ending('restored')
     if (isStalled(status.restore.obstacle, nowMs)) return ending('stalled', wait)
     if (status.restore.phase === 'done' && staysDown(wait, nowMs)) return ending('failed', wait)
+    if (status.restore.phase === 'done' && isLate(wait, nowMs) && !isAdvised) {
+      context.progress.hint(`(the data is in place, but a service is not ready; see why: hivemind app logs ${plan.app})`)
+      isAdvised = true
+    }
     if (nowMs - beganMs > waitMs) {
       const message = `${plan.app} is not back after ${formatDuration(waitMs)}: ${wait}`
       throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))

@@ -14,12 +14,13 @@ const ASK = 'app-restore'
 
 function sentenceOf ({ outcome, reason }: RestoreEnding, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
+  const back = isCopy ? '' : `; to go back: hivemind app restore ${app} --undo`
   return {
     ordered: `the restore is ordered; follow it with: hivemind app show ${app}`,
-    restored: isCopy ? `${app} runs` : `${app} is restored${down}; to go back: hivemind app restore ${app} --undo`,
+    restored: isCopy ? `${app} runs` : `${app} is restored${down}${back}`,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
     stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
-    failed: `${app} does not work with that data: ${reason}`
+    failed: `${app} does not work with that data: ${reason}${back}`
   }[outcome]
 }
 
