@@ -165,6 +165,17 @@ t.test('a security policy counts, but not its nonce', async t => {
   t.strictSame(fieldsOf(policy("'nonce-abcdefgh'"), policy("'nonce-12345678' *")), ['(header content-security-policy)'])
 })
 
+t.test('a page must repeat the nonce of its policy', async t => {
+  const page = (inPolicy: string, inPage = inPolicy): Answer =>
+    answer(`<script nonce="${inPage}">`, { 'content-security-policy': `script-src 'nonce-${inPolicy}'` })
+  const differs = (candidate: Answer): boolean =>
+    fieldsOf(page('abcdefgh'), candidate).includes('(header content-security-policy) (nonce)')
+  t.ok(differs(page('12345678', '87654321')))
+  t.ok(differs(page('12345678', 'abcdefgh')), 'also with equal bodies')
+  t.notOk(differs(page('12345678')))
+  t.notOk(differs(page('12+45+78', '12&#x2B;45&#43;78')))
+})
+
 t.test('the template of a path has no name of a user', async t => {
   for (const [path, target, template] of [
     ['/', '/people/bobsmith', '/people/*'],

@@ -5,6 +5,7 @@ import { UNPAIRED_ID } from '@hivemind/contracts'
 import { compareCookies } from './cookies.ts'
 import { type Alike, type Differences, note } from './differences.ts'
 import { compareJson, parseJson } from './json.ts'
+import { hasRefusedNonce, withoutNonces } from './nonces.ts'
 import { areTextsAlike, compareTexts } from './text.ts'
 
 export const STATUS_FIELD = '(status)'
@@ -68,9 +69,17 @@ export function readAnswer (raw: RawAnswer): Answer {
 
 /** The query of a redirect often has a random state, and a policy a nonce. Neither must hide the rest. */
 function partsOf (header: string, value: string): readonly [value: string, query: string] {
-  if (header === 'content-security-policy') return [value.replace(/'nonce-[^']{8,}'/g, "'nonce'"), '']
+  if (header === 'content-security-policy') return [withoutNonces(value), '']
   const at = header === 'location' ? value.indexOf('?') : -1
   return at >= 0 ? [value.slice(0, at), value.slice(at)] : [header === 'content-type' ? value.toLowerCase() : value, '']
+}
+
+function compareNonces (old: Answer, candidate: Answer, found: Differences): void {
+  if (old.text === null || candidate.text === null) return
+  const stateOf = (page: string, { headers }: Answer): string =>
+    hasRefusedNonce(page, headers['content-security-policy']) ? 'refuses a nonce of the page' : 'fits the page'
+  const [one, other] = [stateOf(old.text, old), stateOf(candidate.text, candidate)]
+  if (one !== other) note(found, '(header content-security-policy) (nonce)', one, other)
 }
 
 /** With another status, all else differs as well, and would tell nothing more. */
@@ -86,6 +95,7 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
     if (!areTextsAlike(value, otherValue, alike)) note(found, `(header ${name})`, one, other)
     if (!areTextsAlike(query, otherQuery, alike)) note(found, `(header ${name}) (query)`, one, other)
   }
+  compareNonces(old, candidate, found)
   compareCookies(old.cookies, candidate.cookies, alike, found)
   if (old.body === null || candidate.body === null || old.body.equals(candidate.body)) return found
   if (old.json !== undefined && candidate.json !== undefined) compareJson(old.json, candidate.json, alike, found)
