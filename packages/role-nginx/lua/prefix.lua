@@ -58,6 +58,7 @@ function M.restore(base)
   local origin, host = location:match('^(%a*:?//([^/?#]*))')
   if origin and host:lower() ~= var.host .. var.hive_port then return end
   local path = location:sub(#(origin or '') + 1)
+  if origin then path = path:gsub('^/?', '/') end -- An empty path stands for the root.
   if not path:find('^/') or not is_below(path, base) or (#prefix >= #base and is_below(path, prefix)) then return end
   -- A second slash would make a host of the first segment.
   ngx.header['Location'] = (origin or '') .. (prefix .. path:sub(#base + 1)):gsub('^[/\\]*', '/')

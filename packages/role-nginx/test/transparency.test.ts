@@ -141,6 +141,7 @@ await t.test('a redirect of the application stays below the prefix', async t => 
     ['app.test', '/app', 'https://app.test/', 'https://app.test/app/'], ['app.test', '/app', '/app/login'],
     ['app.test', '/app', '//other.test/a'], ['app.test', '/app', 'http://app.test:81/a'], ['app.test', '/app', '?a'],
     ['app.test', '/t/%C3%BC/x', '/v2/y', '/t/%C3%BC/y'], ['app.test', '/t/a', '/v22'], ['app.test', '/own', '/login'],
+    ['app.test', '/app', 'https://app.test?a', 'https://app.test/app/?a'],
     ['base.test', '/', '/v2?a', '/?a'], ['base.test', '/', '/v2//other.test', '/other.test']
   ] as ReadonlyArray<readonly [string, string, string, string?]>)
     t.equal((await first(host, { path, headers: { 'x-location': location } })).headers.location, expected)
