@@ -21,12 +21,15 @@ export interface Trial {
   /** It has had no shadow before. */
   readonly route: Route
   readonly answers: number
+  /** Whether each request waits for the one before, so that the clone gets exactly the same data. */
+  readonly takesTurns?: boolean
 }
 
 export interface Outcome { readonly report: ShadowReport, readonly examples: readonly ShadowExample[] }
 
 /** The first verdict counts, as it does for `apply --shadow`. */
-export async function tryRelease (release: Release, { rig, servers, route, answers }: Trial): Promise<Outcome> {
+export async function tryRelease (release: Release, trial: Trial): Promise<Outcome> {
+  const { rig, servers, route, answers, takesTurns = false } = trial
   const [old, clone] = await Promise.all([
     servers.serve({ ...release, patch: [] }, 'old'),
     servers.serve(release, 'clone')
@@ -36,10 +39,13 @@ export async function tryRelease (release: Release, { rig, servers, route, answe
   const ended = new AbortController()
   const { signal } = ended
   let waiting = 0
+  let turn: Promise<unknown> = Promise.resolve()
   const send: Send = async (path, request) => {
     do await delay(randomInt(PAUSE_MS_MAX), undefined, { signal })
     while (waiting > WAITING_MAX)
-    return await rig.nginx.ask(route.host, path, request)
+    const answer = turn.then(async () => await rig.nginx.ask(route.host, path, request))
+    if (takesTurns) turn = answer
+    return await answer
   }
   const work = async (user: string): Promise<never> => {
     for (const browser = new Browser(send); ;) await VISITS[release.application](browser, user)
