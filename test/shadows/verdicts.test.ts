@@ -11,10 +11,11 @@ import { ShadowRig } from '../../packages/role-nginx/test/shadow-rig.ts'
 import { sourceOf } from './release.ts'
 import { RELEASES as EQUAL } from './releases/equal.ts'
 import { RELEASES as FAULTY } from './releases/faulty.ts'
+import { RELEASES as UNSEEN } from './releases/unseen.ts'
 import { skip as lacksServers, Servers } from './servers.ts'
 import { tryRelease } from './trial.ts'
 
-const ALL = [...EQUAL, ...FAULTY]
+const ALL = [...EQUAL, ...FAULTY, ...UNSEEN]
 const CASES = ALL.filter(({ name }) => /unchanged|empty CSRF token|cookie expires/.test(name))
   .map((release, at) => [release, route(`release-${at}`, '/', `service:release-${at}`)] as const)
 

@@ -13,5 +13,7 @@ export const RELEASES: readonly Release[] = [
     'SET state = ? WHERE id = ?', 'SET state = ? WHERE owner = (SELECT owner FROM tickets WHERE id = ?)'
   ]),
   tracker('the statistics add each estimate only once', ['sum(points)', 'sum(DISTINCT points)']),
-  tracker('tickets have the month in place of the minute', ['Time.now.utc.iso8601', "Time.now.utc.strftime('%FT%H:%m:%SZ')"])
+  tracker('tickets have the month in place of the minute', [
+    'Time.now.utc.iso8601', "Time.now.utc.strftime('%FT%H:%m:%SZ')"
+  ])
 ]
