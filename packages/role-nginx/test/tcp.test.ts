@@ -9,7 +9,7 @@ import t from 'tap'
 import { config } from '../src/config.ts'
 import { formatProblem } from '../src/routes/format.ts'
 import { readRoute } from '../src/routes/route.ts'
-import { type LocalNode, localProblem } from '../src/tcp/local-port.ts'
+import { guestAddresses, type LocalNode, localProblem } from '../src/tcp/local-port.ts'
 import { instanceAt } from '../src/view.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
@@ -44,6 +44,13 @@ t.test('only a port follows tcp:', async t => {
     } catch (error) { return error instanceof SyntaxError && !isPort }
   }), { seed: 1, numRuns: 1_000 })
   t.pass()
+})
+
+t.test('a guest is still known as one while the restarted agent offers nothing yet', async t => {
+  const agents = { a: { isReachable: true, boot: 2, addresses: ['192.0.2.1'] } }
+  const registered = instanceAt('192.0.2.7', 5_432, 'a')
+  const used = [registered, ...['192.0.2.1', '10.208.0.4'].map(host => instanceAt(host, 5_432, 'a'))]
+  t.same(guestAddresses('a', used, { agents, ownGuests: [], ownServices: [registered] }), ['10.208.0.4'])
 })
 
 t.test('a node never listens in the place of a target, or of the role', async t => {

@@ -13,7 +13,7 @@ import type { Settings } from '../nginx/config-text.ts'
 import type { Route } from '../routes/route.ts'
 import { InstanceBackoff } from '../tcp/backoff.ts'
 import type { TcpServer } from '../tcp/config-lines.ts'
-import { isSharedPort, isUsable, localProblem } from '../tcp/local-port.ts'
+import { guestAddresses, isSharedPort, isUsable, localProblem } from '../tcp/local-port.ts'
 import { permissionProblem } from '../tcp/permission.ts'
 import { httpsPortOf } from '../tls/listener.ts'
 import { endpointOf, type Instance, type ProxyContext, type View } from '../view.ts'
@@ -82,7 +82,8 @@ export class Listeners {
   ): Promise<readonly TcpServer[]> {
     const routes = view.routes.filter(isStream)
     const { config, self } = context
-    const place = { name: self.name, hosts: all.tcp.hosts, floating: view.floating, guests: view.ownGuests }
+    const guests = guestAddresses(self.name, routes.flatMap(route => instancesOf(route)), view)
+    const place = { name: self.name, hosts: all.tcp.hosts, floating: view.floating, guests }
     this.#isUsable = (route, instance) => isUsable(route, instance, config, place, view)
     const planned = routes.map(route => this.usable(route, instancesOf(route)))
     const targets = Object.groupBy([...view.ownServices, ...planned.flat()], ({ udp }) => udp ? 'udp' : 'tcp')

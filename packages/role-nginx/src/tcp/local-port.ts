@@ -54,6 +54,18 @@ export function localProblem (
 export const isSharedPort = (port: number, node: LocalNode): boolean =>
   node.targets.some(one => one.port === port && leadsHere(one, { ...node, hosts: ['0.0.0.0'] }))
 
+/**
+ * The addresses of this node's guests. After the agent has restarted, routes keep instances that nothing offers yet.
+ * Such an instance is a guest's unless it has an address of the node.
+ */
+export function guestAddresses (
+  name: string, used: readonly Instance[], view: Pick<View, 'ownGuests' | 'ownServices' | 'agents'>
+): readonly string[] {
+  const kept = used.filter(({ node, id }) => node === name && !view.ownServices.some(one => one.id === id))
+    .map(instance => endpointOf(instance).host)
+  return [...view.ownGuests, ...kept.filter(host => view.agents[name]?.addresses.includes(host) === false)]
+}
+
 type Place = Omit<LocalNode, 'targets'>
 
 /** Whether a TCP route may use an instance. Another node must neither reach into this one, nor make a route fail. */
