@@ -9,17 +9,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { BACKUP_ROLE, type BackupEntry } from '@hivemind/contracts'
-import { commandLineOf, sendSignal } from '@hivemind/system'
+import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import { Backups } from '../../../test/database/backups.ts'
 import { Bank, serviceText } from '../../../test/database/bank.ts'
-import { HOSTS } from '../../../test/support/app-hosts.ts'
 import { Cleanup, runSystem } from '../../../test/support/cleanup.ts'
 import { until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 
 /** How long full disks and wrong keys last. */
 const FAULT_MS = 4_000
-const LOOK_MS = 100
+const LOOK_MS = 150
 const STEP_MS = 120_000
 
 /** Each step is known by the run of restic that belongs to it. */
@@ -79,12 +78,12 @@ function useOwnDisk (cleanup: Cleanup): void {
 }
 
 /** `until` looks too seldom for a program that runs for half a second. @returns its pid */
-async function awaitRestic ({ cluster: { network } }: Bank, { name, role, command }: Step): Promise<number> {
+async function awaitRestic ({ cluster: { fleet } }: Bank, { name, role, command }: Step): Promise<number> {
   for (const endMs = performance.now() + STEP_MS; performance.now() < endMs; await delay(LOOK_MS)) {
-    const found = HOSTS.flatMap(host => network.processesOf(host)).find(pid => {
+    const found = processIds().find(pid => {
       const [program, ...words] = commandLineOf(pid)
-      const isOfHypervisor = words.some(word => word.includes('/roles/hypervisor/'))
-      return program === 'restic' && words.includes(command) && isOfHypervisor === (role === 'hypervisor')
+      const isOfRole = (cache: string): boolean => cache.startsWith(fleet.directory) && cache.includes(`/${role}/`)
+      return program === 'restic' && words.includes(command) && words.some(isOfRole)
     })
     if (found !== undefined) return found
   }
