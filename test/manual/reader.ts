@@ -66,7 +66,8 @@ async function followPages (pages: readonly string[], session: Session): Promise
 }
 
 export async function followSessions (sessions: ReadonlyArray<readonly string[]>): Promise<void> {
-  const skip = appsUnavailable() || lacksForRegistry() || unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq')
+  const skip = appsUnavailable() || lacksForRegistry() ||
+    unavailable('unshare', 'pebble', 'sshd', 'dig', 'jq', 'btrfs', 'restic')
   if (skip !== false) return void await t.test('the manual', { skip }, async () => {})
   enterOwnNetwork()
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))

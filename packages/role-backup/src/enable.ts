@@ -50,15 +50,16 @@ export async function enable (holder: Holder, input: EnableInput, context: Backu
 
 function targetOf (input: EnableInput, before: Target | null, lineage: string): Target {
   const { location, keys, recoveryKey, readOnly } = input
-  const isSame = before?.location === location
   const hadOwnKeys = before !== null && !isDeepStrictEqual(before.keys, before.hypervisorKeys)
-  if (hadOwnKeys && !isSame && !readOnly && input.hypervisorKeys === undefined && location.startsWith('s3:'))
+  const ownKeys = input.hypervisorKeys ?? (hadOwnKeys && before.location === location ? before.hypervisorKeys : null)
+  const borrowsKeys = (hadOwnKeys || before?.borrowsKeys === true) && ownKeys === null && location.startsWith('s3:')
+  if (borrowsKeys && !readOnly)
     throw new Error('hypervisors have keys of their own, and would get these instead; add --hypervisor-keys-file')
-  const hypervisorKeys = input.hypervisorKeys ?? (hadOwnKeys && isSame ? before.hypervisorKeys : keys)
+  const hypervisorKeys = ownKeys ?? keys
   const [problem] = [keys, hypervisorKeys].flatMap(keys => accessProblem({ repository: location, keys }) ?? [])
   if (problem !== undefined) throw new Error(problem)
   const seed = before?.seed ?? derive(recoveryKey, 'passwords of repositories')
-  return { location, keys, hypervisorKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
+  return { location, keys, hypervisorKeys, borrowsKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
 }
 
 async function lostBackups (

@@ -125,8 +125,8 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
     subjects[name] ??= emptySubject(name)
     return subjects[name]
   }
-  addApplications(resources, subject)
-  addGuests(resources, subject)
+  const mounted = addApplications(resources, subject)
+  addGuests(resources, mounted, subject)
   const records = readRows(BACKUP_RECORD, resources).map(({ row, definition }) => ({ ...definition, ...logged(row) }))
   for (const backup of records.sort((one, other) => other.at - one.at)) subject(backup.subject).backups.push(backup)
   for (const { row, definition } of readRows(REPOSITORY, resources))
@@ -146,7 +146,9 @@ export function selectView ({ resources, members, feeds, lineage = '', capabilit
   }
 }
 
-function addApplications (resources: readonly ResourceRow[], subject: SubjectNamed): void {
+/** @returns the volumes of serving and wanted releases, each as `APP/VOLUME` */
+function addApplications (resources: readonly ResourceRow[], subject: SubjectNamed): ReadonlySet<string> {
+  const mounted = new Set<string>()
   const apps = new Map(readRows(APP, resources).map(({ row, definition }) => [row.name, definition]))
   const releases = new Map(readRows(RELEASE, resources).map(({ definition: one }) => [`${one.app}.${one.number}`, one]))
   for (const [name, { serving }] of apps) subject(`app/${name}`).isStarting = serving === 0
@@ -158,15 +160,19 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
       if (releases.get(`${app}.${apps.get(app)?.[release]}`)?.services[service]?.revision !== number) continue
       found.images[release].push(...Object.values(images))
       found.isAdminOnly ||= needsAdmin(spec)
-      for (const volume of spec.volumes) if (volume.external) subject(`volume/${volume.name}`).isAdminOnly = true
+      for (const { name, external } of spec.volumes) {
+        if (external) subject(`volume/${name}`).isAdminOnly = true
+        else mounted.add(`${app}/${app}_${name}`)
+      }
     }
   }
   // The tag also stays for as long as a replica of an earlier release has such rights.
   for (const { tags: { [APPLICATION_TAG]: app = '', [ADMIN_ONLY_TAG]: closed } } of resources)
     if (closed !== undefined && apps.has(app)) subject(`app/${app}`).isAdminOnly = true
+  return mounted
 }
 
-function addGuests (resources: readonly ResourceRow[], subject: SubjectNamed): void {
+function addGuests (resources: readonly ResourceRow[], mounted: ReadonlySet<string>, subject: SubjectNamed): void {
   const kernels = new Map(readRows(KERNEL, resources).map(({ row, definition }) => [row.name, definition.sha256]))
   for (const { row: { id, name: rowName, parent: node, tags }, definition } of readRows(GUEST, resources)) {
     const { driver, backup, installed, placed, restored, image, replica, copy, replaces } = definition
@@ -180,8 +186,10 @@ function addGuests (resources: readonly ResourceRow[], subject: SubjectNamed): v
     if (backup === undefined || !hasDisks || copy !== undefined || replaces !== undefined) continue
     const isVolume = driver === VOLUME_DRIVER
     const name = isVolume ? rowName.replace(volumeResourceName(''), '') : rowName
-    // Operators can set tags, and a subject becomes a path.
-    const owner = isVolume ? backupSubject.safeParse(`app/${app ?? ''}`).data ?? `volume/${name}` : `vm/${name}`
+    // The tag is not enough: operators can set it, and a volume that has left the file must not hold up the others.
+    const isOfApp = isVolume && mounted.has(`${app}/${name}`)
+    const owner = isOfApp ? `app/${app}` : `${isVolume ? 'volume' : 'vm'}/${name}`
+    if (isVolume && app !== undefined && !isOfApp) subject(owner).isAdminOnly = true
     const type = isVolume ? 'volume' : 'machine'
     const { sources, hosts, images } = subject(owner)
     sources.push({ id, type, name, node, intervalMs: backupIntervalMs(backup) })

@@ -153,6 +153,18 @@ t.test('hypervisors get their own keys, and keep them when the others change', a
   await world.run(1)
   t.same(JSON.parse(world.secrets.get(secretOf(SHOP)) ?? '').keys, keysOf('node'))
   await t.rejects(world.enable({ location: `${location}2`, keys: keysOf('voter') }), /--hypervisor-keys-file/)
+  const mirror = { location: `${location}2`, keys: keysOf('voter') }
+  for (const [path, one] of [...world.repositories]) world.repositories.set(path.replace('bucket', 'bucket2'), one)
+  await world.enable({ ...mirror, readOnly: true })
+  await t.rejects(world.enable({ ...mirror, yes: true }), /--hypervisor-keys-file/, 'also after a restore from a copy')
+})
+
+t.test('a volume that only has the tag of an application is no part of its backups', async t => {
+  const world = new World()
+  const { tags, definition } = world.rows.get('volume.shop_a')!
+  world.put('vm', 'volume.shop_dropped', { parent: 'c', tags, definition })
+  t.same([world.shop.sources.map(({ name }) => name), world.shop.hosts], [['shop_a', 'shop_b'], ['a', 'b']])
+  t.match(world.view.subjects['volume/shop_dropped'], { isAdminOnly: true, sources: [{ node: 'c' }] })
 })
 
 t.test('of a year of hourly backups, the default keeps a day, and the last of days, weeks and months', async t => {

@@ -61,7 +61,8 @@ export class World {
     const first = { app: 'shop', number: 1 }
     this.put('hivemind-app', 'shop', { definition: { wanted: 1, serving: 1 } })
     this.put('hivemind-release', 'shop.1', { definition: { ...first, services: { db: { revision: 1 } } } })
-    const revision = { ...first, service: 'db', images: { db: IMAGE }, spec: { volumes: [] } }
+    const volumes = ['a', 'b'].map(name => ({ name, path: `/${name}` }))
+    const revision = { ...first, service: 'db', images: { db: IMAGE }, spec: { volumes } }
     this.put('hivemind-revision', 'shop.db.1', { definition: revision })
   }
 

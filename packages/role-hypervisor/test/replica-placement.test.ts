@@ -197,6 +197,16 @@ t.test('only an admin gives a guest the volume or the network of a replica', asy
   }
 })
 
+t.test('only an admin ends the backups of a volume that a replica mounts', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', { ...volumeDefinition(16), backup: 'hourly' })
+  await cluster.add('db', replicaOf(STATEFUL))
+  const end = async (permission: 'operator' | 'admin'): Promise<unknown> =>
+    await cluster.role.ask('volume-define', { name: 'data', backup: 'none' }, { asker: { permission } })
+  await t.rejects(end('operator'), /only an admin changes its backup schedule/)
+  await t.resolves(end('admin'))
+})
+
 t.test('the volume of an application stays its own while it has no replica', async t => {
   const cluster = new Replicas()
   await cluster.add('volume.data', volumeDefinition(16))

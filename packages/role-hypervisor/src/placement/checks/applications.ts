@@ -2,8 +2,7 @@
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
-import { isVolume, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
-import { volumeNameOf } from '../../shared/volume.ts'
+import { isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'rows'>
@@ -29,7 +28,7 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
   const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
   if (typeof vm === 'string' || vm.type === 'replica') return null
   const before = view.vms.get(vm.id)
-  if (before !== undefined && isVolume(before)) return volumeProblem(before, vm)
+  if (before !== undefined && isVolume(before)) return volumeProblem(before, vm) ?? scheduleProblem(before, vm, view)
   const added = partsOf(vm).filter(part => before === undefined || !partsOf(before).includes(part))
   if (added.length === 0) return null
   const owners = ownersIn(view)
@@ -40,11 +39,19 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
       'hivemind vm define'
 }
 
+/** It would end the backups of an application, or stop its replicas for a conversion. */
+function scheduleProblem ({ volumeName, backup }: Volume, next: Vm, view: View): string | null {
+  const owner = backup === next.backup ? undefined : ownersIn(view).get(`volume ${volumeName}`)
+  return owner === undefined
+    ? null
+    : `the volume ${volumeName} belongs to the application ${owner}; only an admin changes its backup schedule`
+}
+
 /** Under another name, or without its tag, it would be open to every guest. */
-function volumeProblem (before: Vm, { name, tags, driver }: Vm): string | null {
+function volumeProblem (before: Volume, { name, tags, driver }: Vm): string | null {
   const owner = before.tags[APPLICATION_TAG]
   if (owner === undefined || (name === before.name && driver === before.driver && tags[APPLICATION_TAG] === owner))
     return null
-  return `the volume ${volumeNameOf(before)} belongs to the application ${owner}; only an admin takes it from there, ` +
+  return `the volume ${before.volumeName} belongs to the application ${owner}; only an admin takes it from there, ` +
     `by giving it other tags with hivemind vm define ${before.name}`
 }

@@ -7,6 +7,7 @@ import { factName } from '../../../shared/facts.ts'
 import { isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
 import { isProtected } from '../../checks/backups.ts'
+import { applicationProblem } from '../../checks/applications.ts'
 import { resourceProblem } from '../../checks/resources.ts'
 import { guestState, stateWithoutHolder } from '../../guest-state.ts'
 import { allKept } from '../../kept/kept-disks.ts'
@@ -114,6 +115,7 @@ export const volumeAsks: Asks = {
         if (present.installed && (shrinks || definition.storage !== present.storage))
           refuse(`the volume ${name} has ${sizeText(realMiB)} in the storage ${present.storage}, and can only grow`)
         refuse(resourceProblem({ ...now, definition }, context.view))
+        if (!context.caller.isAdmin) refuse(applicationProblem({ ...now, definition }, context.view))
         return { definition }
       })
       return { name, state: version === before ? 'unchanged' : 'changed', notes }
