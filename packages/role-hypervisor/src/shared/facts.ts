@@ -1,5 +1,5 @@
 /** What hypervisors tell `placement` and each other, without the log. Pure. */
-import { copiedAt, GUEST_TOPICS } from '@hivemind/contracts'
+import { copiedAt, GUEST_TOPICS, receivedFact } from '@hivemind/contracts'
 import * as z from 'zod'
 import { nodePorts } from './exposure.ts'
 import { keptFact } from './kept.ts'
@@ -43,6 +43,8 @@ export const guestFact = z.object({
   /** For a volume: whether it has btrfs, and so takes `protectedFileMiB`. It keeps that when `backup` is removed. */
   isProtected: z.boolean().optional(),
   copiedAt,
+  /** For a standby that has a complete copy. */
+  received: receivedFact.optional(),
   ...programFacts.shape,
   usage: usageFact.optional(),
   /** Since when it has the state, in milliseconds since 1970. */

@@ -5,8 +5,8 @@
  * containers, replicas and volumes. `readVm` decides once which of them a record is.
  */
 import {
-  backupSchedule, GUEST_KINDS, programExit, type ReplicaFields, replacedField, replacesField, replicaFields,
-  restoredFrom, volumeCopy
+  backupSchedule, type Follows, followsField, GUEST_KINDS, programExit, type ReplicaFields, replacedField,
+  replacesField, replicaFields, restoredFrom, standbySeconds, volumeCopy
 } from '@hivemind/contracts'
 import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -62,6 +62,7 @@ const fields = z.object({
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
   backup: added(backupSchedule).describe('For a volume or a virtual machine: how often it is backed up.'),
+  standbySeconds: added(standbySeconds).describe('For a volume: how often a copy on another node gets its changes.'),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z.string().max(500).refine(isSelector, 'expected a selector such as zone=ams').default('')
@@ -89,6 +90,7 @@ const fields = z.object({
   restored: added(restoredFrom).describe('The backup that its first installation comes from.'),
   replaces: added(replacesField).describe('During a restore: the resource whose name it takes once it is filled.'),
   replaced: added(replacedField).describe('After a restore: the resources whose place it has taken.'),
+  follows: added(followsField).describe('Makes a volume the standby of another, which only `placement` changes.'),
   resumes: added(z.boolean()).describe('Whether it is stopped only until a restore has switched its volumes.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.'),
   problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
@@ -129,6 +131,8 @@ export interface Volume extends VmRecord {
   /** By which containers and commands know it. */
   readonly volumeName: string
 }
+/** The copy of a volume on another node. No container can mount it. */
+export interface Standby extends Volume { readonly follows: Follows }
 export type Vm = Machine | Container | Replica | Volume
 
 /** Call it again after changing the name or the driver. */
@@ -140,6 +144,10 @@ export function classify (record: VmRecord): Vm {
 }
 
 export const isVolume = (vm: Vm): vm is Volume => vm.type === 'volume'
+export const isStandby = (vm: Vm): vm is Standby => vm.type === 'volume' && vm.follows !== undefined
+/** Whether a volume must have btrfs. */
+export const needsProtection = ({ backup, standbySeconds, follows }: Vm): boolean =>
+  (backup ?? standbySeconds ?? follows) !== undefined
 export const isGuest = (vm: Vm): vm is Exclude<Vm, Volume> => vm.type !== 'volume'
 export const isContainer = (vm: Vm): vm is Container | Replica => vm.type === 'container' || vm.type === 'replica'
 
