@@ -2,7 +2,7 @@
  * Goal: after the only voter is lost and a member with an older log is recovered, the other members follow as the plan
  * says, and no acknowledged write vanishes silently. Method: real agents, and the commands of docs/recovery.md.
  */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, run, until } from '../support/fleet.ts'
@@ -66,8 +66,11 @@ t.test('a member that does not follow yet shows in the status on both sides, wit
 
 t.test('one command lets each member follow, whether it runs or was off', async t => {
   for (const { name } of others) await vouch(name)
-  for (const { name, client } of others)
+  for (const { name, client, dataDir } of others) {
+    // One whose log fits may follow for a moment, before it hears that its epoch is over and joins again.
+    await until(`${name} to archive its log`, async () => existsSync(join(dataDir, 'archive')), 60_000)
     await until(`${name} to follow`, async () => (await client.status()).leader?.name === 'old', 60_000)
+  }
   await old.client.log.append({ type: 'test.after', payload: 1 })
   const logs = await convergedLogs([old, ...others])
   t.equal(new Set(logs.map(log => log.at(-1)?.hash)).size, 1)
