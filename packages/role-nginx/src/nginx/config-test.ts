@@ -1,9 +1,23 @@
-/** Tests a configuration with `nginx -t`, and finds the routes that it refuses. */
-import { rmSync, writeFileSync } from 'node:fs'
-import { run } from '@hivemind/system'
+/** Asks nginx what it accepts: its version, whether a configuration passes `nginx -t`, and which routes do not. */
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { run, runSync } from '@hivemind/system'
 import { FILES, NGINX } from './files.ts'
 
 const TEST_MS = 60_000
+
+let version = ''
+
+/** What `nginx -v` prints; empty while nginx is not installed. It is asked once, since every reconcile needs it. */
+export function installedVersion (): string {
+  if (version === '' && existsSync(NGINX)) version = runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr
+  return version
+}
+
+/** The directive came with nginx 1.25.1. */
+export function hasHttp2Directive (versionText: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = versionText.match(/\d+/g)?.map(Number) ?? []
+  return (major - 1 || minor - 25 || patch - 1) >= 0
+}
 
 /** @returns why nginx refuses a configuration, or null */
 export async function testConfig (text: string, file: string = FILES.next): Promise<string | null> {

@@ -27,6 +27,8 @@ export interface Settings extends ForwardingSettings {
   readonly listen: readonly string[]
   /** The same for HTTP/2 without encryption, which nginx before 1.25 cannot tell from HTTP/1 on one port. */
   readonly grpcListen: readonly string[]
+  /** Whether nginx has the directive `http2`, and so warns of that option of `listen`. */
+  readonly hasHttp2Directive?: boolean
   /** Wildcards that nginx binds for a floating address, and at which it serves no other. */
   readonly closed?: readonly string[]
   /** The TCP routes that this node serves. */
@@ -168,14 +170,13 @@ const RELAY_SERVER = `  server {
   }`
 
 /** Options of a port are given once, by its default server. */
-function listenLines ({ listen, grpcListen, tls, proxyProtocol }: Settings, isDefault: boolean): string {
-  const ports = [
-    ...listen,
-    ...grpcListen.map(one => `${one} http2`),
-    ...(tls?.listen.map(one => `${one} ssl http2`) ?? [])
-  ]
+function listenLines (settings: Settings, isDefault: boolean): string {
+  const { listen, grpcListen, tls, proxyProtocol, hasHttp2Directive = false } = settings
+  const withHttp2 = [...grpcListen, ...tls?.listen.map(one => `${one} ssl`) ?? []]
+  const ports = [...listen, ...withHttp2.map(one => hasHttp2Directive ? one : `${one} http2`)]
+  const directive = hasHttp2Directive && withHttp2.length > 0 ? '    http2 on;\n' : ''
   const options = isDefault ? ` default_server${proxyProtocol ? ' proxy_protocol' : ''}` : ''
-  return ports.map(port => `    listen ${port}${options};\n`).join('')
+  return ports.map(port => `    listen ${port}${options};\n`).join('') + directive
 }
 
 function servers (routes: readonly Route[], settings: Settings): string {

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
 import { type Config, portOf } from '../config.ts'
+import { hasHttp2Directive, installedVersion } from './config-test.ts'
 import type { Settings } from './config-text.ts'
 import { FILES } from './files.ts'
 
@@ -26,7 +27,8 @@ export function prepareDirectory (config: Config, node: string): Settings {
   const { cacheMiB, trustedProxies, proxyProtocol } = config
   return {
     listen: [`127.0.0.1:${portOf(config)}`], grpcListen: [], user: isRoot ? WORKERS : null,
-    lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node)
+    lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node),
+    hasHttp2Directive: hasHttp2Directive(installedVersion())
   }
 }
 
