@@ -87,8 +87,8 @@ t.test('a conversion that is killed leaves all files, and so do the next one and
   const guest = await withOddFiles()
   const before = await filesOf(guest)
   t.equal(before.match(/SCHILY.xattr/g)?.length, ATTRIBUTES.length)
-  // It starts fallocate, mkfs, mount, btrfs, two tars, sync and umount, and dies right after starting one of them.
-  for (const step of [2, 4, 6, 8]) {
+  // It starts fallocate, mkfs, btrfs, mount, two tars, sync and umount, and dies right after starting one of them.
+  for (const step of [2, 3, 6, 8]) {
     await unused(guest)
     const role = startRole('convert', guest, `let started = 0
       process.getBuiltinModule('diagnostics_channel').subscribe('child_process', () => {
@@ -166,6 +166,8 @@ t.test('a snapshot is given up before the file is full, and the service gets its
     const snapshot = await taken(guest)
     await write(root, 'table', 120)
     await until(async () => snapshot.signal.aborted)
+    shell('sync -f .', root)
+    await t.resolves(write(root, 'empty', 0), 'data has claimed all the space, and a file can still be created')
     t.match(snapshot.signal.reason, { message: /the service needs the space/ })
     await snapshot.release()
     t.equal(snapshotsAt(root), '')

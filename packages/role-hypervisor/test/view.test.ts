@@ -2,12 +2,12 @@
 import type { MemberRow } from '@hivemind/role'
 import t from 'tap'
 import { role } from '../src/hypervisor/index.ts'
-import { imageFacts, trackView } from '../src/hypervisor/view.ts'
+import { hashFacts, trackView } from '../src/hypervisor/view.ts'
 
 /** A fact has at most 8 KiB. */
 t.test('others see all images of a node, however many there are', async t => {
   const images = Array.from({ length: 250 }, (_, at) => String(at).padStart(64, '0'))
-  const facts = imageFacts(images)
+  const facts = hashFacts('images', images)
   t.ok(Object.values(facts).every(fact => JSON.stringify(fact).length <= 8_192))
   const tracker = trackView()
   const member = { id: 'B', name: 'b', addresses: [], reachable: true } as unknown as MemberRow

@@ -4,8 +4,10 @@
  * A shell of its own sets the state up, prints a line, reads its input to the end, and undoes the state. That input
  * also ends when this process is killed.
  */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 
 export interface Holder {
@@ -15,6 +17,8 @@ export interface Holder {
   readonly ended: Promise<boolean>
   /** Undo the state. @returns as `ended` */
   readonly release: () => Promise<boolean>
+  /** Let this process end without a release. */
+  readonly unref: () => void
 }
 
 /** @param failure - begins the error for a script that ends before its line */
@@ -30,6 +34,10 @@ export function startHolder (script: string, args: readonly string[], failure: s
     async release () {
       child.stdin.end()
       return await ended
+    },
+    unref () {
+      child.unref()
+      for (const pipe of child.stdio) if (pipe instanceof Socket) pipe.unref()
     }
   }
 }

@@ -28,10 +28,13 @@ import { GuestNetworks } from './networks/guest-networks.ts'
 import { saveSettings } from './power/settings.ts'
 import { StartPace } from './power/start-pace.ts'
 import { fullStorageProblems, hypervisorProblems } from './problems.ts'
+import { Receiver } from './standbys/receiver.ts'
+import { Journal } from './standbys/record.ts'
+import { Sender } from './standbys/sender.ts'
 import { StorageWatch } from './storage-watch.ts'
 import { MIB, measureStorages } from './storages.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
-import { imageFacts, PORT_FACT, type View } from './view.ts'
+import { hashFacts, PORT_FACT, type View } from './view.ts'
 import { VolumeCopies } from './volumes/copies.ts'
 import { GrowthWatch } from './volumes/growth-watch.ts'
 import { areVolumesPrepared, findVolume } from './volumes/local-volumes.ts'
@@ -77,6 +80,7 @@ export class Hypervisor {
       .filter(({ reachable, images }) => reachable && images.includes(sha256))
       .flatMap(({ name, port, addresses }) => addresses.slice(0, 1).map(host => ({ name, host, port }))),
     disksOf: copy => this.lookup.disksOf(copy),
+    answerStandby: async (...request) => await this.#sender?.answer(...request),
     log: (level, message) => this.#now.log(level, message),
     changed: () => this.#tell()
   })
@@ -112,6 +116,8 @@ export class Hypervisor {
   #growth: GrowthWatch | null = null
   #conversions: Conversions | null = null
   #backups: BackupJobs | null = null
+  #sender: Sender | null = null
+  #receiver: Receiver | null = null
   /** Ends the work of `#guests`. */
   #signal: AbortSignal | null = null
   /** Whether the log was read since this process has begun. */
@@ -130,6 +136,7 @@ export class Hypervisor {
     if (isNew || view.here !== context.before?.here) {
       this.#growth?.update(this.#vms)
       this.#conversions?.update(this.#vms)
+      this.#receiver?.update(this.#vms)
       await this.#memory.adjust() // Before a guest with a limit starts, so that it finds its memory free.
     }
     guests.update(view, context.before)
@@ -145,13 +152,18 @@ export class Hypervisor {
     const { config, signal } = context
     // After an update of the role on all nodes, this process goes on with another signal. Nothing is done twice at
     // once.
-    await Promise.all([this.#guests?.ended(), this.#conversions?.ended(), this.#backups?.ended()])
+    await Promise.all([this.#guests, this.#conversions, this.#backups, this.#receiver].map(one => one?.ended()))
     this.#findDirectory(view, context)
     saveSettings(config)
     await this.#runc.check(config.runc)
     await this.#drivers.load(config.drivers)
     this.images.clean()
+    const journal = new Journal(this.#directory)
+    await journal.replay()
     this.#guests = new Guests(join(this.#directory, 'guests'), this.#services(), signal)
+    const standbyNeeds = { ...this.#services(), guests: this.#guests, others: () => this.#now.view.others }
+    this.#sender = new Sender({ ...standbyNeeds, pauseUsers: this.#pauseUsers })
+    this.#receiver = new Receiver({ ...standbyNeeds, journal, transfer: this.#transfer }, signal)
     this.#growth = new GrowthWatch(this.#services(), this.#guests, signal)
     const conversions = new Conversions(this.#services(), this.#guests, signal)
     this.#conversions = conversions
@@ -295,6 +307,11 @@ export class Hypervisor {
       storage: name => this.#storage(name),
       volume: name => findVolume(name, this.#now.view.vms.values(), this.#guests, this.#services()),
       copyVolume: async (place, signal) => await this.#copies.take(place, signal),
+      tendStandbys: async place => {
+        await this.#receiver?.promoteIfOrdered(place)
+        await this.#sender?.dropParents(place)
+      },
+      standbyFailure: id => this.#receiver?.failureOf(id) ?? '',
       areVolumesPrepared: vm => areVolumesPrepared(vm, this.#now.view.vms.values(), this.#guests, this.#now.self.id),
       find: id => this.lookup.find(id),
       clusterLog: logAccess(() => this.#now, () => this.#hasCaughtUp),
@@ -321,7 +338,8 @@ export class Hypervisor {
       const { publish, observe, log, self } = this.#now
       try {
         publish(MOVES, {
-          [PORT_FACT]: this.#transfer.port, ...imageFacts(this.images.hashes),
+          [PORT_FACT]: this.#transfer.port, ...hashFacts('images', this.images.hashes),
+          ...hashFacts('tickets', this.#receiver?.ticketHashes ?? []),
           ...this.#guests.moves(this.lookup.snapshotting), ...this.#copies.facts()
         })
         publish(GUESTS, { ...this.#guests.facts(), ...adoptionFacts(this.#guests.all) })

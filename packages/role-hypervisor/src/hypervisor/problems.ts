@@ -54,7 +54,8 @@ export const hypervisorProblems = (
   guests: readonly GuestSituation[], storages: ReadonlyMap<string, string>, node: string
 ): readonly Problem[] => [
   ...guests
-    .filter(({ failure }) => failure !== '')
+    // One failed transfer is harmless. `placement` reports the standby when it is behind.
+    .filter(({ failure, vm }) => failure !== '' && !(vm?.follows !== undefined && vm.installed))
     .map(
       ({ name, vm, shouldRun, failure }): Problem => ({
         type: 'guest-fails',

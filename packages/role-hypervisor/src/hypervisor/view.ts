@@ -39,6 +39,8 @@ export interface OtherNode {
   readonly port: number
   /** SHA-256 of the images that it has. */
   readonly images: readonly string[]
+  /** Hashes of the tickets with which its standbys ask for their data. */
+  readonly tickets: readonly string[]
 }
 
 /** Address of a hypervisor in a network of guests, and those at which other nodes reach it. */
@@ -169,21 +171,23 @@ function concerns (row: ResourceRow, self: string): boolean {
   return typeof vm !== 'string' && vm.moveTo === self
 }
 
-/** Besides moves, the topic has facts about the node itself: its port, and its images. */
+/** Besides moves, the topic has facts about the node itself: its port, its images and its tickets. */
 export const PORT_FACT = 'port'
-const IMAGES_FACT = 'images-'
 /** A fact has at most 8 KiB, and each hash 64 characters. */
-const IMAGES_MAX = 100
+const HASHES_MAX = 100
 
-export const imageFacts = (hashes: readonly string[]): Readonly<Record<string, readonly string[]>> =>
-  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / IMAGES_MAX) }, (_, at) =>
-    [`${IMAGES_FACT}${at}`, hashes.slice(at * IMAGES_MAX, (at + 1) * IMAGES_MAX)]))
+type HashList = 'images' | 'tickets'
+
+export const hashFacts = (list: HashList, hashes: readonly string[]): Readonly<Record<string, readonly string[]>> =>
+  Object.fromEntries(Array.from({ length: Math.ceil(hashes.length / HASHES_MAX) }, (_, at) =>
+    [`${list}-${at}`, hashes.slice(at * HASHES_MAX, (at + 1) * HASHES_MAX)]))
 
 function otherNode (
   member: MemberRow, { [PORT_FACT]: port, ...facts }: Readonly<Record<string, unknown>>
 ): OtherNode {
   const all = Object.entries(facts)
-  const images = all.filter(([name]) => name.startsWith(IMAGES_FACT)).flatMap(([, hashes]) => hashes)
+  const hashesOf = (list: HashList): readonly string[] =>
+    all.flatMap(([name, hashes]) => name.startsWith(`${list}-`) ? hashes : []).filter(one => typeof one === 'string')
   const read = all.flatMap(([id, fact]) => {
     const { data } = moveFact.safeParse(fact)
     return data === undefined ? [] : [[id, data] as const]
@@ -191,6 +195,6 @@ function otherNode (
   return {
     id: member.id, name: member.name, reachable: member.reachable, addresses: addressesOf(member),
     moves: Object.fromEntries(read), port: Number.isInteger(port) ? Number(port) : 0,
-    images: images.filter(one => typeof one === 'string')
+    images: hashesOf('images'), tickets: hashesOf('tickets')
   }
 }

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { BackupJob, BackupPart } from '@hivemind/contracts'
-import { isVolume, type Vm, type Volume } from '../../shared/vm.ts'
+import { isVolume, needsProtection, type Vm, type Volume } from '../../shared/vm.ts'
 import type { ArchiveNeeds } from '../archives/archives.ts'
 import { copyMachine } from '../archives/machines.ts'
 import type { VolumeFile } from '../drivers/driver.ts'
@@ -11,7 +11,7 @@ import { usedBytes } from '../guests/moves/preparation.ts'
 import { removeTree } from '../images/copy-file.ts'
 import { isProtected } from '../volumes/protected/btrfs.ts'
 import { openSnapshot, type VolumeSnapshot } from '../volumes/protected/snapshots.ts'
-import type { PauseUsers } from '../volumes/users.ts'
+import { atOneMoment, type PauseUsers } from '../volumes/users.ts'
 import { restoreImage, saveImage } from './images.ts'
 import { saveMachine } from './machines.ts'
 import type { Repository } from './repository.ts'
@@ -20,8 +20,6 @@ import { saveVolume } from './volumes.ts'
 const LOOK_MS = 100
 /** A role that has just begun has not looked at its guests, and a new volume is still being made. */
 const READY_MS = 30_000
-/** Snapshots take a fraction of a second. On a disk that hangs, the service matters more than this backup. */
-const PAUSE_SECONDS = 10
 const MEASURE_MS = 10_000
 
 export interface JobNeeds extends ArchiveNeeds {
@@ -89,7 +87,7 @@ export class Job {
         throw new Error(`${vm.name} has no complete disks; hivemind vm show ${vm.name} says why`)
       }
       if (!isVolume(vm) || isProtected(this.#fileOf(vm).file)) return vm
-      const failure = vm.backup === undefined ? 'it has no schedule for backups' : this.#node.conversionFailure(vm)
+      const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no schedule for backups'
       if (failure !== '') throw new Error(`the volume ${vm.volumeName} is not converted for backups: ${failure}`)
       advance(1)
     }
@@ -103,9 +101,7 @@ export class Job {
       const signal = AbortSignal.any([this.#repository.use.signal, ...all.map(one => one.signal)])
       await Promise.all(all.map(one => one.flush()))
       let at = 0
-      // A single snapshot is one moment by itself.
-      const paused = volumes.length > 1 ? volumes.map(({ volumeName }) => volumeName) : []
-      await this.#node.pauseUsers(paused, PAUSE_SECONDS, async () => {
+      await atOneMoment(volumes, this.#node.pauseUsers, async () => {
         at = Date.now()
         await Promise.all(all.map(one => one.take()))
       })

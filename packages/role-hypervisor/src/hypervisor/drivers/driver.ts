@@ -78,7 +78,10 @@ export interface Guest {
 export type GuestPlace = Pick<Guest, 'vm' | 'disks' | 'directory'>
 
 export interface Process
-  extends Pick<LocalGuest, 'process' | 'run' | 'ended' | 'move' | 'usedPercent' | 'sizeMiB' | 'isProtected'> {
+  extends Pick<
+    LocalGuest,
+    'process' | 'run' | 'ended' | 'move' | 'usedPercent' | 'sizeMiB' | 'isProtected' | 'received'
+  > {
   /** Why a guest that runs does not go on. */
   readonly problem?: string
   readonly program?: ProgramFacts

@@ -2,11 +2,12 @@
 
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { startDefinition, type Vm } from '../../shared/vm.ts'
+import { isStandby, startDefinition, type Vm } from '../../shared/vm.ts'
 import { importOf, provision } from '../archives/restore.ts'
 import { backupOf, restoreGuest } from '../backups/restore.ts'
 import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
 import { unlessFull } from '../full-disk.ts'
+import { readStandby } from '../standbys/record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { startOnce } from './jobs.ts'
 import { Mover } from './mover.ts'
@@ -50,10 +51,13 @@ export class GuestActions {
 
   async run (
     action: Exclude<Action, 'rest'> | 'prepare', vm: Vm, local: Pick<LocalGuest, 'run'>, driver: Driver
-  ): Promise<'again' | 'soon'> {
+  ): Promise<'again' | 'soon' | 'rest'> {
     const place = this.placeOf(vm)
     switch (action) {
-      case 'provision': await this.#provision(place, driver); break
+      case 'provision':
+        if (isStandby(vm)) return this.#installStandby(place)
+        await this.#provision(place, driver)
+        break
       case 'deprovision':
         this.#setInstalled(place, 0)
         await driver.deprovision(place)
@@ -95,6 +99,13 @@ export class GuestActions {
       })
     }
     this.#setInstalled(place, place.vm.install)
+  }
+
+  /** Its first transfer makes its file, together with those of its group. */
+  #installStandby (place: GuestPlace): 'again' | 'rest' {
+    const install = readStandby(place) === undefined ? 0 : place.vm.install
+    if (this.file.present?.install !== install) this.#setInstalled(place, install, { origin: place.vm.moved })
+    return install === 0 ? 'rest' : 'again'
   }
 
   #isShared (vm: Vm): boolean { return this.#node.storage(vm.storage).isShared }

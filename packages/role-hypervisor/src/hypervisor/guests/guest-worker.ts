@@ -103,6 +103,7 @@ export class GuestWorker {
     const storage = this.#node.storage(vm.storage)
     const place = this.placeOf(vm)
     const isCurrent = this.#node.isCurrent(vm)
+    if (vm.type === 'volume' && isCurrent) await this.#node.tendStandbys(place)
     const local = await this.#look(place, driver)
     const peer = vm.moveTo === '' ? null : this.#node.peerOf(vm)
     const around: Surroundings = {
@@ -189,6 +190,7 @@ export class GuestWorker {
     const { ports = {}, definition = {}, copiedAt } = this.#actions.file.present ?? {}
     const move = this.#actions.mover.complete(moveFactOf(vm, local, around, ports), place, local.run)
     this.#report.publishMove(move === null ? null : { ...move, lineage: this.keeper.marks.lineage })
+    const problem = this.#report.problem || (vm.follows === undefined ? this.#pause : this.#node.standbyFailure(vm.id))
     this.#report.publish({
       state, install: local.install, origin: local.origin, run: local.run, ended: local.ended,
       exchanged: exchanged(vm, local, around), ...this.#program, ...this.keeper.marks,
@@ -196,8 +198,9 @@ export class GuestWorker {
       ...local.usedPercent !== undefined && { usedPercent: local.usedPercent },
       ...local.sizeMiB !== undefined && { sizeMiB: local.sizeMiB },
       ...local.isProtected === true && { isProtected: true },
+      ...local.received !== undefined && { received: local.received },
       ...copiedAt !== undefined && { copiedAt },
-      refused: this.#actions.mover.refused, problem: (this.#report.problem || this.#pause).slice(0, 500), since: 0,
+      refused: this.#actions.mover.refused, problem: problem.slice(0, 500), since: 0,
       changed: local.process === 'running' && isChangedSince(definition, vm)
     })
   }

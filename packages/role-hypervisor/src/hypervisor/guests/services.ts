@@ -63,6 +63,10 @@ export interface NodeServices {
   readonly volume: (name: string) => VolumeFile
   /** Make the disk of a volume that is a copy, together with the others of its set. @returns when that was */
   readonly copyVolume: (place: GuestPlace, signal: AbortSignal) => Promise<number>
+  /** For a volume: finish its promotion if it was a standby, and delete the snapshots that no standby needs. */
+  readonly tendStandbys: (place: GuestPlace) => Promise<void>
+  /** Why the last transfer of a standby has failed; empty if it has not. */
+  readonly standbyFailure: (id: string) => string
   /** For a guest that moves to this node. */
   readonly areVolumesPrepared: (vm: Vm) => boolean
   /** The newest state of a guest in the log; null when it was removed. */

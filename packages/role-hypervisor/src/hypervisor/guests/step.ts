@@ -35,6 +35,8 @@ export interface LocalGuest {
   readonly sizeMiB?: number
   /** For a volume: whether it has btrfs. */
   readonly isProtected?: boolean
+  /** For a standby that has a complete copy. */
+  readonly received?: GuestFact['received']
 }
 
 /** What else the decision depends on. */
@@ -125,9 +127,12 @@ function asParent (vm: Vm, local: LocalGuest, around: Surroundings): Step {
   return vm.wanted === 'running' && local.ended !== vm.run ? step('start', 'starting') : step('rest', 'stopped')
 }
 
-/** Its disks were made, and are not here: empty ones would only hide that. A replica needs none of its files. */
+/**
+ * Its disks were made, and are not here: empty ones would only hide that. A replica needs none of its files, and a
+ * standby fetches them again.
+ */
 export const lacksDisks = (vm: Vm, { install }: Pick<LocalGuest, 'install'>): boolean =>
-  vm.replica?.job !== false && vm.installed && vm.made === vm.install && install !== vm.install
+  vm.replica?.job !== false && !vm.follows && vm.installed && vm.made === vm.install && install !== vm.install
 
 function asTarget (vm: Vm, local: LocalGuest, { isShared, peer }: Surroundings): Step {
   // The log may already say that the guest is here, so what was completely received stays.

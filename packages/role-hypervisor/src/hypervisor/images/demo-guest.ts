@@ -13,6 +13,7 @@ import { promisify } from 'node:util'
 import { zstdDecompress } from 'node:zlib'
 import { findProgram, replaceFile, run } from '@hivemind/system'
 import { GUEST_FILES } from './demo-guest-files.ts'
+import { missingProgram } from './tools.ts'
 
 const unzstd = promisify(zstdDecompress)
 
@@ -103,6 +104,7 @@ async function readModules (directory: string): Promise<readonly Module[]> {
 
 async function unpackModule (path: string): Promise<Buffer> {
   if (path.endsWith('.zst')) return await unzstd(await readFile(path))
+  if (path.endsWith('.xz') && findProgram('xz') === undefined) throw missingProgram('xz')
   if (path.endsWith('.xz'))
     return Buffer.from((await run('xz', ['-dc', path], { encoding: 'latin1' })).stdout, 'latin1')
   return await readFile(path)

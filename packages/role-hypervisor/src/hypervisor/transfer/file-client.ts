@@ -26,12 +26,16 @@ export class FileClient {
   readonly #host: string
   readonly #port: number
   readonly #signal: AbortSignal
+  readonly #idleMs: number
 
-  constructor ({ host, port }: { readonly host: string, readonly port: number }, key: Buffer, signal: AbortSignal) {
+  constructor (
+    { host, port }: { readonly host: string, readonly port: number }, key: Buffer, signal: AbortSignal, idleMs = IDLE_MS
+  ) {
     this.#agent = new Agent({ ...clientOptions(key), keepAlive: true, maxSockets: CONNECTIONS })
     this.#host = host
     this.#port = port
     this.#signal = signal
+    this.#idleMs = idleMs
   }
 
   close (): void { this.#agent.destroy() }
@@ -80,7 +84,8 @@ export class FileClient {
 
   async #open (path: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
     const sent = request({
-      agent: this.#agent, host: this.#host, port: this.#port, path, headers, signal: this.#signal, timeout: IDLE_MS
+      agent: this.#agent, host: this.#host, port: this.#port, path, headers, signal: this.#signal,
+      timeout: this.#idleMs
     })
     sent.once('timeout', () => sent.destroy(new Error(`${this.#host}:${this.#port} sends nothing`)))
     sent.end()

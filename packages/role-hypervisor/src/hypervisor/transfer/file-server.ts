@@ -1,4 +1,4 @@
-/** Serves images, and the disks of guests that move, to other hypervisors. */
+/** Serves images, the disks of guests that move, and the changes of volumes with standbys to other hypervisors. */
 
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -8,11 +8,12 @@ import { createServer, type Server } from 'node:https'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { readRequest, STALL_MS, STANDBY_PATH } from '../standbys/protocol.ts'
 import { sizeMiBOf } from '../volumes/file-system.ts'
 import { isProtected } from '../volumes/protected/btrfs.ts'
 import { dataRanges } from './data-ranges.ts'
 import { sendFileSystem } from './file-systems.ts'
-import type { OfferedDisks, TransferNeeds } from './peer-transfer.ts'
+import type { OfferedDisks, SendStream, TransferNeeds } from './peer-transfer.ts'
 import { type DiskList, HASH_TRAILER, IDLE_MS, PARTIAL_SUFFIX, readPath } from './protocol.ts'
 import { serverOptions } from './secure-channel.ts'
 import { packTree } from './tree.ts'
@@ -20,7 +21,7 @@ import { packTree } from './tree.ts'
 const CONNECTIONS_MAX = 256
 const OFFER_MS = 1_000
 
-type Files = Pick<TransferNeeds, 'imageFile' | 'disksOf' | 'log'>
+type Files = Pick<TransferNeeds, 'imageFile' | 'disksOf' | 'answerStandby' | 'log'>
 
 class NotHere extends Error {}
 
@@ -45,11 +46,12 @@ export function makeFileServer (files: Files, key: () => Buffer | null): Server 
  */
 async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: Files): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
+  const end = new AbortController()
+  response.once('close', () => end.abort())
+  if (pathname === STANDBY_PATH) return await answerStandby(search, response, end.signal, files)
   const path = find(pathname, search === '?tree', files)
   if (typeof path !== 'string') return sendJson(response, await listDisks(path))
   if (search === '?ranges') return sendJson(response, { size: (await stat(path)).size, ranges: await dataRanges(path) })
-  const end = new AbortController()
-  response.once('close', () => end.abort())
   if (search === '?tree') {
     if ((await stat(path)).isDirectory()) return await sendHashed(response, Readable.from(packTree(path, end.signal)))
     return await sendFilesIn(path, pathname, response, end.signal, files)
@@ -57,6 +59,19 @@ async function answer ({ url = '', headers }: IncomingMessage, response: ServerR
   const range = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(headers.range ?? '')
   if (range === null) throw new NotHere('expected a range of bytes')
   await sendHashed(response, createReadStream(path, { start: Number(range[1]), end: Number(range[2]) }))
+}
+
+async function answerStandby (
+  search: string,
+  response: ServerResponse,
+  closed: AbortSignal,
+  files: Files
+): Promise<void> {
+  if (files.answerStandby === undefined) throw new NotHere('this node serves no standbys')
+  response.setTimeout(STALL_MS)
+  const send: SendStream = async (content, signal) => await sendHashed(response, Readable.from(content), signal)
+  await files.answerStandby(readRequest(search), send, closed)
+  if (!response.headersSent) await sendHashed(response, Readable.from([]))
 }
 
 /** Its container cannot start meanwhile. So this ends with the move, however slowly the other node reads. */
@@ -111,7 +126,7 @@ const sendJson = (response: ServerResponse, value: unknown): void => {
 }
 
 /** The hash follows the data, so that a file is read once. */
-async function sendHashed (response: ServerResponse, content: Readable): Promise<void> {
+async function sendHashed (response: ServerResponse, content: Readable, signal?: AbortSignal): Promise<void> {
   response.writeHead(200, { 'content-type': 'application/octet-stream', trailer: HASH_TRAILER })
   await pipeline(content, async function * (chunks: AsyncIterable<Buffer>) {
     const hash = createHash('sha256')
@@ -120,5 +135,5 @@ async function sendHashed (response: ServerResponse, content: Readable): Promise
       yield chunk
     }
     response.addTrailers({ [HASH_TRAILER]: hash.digest('hex') })
-  }, response)
+  }, response, { signal })
 }

@@ -18,8 +18,8 @@ import {
   unmountAt,
   withOwnMount
 } from '../volumes/file-system.ts'
-import { isProtected } from '../volumes/protected/btrfs.ts'
-import { type VolumePlace, VolumeSnapshot } from '../volumes/protected/snapshots.ts'
+import { isProtected, type VolumePlace } from '../volumes/protected/btrfs.ts'
+import { VolumeSnapshot } from '../volumes/protected/snapshots.ts'
 import { receiveSnapshot, sendSnapshot } from '../volumes/protected/streams.ts'
 import { fetchFile } from './fetch-file.ts'
 import type { FileClient } from './file-client.ts'

@@ -1,10 +1,12 @@
 /** Exchanges images and disks with other hypervisors, encrypted with a key that only they have. */
+
 import { once } from 'node:events'
 import type { Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import PQueue from 'p-queue'
 import type { Vm } from '../../shared/vm.ts'
 import type { DiskTarget, Transfer } from '../guests/services.ts'
+import { STALL_MS, type StandbyRequest } from '../standbys/protocol.ts'
 import { fetchDisks } from './fetch-disks.ts'
 import { fetchFile } from './fetch-file.ts'
 import { FileClient } from './file-client.ts'
@@ -46,6 +48,9 @@ export interface OfferedDisks {
   readonly fileSystem?: string | undefined
 }
 
+/** Sends the answer to a request. The signal closes the connection, however slowly the other node reads. */
+export type SendStream = (content: AsyncIterable<Buffer>, signal: AbortSignal) => Promise<void>
+
 /** What it needs of the node. */
 export interface TransferNeeds {
   readonly self: () => string
@@ -57,6 +62,8 @@ export interface TransferNeeds {
   readonly imageSources: (sha256: string) => readonly Source[]
   /** Null when the guest does not move to that node now. */
   readonly disksOf: (copy: DiskCopy) => OfferedDisks | null
+  /** @throws unless the request comes from the node of those standbys */
+  readonly answerStandby?: (request: StandbyRequest, send: SendStream, signal: AbortSignal) => Promise<void>
   readonly log: (level: 'info' | 'warn' | 'error', message: string) => void
   /** The port has changed. */
   readonly changed: () => void
@@ -135,6 +142,11 @@ export class PeerTransfer implements Transfer {
     if (port === 0) throw new Error(`${host} does not serve its disks yet`)
     const source = diskPath({ vm: vm.id, install: vm.install, move: vm.move, node: this.#needs.self() })
     await this.#fetch({ host, port }, signal, async client => await fetchDisks(client, source, target, signal))
+  }
+
+  /** A standby does not queue behind images and moves, because it would fall behind. Close the client afterwards. */
+  async connectStandby (source: Source, signal: AbortSignal): Promise<FileClient> {
+    return new FileClient(source, await this.keyFor(SERVER_PURPOSE), signal, STALL_MS)
   }
 
   async keyFor (purpose: string): Promise<Buffer> { return deriveKey(await this.#needs.secret(), purpose) }

@@ -84,8 +84,9 @@ const unpack = async (archive: Readable, options: readonly string[], signal: Abo
 
 /** Give an archive to a program. It ends when the program has, which writes until then. @returns its warnings */
 export async function feed (
-  [program = '', ...words]: readonly string[], archive: Readable, signal: AbortSignal
+  command: readonly string[], archive: Readable, signal: AbortSignal, prefix: readonly string[] = []
 ): Promise<string> {
+  const [program = '', ...words] = [...prefix, ...command]
   const child = spawn(program, words, { stdio: ['pipe', 'ignore', 'pipe'], signal, env })
   const fed = pipeline(archive, child.stdin).then(() => undefined, (error: NodeJS.ErrnoException) => error)
   const [{ error, code, said }, failure] = await Promise.all([endOf(child), fed])
@@ -93,7 +94,7 @@ export async function feed (
   if (error !== undefined) throw error
   const hasGivenUp = failure?.code === 'EPIPE' || failure?.code === 'ERR_STREAM_PREMATURE_CLOSE'
   if (code !== 0 && (failure === undefined || hasGivenUp))
-    throw new UnpackError(`${program} ended with ${code}: ${said}`)
+    throw new UnpackError(`${command[0]} ended with ${code}: ${said}`)
   if (failure !== undefined) throw failure
   return said
 }

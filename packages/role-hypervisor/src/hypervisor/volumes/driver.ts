@@ -3,20 +3,22 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Vm } from '../../shared/vm.ts'
+import { needsProtection, type Vm } from '../../shared/vm.ts'
 import { sizeOf, volumeNameOf } from '../../shared/volume.ts'
 import type { Driver, Guest, GuestPlace, Process } from '../drivers/driver.ts'
+import { readStandby } from '../standbys/record.ts'
 import {
   deviceOf, type Fill, fileSystemProblem, growFileSystem, inTurn, makeFileSystem, percentUsed, sizeMiBOf, unmountAt
 } from './file-system.ts'
 import { thawLeftOver } from './freeze.ts'
 import { floorProblem } from './growth.ts'
-import { isProtected } from './protected/btrfs.ts'
+import { isProtected, type VolumePlace } from './protected/btrfs.ts'
 import { unmountConversion } from './protected/convert.ts'
-import { giveUpSnapshots, hasSnapshots, sweepSnapshots, type VolumePlace } from './protected/snapshots.ts'
+import { unmountAbandoned } from './protected/held-mounts.ts'
+import { giveUpSnapshots, hasSnapshots, sweepSnapshots } from './protected/snapshots.ts'
 
 const NONE: Process = { process: 'none', run: 0, ended: 0, move: 0 }
-const FULL_PERCENT = 95
+export const FULL_PERCENT = 95
 const MEASURE_MS = 15_000
 /** A protected volume has this name too, so that one rename completes its conversion. */
 const FILE = 'volume.ext4'
@@ -24,14 +26,15 @@ const FILE = 'volume.ext4'
 export const volumeFile = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, FILE)
 /** What containers see. It is below the root, which has `lost+found`. */
 export const contentOf = (point: string): string => join(point, 'data')
-const volumePlaceOf = (place: GuestPlace): VolumePlace => ({ file: volumeFile(place), directory: place.directory })
+export const volumePlaceOf = (place: GuestPlace): VolumePlace =>
+  ({ file: volumeFile(place), directory: place.directory })
 export const pointOf = ({ directory }: GuestPlace): string => join(directory, 'mount')
 
 /** @param fill - writes its first content into a directory */
 export async function makeVolume (
   place: GuestPlace, fill: (content: string) => Promise<void>, sizeMiB = sizeOf(place.vm)
 ): Promise<void> {
-  const format = { sizeMiB, isProtected: place.vm.backup !== undefined }
+  const format = { sizeMiB, isProtected: needsProtection(place.vm) }
   await makeFileSystem(volumeFile(place), format, pointOf(place), async root => {
     mkdirSync(contentOf(root))
     chmodSync(contentOf(root), 0o755) // Whatever the umask of the agent is.
@@ -49,6 +52,7 @@ async function releaseOwnMounts (place: GuestPlace): Promise<void> {
   giveUpSnapshots(file, 'the volume is removed')
   await unmountAt(pointOf(place))
   await unmountConversion(volumePlaceOf(place))
+  await unmountAbandoned(volumePlaceOf(place))
   if (existsSync(file) && isProtected(file)) await sweepSnapshots(volumePlaceOf(place))
 }
 
@@ -100,7 +104,11 @@ class VolumeDriver implements Driver {
   async status (place: GuestPlace): Promise<Process> {
     const { moveTo, move } = place.vm
     const file = volumeFile(place)
+    await unmountAbandoned(volumePlaceOf(place)).catch(() => {}) // The next look tries again.
     if (!existsSync(file)) return NONE
+    // All else would wait for the turn of its file, which a transfer can have for hours.
+    const { received } = readStandby(place) ?? {}
+    if (received !== undefined) return { ...NONE, isProtected: true, sizeMiB: sizeMiBOf(file), received }
     await thawLeftOver(file, pointOf(place))
     const idle = { ...NONE, ...isProtected(file) && { isProtected: true } }
     if (idle.isProtected === true) {

@@ -1,6 +1,6 @@
 /**
  * A file system in a file, which limits what a container can write: ext4 on a loop device, or btrfs for a protected
- * volume. All sizes here are those that users see, without the room that btrfs has for snapshots.
+ * volume. All sizes here are those that users see, without the headroom that btrfs has for snapshots.
  *
  * Each user mounts the file itself. `mount` gives them all the same device, which the kernel releases with the last
  * mount, so the kernel knows whether a file is in use, also after this process has crashed.
@@ -19,13 +19,12 @@ import { SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { exists } from '../own-paths.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import {
-  BTRFS_MKFS,
   BTRFS_MOUNT,
-  btrfs,
   btrfsFill,
-  expectProtection,
+  formatBtrfs,
   isProtected,
   readBtrfs,
+  runMounted,
   SUBVOLUME
 } from './protected/btrfs.ts'
 
@@ -105,10 +104,8 @@ async function makeExt4 (file: string, point: string): Promise<string> {
 }
 
 async function makeBtrfs (file: string, point: string): Promise<string> {
-  await expectProtection()
-  await run('mkfs.btrfs', [...BTRFS_MKFS, file])
+  await formatBtrfs(file, SUBVOLUME)
   await mountTopLevel(file, point)
-  await btrfs('subvolume', 'create', join(point, SUBVOLUME))
   return join(point, SUBVOLUME)
 }
 
@@ -221,8 +218,7 @@ export async function growFileSystem (file: string, sizeMiB: number): Promise<st
 
 /** With a mount of its own: if a container stopped meanwhile, its path would lead to the disk of the node. */
 async function growBtrfs (file: string): Promise<void> {
-  const script = `mount -t btrfs -o ${BTRFS_MOUNT} "$1" "$2" && btrfs filesystem resize max "$2"`
-  await run('unshare', ['--mount', 'sh', '-c', script, 'sh', file, dirname(file)])
+  await runMounted(file, 'btrfs filesystem resize max "$1"')
 }
 
 /** Removing the directory also ends the copies of the mount in other mount namespaces. */

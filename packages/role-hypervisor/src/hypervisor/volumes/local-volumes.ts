@@ -20,9 +20,11 @@ export function findVolume (
   if (typeof vm === 'string' || !isVolume(vm))
     throw new Error(`there is no volume "${name}"; hivemind volume list shows all`)
   const worker = guests?.get(vm.id)
-  const { state, install, origin } = worker?.fact ?? {}
+  const { state, install, origin, received } = worker?.fact ?? {}
   const isOrdered = vm.parent === node.self && vm.moveTo === '' && vm.installed && node.isCurrent(vm)
-  if (worker !== undefined && isOrdered && state === 'stopped' && install === vm.install && origin === vm.moved) {
+  // A standby reports `received` until it has become a volume.
+  const isComplete = state === 'stopped' && install === vm.install && origin === vm.moved && received === undefined
+  if (worker !== undefined && isOrdered && isComplete) {
     const place = worker.placeOf(vm)
     return { file: volumeFile(place), directory: place.directory, sizeMiB: sizeOf(vm), grows: vm.grows }
   }

@@ -1,10 +1,13 @@
 /** The containers of this node that use some volumes, and how to keep them from changing these for a moment. */
-import { isContainer, readVm, type Vm, withDefinition } from '../../shared/vm.ts'
+import { isContainer, readVm, type Vm, type Volume, withDefinition } from '../../shared/vm.ts'
 import { type PausedWork, whilePaused } from '../archives/pause.ts'
 import { container } from '../drivers/container/driver.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { View } from '../view.ts'
+
+/** Snapshots take a fraction of a second. On a disk that hangs, the service matters more than they do. */
+const PAUSE_SECONDS = 10
 
 export interface VolumeUser { readonly vm: Vm, readonly worker: GuestWorker }
 
@@ -45,4 +48,11 @@ export async function pauseUsers (users: readonly VolumeUser[], seconds: number,
     const places = users.filter(({ worker }) => worker.fact !== null).map(({ vm, worker }) => worker.placeOf(vm))
     await whilePaused(await runningOf(places), work, seconds)
   })
+}
+
+/** @param take - takes the snapshots of these volumes. A single snapshot is one moment by itself, and needs no pause */
+export async function atOneMoment (
+  volumes: ReadonlyArray<Pick<Volume, 'volumeName'>>, pause: PauseUsers, take: PausedWork
+): Promise<void> {
+  await pause(volumes.length > 1 ? volumes.map(({ volumeName }) => volumeName) : [], PAUSE_SECONDS, take)
 }

@@ -4,17 +4,29 @@
  * Containers mount the subvolume `volume`, which has the same directories as the root of an ext4 volume. Snapshots are
  * beside it at the top level, where no container sees them.
  */
-import { closeSync, openSync, readFileSync, readSync, statfsSync } from 'node:fs'
+
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
 import { protectedSizeMiB } from '../../../shared/protection.ts'
+import type { VolumeFile } from '../../drivers/driver.ts'
+
+export type VolumePlace = Pick<VolumeFile, 'file' | 'directory'>
 
 const MIB = 1_048_576
 export const SUBVOLUME = 'volume'
 
 /** Discarding blocks would give the reserved space back to the node. */
-export const BTRFS_MKFS = ['--quiet', '--force', '--nodiscard', '--metadata', 'single', '--data', 'single'] as const
+const MKFS = ['--quiet', '--force', '--nodiscard', '--metadata', 'single', '--data', 'single'] as const
+/**
+ * mkfs sets 8 MiB aside for metadata. Once data has claimed the rest, as it does beside a snapshot, that is too little
+ * to create a file. The kernel rewrites it as a tenth of the file, up to 256 MiB. The range leaves out the system
+ * chunk.
+ */
+const ENLARGE_METADATA = `btrfs balance start -mvrange=${5 * MIB}.. "$1"`
 /** Small files stay out of the metadata, which cannot borrow the space that btrfs has set aside for data. */
-export const BTRFS_MOUNT = 'loop,nodev,nodiscard,max_inline=0'
+export const BTRFS_OPTIONS = 'nodev,nodiscard,max_inline=0'
+export const BTRFS_MOUNT = `loop,${BTRFS_OPTIONS}`
 
 const PACKAGES = { 'mkfs.btrfs': 'btrfs-progs', btrfs: 'btrfs-progs', restic: 'restic' }
 /** What statfs(2) counts as used in an empty file system. */
@@ -38,6 +50,32 @@ export async function expectProtection (): Promise<void> {
 }
 
 export async function btrfs (...words: readonly string[]): Promise<string> { return (await run('btrfs', words)).stdout }
+
+/** Run a script that has the top level at `$1`. Nobody else sees that mount, and it ends with the script. */
+export async function runMounted (file: string, script: string): Promise<void> {
+  const mount = `mount -t btrfs -o ${BTRFS_MOUNT} "$0" "$1"`
+  await run('unshare', ['--mount', 'sh', '-c', `${mount} && ${script}`, file, dirname(file)])
+}
+
+/** Make a file system with one empty subvolume. */
+export async function formatBtrfs (file: string, subvolume: string): Promise<void> {
+  await expectProtection()
+  await run('mkfs.btrfs', [...MKFS, file])
+  await runMounted(file, `${ENLARGE_METADATA} && btrfs subvolume create "$1/${subvolume}"`)
+}
+
+/** Write what waits in memory, so that a snapshot has little to do. The second round has what came during the first. */
+export async function flush (point: string): Promise<void> {
+  for (let round = 0; round < 2; round++) await btrfs('filesystem', 'sync', point)
+}
+
+/** Docker makes subvolumes when it runs in a container, and a snapshot shows them as empty directories. */
+export async function expectNoNested (top: string): Promise<void> {
+  const [, nested] = / path (.*)/.exec(await btrfs('subvolume', 'list', '-o', join(top, SUBVOLUME))) ?? []
+  if (nested === undefined) return
+  throw new Error(`a snapshot would lack ${JSON.stringify(nested)}, which a program has made as a subvolume of ` +
+    'btrfs; replace it with a plain directory')
+}
 
 export interface BtrfsUsage { readonly totalBytes: number, readonly usedBytes: number }
 interface Superblock extends BtrfsUsage { readonly uuid: string }
@@ -63,16 +101,8 @@ export function readBtrfs (file: string): Superblock | null {
 /** The file decides, and not the definition: a volume may wait for its conversion, and is never converted back. */
 export const isProtected = (file: string): boolean => readBtrfs(file) !== null
 
-/** As its user sees it, without the room for snapshots. */
+/** As its user sees it, without the headroom for snapshots. */
 export function btrfsFill ({ totalBytes, usedBytes }: BtrfsUsage): { sizeMiB: number, usedPercent: number } {
   const sizeMiB = protectedSizeMiB(totalBytes / MIB)
   return { sizeMiB, usedPercent: Math.min(100, Math.round(100 * Math.max(0, usedBytes - EMPTY_BYTES) / MIB / sizeMiB)) }
-}
-
-/** What can still be written. statfs(2) does not count the writes that wait in memory, which can be gigabytes. */
-export function writableBytes (point: string, uuid: string): number {
-  const { bavail, bsize } = statfsSync(point)
-  const counter = (name: string): number =>
-    Number(readFileSync(`/sys/fs/btrfs/${uuid}/allocation/data/${name}`, 'utf8'))
-  return Math.max(0, bavail * bsize - counter('bytes_may_use') - counter('bytes_reserved'))
 }

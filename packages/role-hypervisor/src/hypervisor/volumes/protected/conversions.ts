@@ -1,5 +1,5 @@
 /**
- * Converts the volumes of this node that have `backup` and are still ext4.
+ * Converts the volumes of this node that have a backup schedule or a standby, and are still ext4.
  *
  * The space is reserved first, and then the replicas are stopped for the copy. Jobs and containers of `vm define` are
  * never interrupted: the conversion waits until they have ended, and comes before their next start.
@@ -7,7 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
-import { isVolume, type Vm, type Volume } from '../../../shared/vm.ts'
+import { isVolume, needsProtection, type Vm, type Volume } from '../../../shared/vm.ts'
 import { DisksBusyError, type VolumeFile } from '../../drivers/driver.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices } from '../../guests/services.ts'
@@ -29,7 +29,7 @@ interface Conversion {
 }
 
 /** A conversion begins again when one of these changes. */
-const keyOf = ({ id, name, install, backup }: Volume): string => [id, name, install, backup !== undefined].join(' ')
+const keyOf = (volume: Volume): string => [volume.id, volume.name, volume.install, needsProtection(volume)].join(' ')
 
 export class Conversions {
   readonly #node: Node
@@ -49,7 +49,7 @@ export class Conversions {
 
   /** @param vms - the guests that the log puts on this node */
   update (vms: readonly Vm[]): void {
-    this.#vms = vms.filter(({ parent, moveTo }) => parent === this.#node.self && moveTo === '')
+    this.#vms = vms.filter(vm => vm.parent === this.#node.self && vm.moveTo === '' && vm.follows === undefined)
     const volumes = new Map(this.#vms.filter(isVolume).filter(one => one.installed).map(one => [keyOf(one), one]))
     for (const [key, { end }] of this.#all) {
       if (volumes.has(key)) continue
@@ -81,7 +81,7 @@ export class Conversions {
   problems (node: string): readonly Problem[] {
     return [...this.#all.values()].filter(({ failure }) => failure !== '').map(({ volume, failure }) => ({
       type: 'conversion-fails', object: `vm/${volume.name}`, severity: 'warning',
-      cause: `the volume ${volume.volumeName} on ${node} cannot be backed up before it is converted: ${failure}`,
+      cause: `the volume ${volume.volumeName} on ${node} gets no backup or standby before it is converted: ${failure}`,
       remedy: 'Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.'
     }))
   }
@@ -95,7 +95,7 @@ export class Conversions {
         await this.#attempt(conversion, signal)
         return this.#settle(conversion, '')
       } catch (error) {
-        const isWaiting = error instanceof DisksBusyError || volume.backup === undefined
+        const isWaiting = error instanceof DisksBusyError || !needsProtection(volume)
         const pauseMs = conversion.isPrepared && !isWaiting ? RETRY_MS.afterRestart : RETRY_MS.usual
         this.#settle(conversion, isWaiting ? '' : (error as Error).message)
         await delay(pauseMs, undefined, { signal, ref: false }).catch(() => {})
@@ -113,14 +113,14 @@ export class Conversions {
     }
     const found = find()
     await dropConversion(found)
-    if (volume.backup === undefined || isProtected(found.file)) return
+    if (!needsProtection(volume) || isProtected(found.file)) return
     try {
       await prepareConversion(found)
-      this.#node.log('info', `${volume.name}: it is converted for backups, for which its replicas stop`)
+      this.#node.log('info', `${volume.name}: it is converted to btrfs, for which its replicas stop`)
       conversion.isPrepared = true
       this.#wake(volume)
       await this.#convertOnceUnmounted(conversion, find, signal)
-      this.#node.log('info', `${volume.name}: it is converted, and can be backed up`)
+      this.#node.log('info', `${volume.name}: it is converted`)
     } finally { await dropConversion(found) }
   }
 

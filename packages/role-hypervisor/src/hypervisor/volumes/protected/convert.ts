@@ -19,8 +19,7 @@ import {
   unmountAt,
   withOwnMount
 } from '../file-system.ts'
-import { expectProtection, isProtected } from './btrfs.ts'
-import type { VolumePlace } from './snapshots.ts'
+import { expectProtection, isProtected, type VolumePlace } from './btrfs.ts'
 
 /** It is mounted and unmounted only `inTurn`, so that the files cannot end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')

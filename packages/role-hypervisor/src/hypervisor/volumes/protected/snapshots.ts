@@ -6,23 +6,19 @@
  * the mounted volume does.
  */
 import { randomUUID } from 'node:crypto'
-import { readdirSync, statSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { VolumeFile } from '../../drivers/driver.ts'
 import { type Holder, startHolder } from '../../holder.ts'
-import { MIB } from '../../storages.ts'
-import { deviceOf, inTurn, mountTopLevel, sizeMiBOf, unmountAt } from '../file-system.ts'
-import { btrfs, readBtrfs, SUBVOLUME, writableBytes } from './btrfs.ts'
+import { deviceOf, inTurn, mountTopLevel, unmountAt } from '../file-system.ts'
+import { btrfs, expectNoNested, flush, SUBVOLUME, type VolumePlace } from './btrfs.ts'
+import { Headroom, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
+import { findParents, parentsOf } from './parents.ts'
 
-export type VolumePlace = Pick<VolumeFile, 'file' | 'directory'>
 /** Only the snapshot for a backup can be changed. */
 type Purpose = 'backup' | 'export' | 'copy' | 'move'
 
 /** Of the subvolume, and of the directory at which the top level is mounted for it. */
 const PREFIX = 'snapshot-'
-const LOOK_MS = 50
-/** The part of the room that is left for the service while the kernel frees the blocks of a snapshot. */
-const MARGIN = 1 / 4
 
 /** A `btrfs send` that is about to end refuses the deletion. The sync wakes the thread that frees the blocks. */
 const KEEPER = `point=$1 snapshot=$1/$2; shift 2
@@ -66,13 +62,7 @@ export class VolumeSnapshot {
     try {
       await mountTopLevel(volume.file, snapshot.#point)
       await deleteLeftOver(volume.file, snapshot.#point)
-      // Docker makes such subvolumes when it runs in a container, and a snapshot shows them as empty directories.
-      const [, nested] =
-        / path (.*)/.exec(await btrfs('subvolume', 'list', '-o', join(snapshot.#point, SUBVOLUME))) ?? []
-      if (nested !== undefined) {
-        throw new Error(`a snapshot would lack ${JSON.stringify(nested)}, which a program has made as a subvolume of ` +
-          'btrfs; replace it with a plain directory')
-      }
+      await expectNoNested(snapshot.#point)
       return snapshot
     } catch (error) {
       await snapshot.release()
@@ -85,16 +75,13 @@ export class VolumeSnapshot {
   /** Says that it is given up, and why. Its user must then stop reading, and release it at once. */
   get signal (): AbortSignal { return this.#givenUp.signal }
 
-  /** Write what waits in memory, so that `take` has little to do. The second round has what came during the first. */
-  async flush (): Promise<void> {
-    for (let round = 0; round < 2; round++) await btrfs('filesystem', 'sync', this.#point)
-  }
+  async flush (): Promise<void> { await flush(this.#point) }
 
   async take (): Promise<void> {
     this.signal.throwIfAborted()
     const options = this.purpose === 'backup' ? [] : ['-r']
     this.#keeper = startHolder(KEEPER, [this.#point, this.name, ...options], 'no snapshot can be taken')
-    this.#watchRoom()
+    this.#watchHeadroom()
     await this.#keeper.ready
   }
 
@@ -109,17 +96,11 @@ export class VolumeSnapshot {
     if (!isDeleted || !isUnmounted) swept.delete(this.file)
   }
 
-  /** A volume that was nearly full before keeps its snapshot for as long as little is written. */
-  #watchRoom (): void {
-    const { uuid = '' } = readBtrfs(this.file) ?? {}
-    const marginBytes = MARGIN * (statSync(this.file).size - sizeMiBOf(this.file) * MIB)
-    let mostBytes = 0
+  #watchHeadroom (): void {
+    const headroom = new Headroom(this.file)
     const look = (): void => {
       try {
-        const bytes = writableBytes(this.#point, uuid)
-        mostBytes = Math.max(mostBytes, bytes)
-        if (bytes < Math.min(marginBytes, mostBytes / 2))
-          this.giveUp('the service needs the space; enlarge the volume')
+        if (headroom.isLow()) this.giveUp(SPACE_NEEDED)
       } catch (error) { this.giveUp(`the free space is unknown: ${(error as Error).message}`) }
     }
     this.#watch = setInterval(look, LOOK_MS).unref()
@@ -134,6 +115,7 @@ export const openSnapshot = async (find: () => VolumePlace, purpose: Purpose): P
 /** Snapshots keep their volume mounted, and its containers must not wait for a backup to end. */
 export function giveUpSnapshots (file: string, why: string): void {
   for (const snapshot of snapshotsOf(file)) if (snapshot.purpose !== 'move') snapshot.giveUp(why)
+  parentsOf(file)?.endSends(why)
 }
 
 const leftOverIn = (directory: string, file: string): readonly string[] => readdirSync(directory)
@@ -147,16 +129,23 @@ async function deleteLeftOver (file: string, top: string): Promise<void> {
   await btrfs('filesystem', 'sync', top)
 }
 
-/** Remove the snapshots and mounts that a crash has left. It costs nothing once that is done. */
-export async function sweepSnapshots ({ file, directory }: VolumePlace): Promise<void> {
+/**
+ * Remove the snapshots and mounts that a crash has left, and watch the parents of standbys. It is done once a mount.
+ */
+export async function sweepSnapshots (volume: VolumePlace): Promise<void> {
+  const { file, directory } = volume
   // On a shared storage, another node may have it mounted unless this one has, and may leave snapshots in it.
-  if (deviceOf(file) === null) return void swept.delete(file)
+  if (deviceOf(file) === null) {
+    parentsOf(file)?.close()
+    return void swept.delete(file)
+  }
   if (swept.has(file)) return
   await inTurn(file, async () => {
     if (deviceOf(file) === null) return
     const top = join(directory, `${PREFIX}sweep`)
     try {
       await mountTopLevel(file, top)
+      findParents(volume, top)
       await deleteLeftOver(file, top)
     } finally { for (const point of leftOverIn(directory, file)) await unmountAt(point) }
     swept.add(file)

@@ -2,8 +2,7 @@
  * Copies a protected volume as a stream of `btrfs send`, into a file system that the receiver makes. A copy of its file
  * would have the same UUID, and Linux before 6.7 cannot mount two of those.
  */
-import { mkdirSync, rmdirSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { changedDisk, ownEntries } from '../../own-paths.ts'
 import { feed, outputOf } from '../../transfer/tree.ts'
@@ -15,19 +14,24 @@ export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): Asy
 
 /**
  * Anybody may have written the stream. `--chroot` keeps its paths and links in one directory, and no device can be
- * opened there.
+ * opened there. The program ends with this process, so it changes nothing after the next one has checked the result.
  *
- * @param root - the empty subvolume of a new file system, as `makeFileSystem` gives it; it is replaced
+ * @param point - must be the root of a mount. btrfs opens the sources of clones relative to that root, and from a root
+ *   outside of the chroot, `..` would lead to all files of the node
  */
+export async function receiveAt (stream: Readable, point: string, signal: AbortSignal): Promise<void> {
+  await feed(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
+}
+
+/** @param root - the empty subvolume of a new file system, as `makeFileSystem` gives it; it is replaced */
 export async function receiveSnapshot (stream: Readable, root: string, signal: AbortSignal): Promise<void> {
-  const incoming = `${root}.incoming`
-  mkdirSync(incoming)
-  await feed(['btrfs', 'receive', '--quiet', '--chroot', incoming], stream, signal)
-  const [first, ...others] = ownEntries(incoming)
-  if (first === undefined || others.length > 0) throw changedDisk('the stream does not have exactly one snapshot')
-  const received = join(incoming, first.name)
+  const top = dirname(root)
   await btrfs('subvolume', 'delete', root)
+  await receiveAt(stream, top, signal)
+  const [first, ...others] = ownEntries(top)
+  if (first === undefined || others.length > 0) throw changedDisk('the stream does not have exactly one snapshot')
+  const received = join(top, first.name)
+  if (received === root) throw changedDisk('the snapshot has the name of the volume')
   await btrfs('subvolume', 'snapshot', received, root)
   await btrfs('subvolume', 'delete', received)
-  rmdirSync(incoming)
 }

@@ -1,0 +1,166 @@
+/**
+ * Answers the standbys of this node's volumes, as `protocol.ts` describes, and deletes parents that none of them needs.
+ */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { BEHIND_INTERVALS } from '@hivemind/contracts'
+import { isVolume, type Volume } from '../../shared/vm.ts'
+import type { GuestPlace } from '../drivers/driver.ts'
+import type { Guests } from '../guests/guests.ts'
+import type { NodeServices } from '../guests/services.ts'
+import type { SendStream } from '../transfer/peer-transfer.ts'
+import { outputOf } from '../transfer/tree.ts'
+import type { OtherNode } from '../view.ts'
+import { FULL_PERCENT, volumeFile } from '../volumes/driver.ts'
+import { inTurn, percentUsed } from '../volumes/file-system.ts'
+import { btrfs, expectNoNested, flush, isProtected, SUBVOLUME, type VolumePlace } from '../volumes/protected/btrfs.ts'
+import { SPACE_NEEDED } from '../volumes/protected/headroom.ts'
+import { type HeldMount, holdMount } from '../volumes/protected/held-mounts.ts'
+import { parentName, parentsOf, watchParents } from '../volumes/protected/parents.ts'
+import { atOneMoment, type PauseUsers } from '../volumes/users.ts'
+import { type StandbyRequest, ticketHash } from './protocol.ts'
+
+/** A request can arrive before the entry of the log or the ticket that allows it. */
+const WAIT = { limitMs: 3_000, lookMs: 20 } as const
+
+export interface SenderNeeds extends Pick<NodeServices, 'self' | 'find' | 'volume' | 'log'> {
+  readonly guests: Pick<Guests, 'get' | 'all'>
+  readonly others: () => readonly OtherNode[]
+  readonly pauseUsers: PauseUsers
+}
+
+type Asked = StandbyRequest['standbys'][number]
+/** A standby of a request, with its volume. */
+interface Source extends Asked, VolumePlace { readonly volumeName: string }
+
+export class Sender {
+  readonly #node: SenderNeeds
+  /** By the id of a standby. Its node may have died without closing the connection, and then asks anew. */
+  readonly #sends = new Map<string, AbortController>()
+
+  constructor (node: SenderNeeds) { this.#node = node }
+
+  /** @param send - is called only for the step `send` */
+  async answer (request: StandbyRequest, send: SendStream, signal: AbortSignal): Promise<void> {
+    const sources = await this.#awaitSources(request, signal)
+    const [first] = sources
+    for (const { id } of sources) this.#sends.get(id)?.abort()
+    if (request.step === 'take') await this.#take(sources, request, signal)
+    else if (request.step === 'send' && first !== undefined) await this.#send(first, request, send, signal)
+    else for (const { id, file } of sources) await parentsOf(file)?.keepOnly(id, request.transfer)
+  }
+
+  /** Delete the parents of standbys that are gone, and those of silent ones if they make the volume count as full. */
+  async dropParents (place: GuestPlace): Promise<void> {
+    const { id, name, standbySeconds = 0 } = place.vm
+    const parents = parentsOf(volumeFile(place))
+    for (const [standby, heardMs] of parents?.standbys ?? []) {
+      const isSilent = performance.now() - heardMs > BEHIND_INTERVALS * standbySeconds * 1_000
+      const isGone = this.#volumeOf(standby)?.id !== id
+      if (!isGone && !(isSilent && await percentUsed(volumeFile(place)) >= FULL_PERCENT)) continue
+      this.#sends.get(standby)?.abort()
+      if (!isGone) this.#node.log('warn', `${name}: it is full, so its silent standby will need all data again`)
+      await parents?.drop(standby)
+    }
+  }
+
+  #volumeOf (standby: string): Volume | undefined {
+    const { follows, installed } = this.#node.find(standby) ?? {}
+    const vm = follows === undefined || installed !== true ? null : this.#node.find(follows.id)
+    return vm !== null && isVolume(vm) && vm.install === follows?.install ? vm : undefined
+  }
+
+  async #awaitSources ({ step, standbys, ticket }: StandbyRequest, signal: AbortSignal): Promise<readonly Source[]> {
+    if (new Set(standbys.map(({ id }) => id)).size < standbys.length) throw new Error('it names a standby twice')
+    for (const endMs = performance.now() + WAIT.limitMs; ; await delay(WAIT.lookMs, undefined, { signal })) {
+      try {
+        const sources = standbys.map(asked => this.#sourceOf(asked, ticket))
+        if (step === 'take') for (const source of sources) this.#expectHandover(source)
+        return sources
+      } catch (error) {
+        if (performance.now() > endMs) throw error
+      }
+    }
+  }
+
+  /** @throws unless the log has this standby on the node that asks, and its volume is ready on this one */
+  #sourceOf (asked: Asked, ticket: string): Source {
+    const { self, find, guests, others } = this.#node
+    const [standby, volume] = [find(asked.id), this.#volumeOf(asked.id)]
+    const isItsNode = others().find(({ id }) => id === standby?.parent)?.tickets.includes(ticketHash(ticket, self))
+    if (isItsNode !== true || volume?.parent !== self)
+      throw new Error('the log has no such standby of a volume of this node on the node that asks')
+    const { volumeName } = volume
+    if (guests.get(volume.id)?.fact?.kept !== undefined)
+      throw new Error(`the disks of ${volumeName} differ from the log: hivemind vm disks`)
+    const { file, directory } = this.#node.volume(volumeName)
+    if (!isProtected(file)) throw new Error(`the volume ${volumeName} is not converted to btrfs yet`)
+    return { ...asked, volumeName, file, directory }
+  }
+
+  /** Its last snapshot must have all that a replica writes until it has shut down, which the log has ordered before. */
+  #expectHandover ({ id, handover, volumeName }: Source): void {
+    if (handover === undefined) return
+    if (handover !== this.#node.find(id)?.follows?.handover) throw new Error('the log has no such handover')
+    if ([...this.#node.guests.all].some(({ leavingVolumes }) => leavingVolumes.includes(volumeName)))
+      throw new Error(`a replica with the volume ${volumeName} still shuts down`)
+  }
+
+  /** Only the mounting takes the turn of the file, so a slow standby keeps no container from starting. */
+  async #mount ({ id, file }: Source, { ticket }: StandbyRequest): Promise<HeldMount> {
+    return await inTurn(file, async () => await holdMount(this.#sourceOf({ id }, ticket)))
+  }
+
+  async #take (sources: readonly Source[], request: StandbyRequest, signal: AbortSignal): Promise<void> {
+    await using mounts = new AsyncDisposableStack()
+    const tops = new Map<Source, string>()
+    for (const source of sources) {
+      const { path } = mounts.use(await this.#mount(source, request))
+      await expectNoNested(path)
+      const parents = watchParents(source, source.id)
+      await parents.expectGuard()
+      await parents.keepOnly(source.id, source.parent)
+      tops.set(source, path)
+    }
+    await Promise.all([...tops.values()].map(flush))
+    signal.throwIfAborted()
+    await atOneMoment(sources, this.#node.pauseUsers, async () => {
+      await Promise.all(
+        [...tops].map(async ([source, top]) => {
+          await btrfs(
+            'subvolume',
+            'snapshot',
+            '-r',
+            join(top, SUBVOLUME),
+            join(top, parentName(source.id, request.transfer))
+          )
+          watchParents(source, source.id) // The watch has ended if the standby was removed meanwhile.
+        })
+      )
+    })
+  }
+
+  async #send (source: Source, request: StandbyRequest, send: SendStream, closed: AbortSignal): Promise<void> {
+    const { id, parent = '' } = source
+    await using top = await this.#mount(source, request)
+    const pathOf = (transfer: string): string => join(top.path, parentName(id, transfer))
+    if (!existsSync(pathOf(request.transfer))) throw new Error(`its snapshot was given up, because ${SPACE_NEEDED}`)
+    const [end, givenUp] = [new AbortController(), watchParents(source, id).signal]
+    const signal = AbortSignal.any([closed, end.signal, givenUp])
+    const options = existsSync(pathOf(parent)) ? ['-p', pathOf(parent)] : []
+    async function * stream (): AsyncGenerator<Buffer, void, void> {
+      for await (const chunk of outputOf(['btrfs', 'send', '--quiet', ...options, pathOf(request.transfer)], signal)) {
+        watchParents(source, id) // A standby that reads is not silent.
+        yield chunk
+      }
+    }
+    this.#sends.set(id, end)
+    try { await send(stream(), signal) } catch (error) {
+      // The other node only sees a broken connection.
+      const { message } = (givenUp.reason ?? error) as Error
+      this.#node.log('warn', `the volume ${source.volumeName} was not sent to its standby: ${message}`)
+      throw error
+    } finally { if (this.#sends.get(id) === end) this.#sends.delete(id) }
+  }
+}

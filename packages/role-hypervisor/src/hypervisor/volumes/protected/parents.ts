@@ -1,0 +1,150 @@
+/**
+ * The snapshots that a volume keeps for its standbys. Each is the parent of the next `btrfs send -p`.
+ *
+ * They outlive this process, because a standby without a parent needs all the data again. So the headroom is watched
+ * for as long as the volume is mounted: by this process, and after its end by a shell, until the next process takes
+ * over.
+ */
+import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFileSync, run } from '@hivemind/system'
+import { type Holder, startHolder } from '../../holder.ts'
+import { BTRFS_OPTIONS, type VolumePlace } from './btrfs.ts'
+import { Headroom, IS_LOW, LOOK_MS, SPACE_NEEDED } from './headroom.ts'
+
+const PREFIX = 'parent.'
+/** It tells a guard the limits of the headroom, and whether another process has taken over. */
+const GUARD_FILE = 'parent-guard'
+const RETRY_MS = 1_000
+
+/**
+ * It runs in a mount namespace of its own. It mounts the loop device and not the file, so it never waits for a turn.
+ * While the device is open, it is not given to another file. A `btrfs send` that is about to end refuses the deletion.
+ */
+const DELETE = `sysfs=$0 point=$1 prefix=$2 kept=$3
+set -- "$sysfs"/devices/*
+[ -e "$1" ] || exit 0
+device=/dev/\${1##*/}
+exec 3< "$device"
+[ -e "$1" ] && mount -t btrfs -o ${BTRFS_OPTIONS},subvol=/,noatime "$device" "$point" && cd "$point" || exit
+for name in "$prefix"*; do
+  [ "$name" = "$kept" ] && continue
+  for pause in 0.1 0.2 0.5 1 1; do
+    { [ ! -e "$name" ] || btrfs subvolume delete "$name"; } && continue 2
+    sleep $pause
+  done
+  exit 1
+done
+[ -n "$kept" ] || btrfs filesystem sync .`
+
+const GUARD = `sysfs=$1 directory=$2 own=$3 delete=$4
+echo guarding
+cat
+exec > /dev/null 2>&1
+${IS_LOW}
+while read -r guard total margin < "$directory/${GUARD_FILE}" && [ "$guard" = "$own" ] && [ -d "$sysfs" ]; do
+  is_low && unshare --mount sh -c "$delete" "$sysfs" "$directory" ${PREFIX} && exit
+  sleep 0.1
+done`
+
+/** @param transfer - names the snapshots of one moment, and has no dot */
+export const parentName = (standby: string, transfer: string): string => `${PREFIX}${standby}.${transfer}`
+
+/** By file. Like the turns of files, these belong to the process. */
+const watched = new Map<string, Parents>()
+
+export const parentsOf = (file: string): Parents | undefined => watched.get(file)
+
+/** Watch a mounted volume, which has a parent for that standby or is about to get one. */
+export function watchParents (volume: VolumePlace, standby: string): Parents {
+  const parents = watched.get(volume.file) ?? new Parents(volume)
+  watched.set(volume.file, parents)
+  parents.standbys.set(standby, performance.now())
+  return parents
+}
+
+/** Watch the parents that an earlier process or mount has left. @param top - where the top level is mounted */
+export function findParents (volume: VolumePlace, top: string): void {
+  for (const name of readdirSync(top))
+    if (name.startsWith(PREFIX)) watchParents(volume, name.slice(PREFIX.length, name.lastIndexOf('.')))
+}
+
+export class Parents {
+  /** The ids of the standbys that may have parents, and when each was last heard of. */
+  readonly standbys = new Map<string, number>()
+  readonly #volume: VolumePlace
+  readonly #id = crypto.randomUUID()
+  readonly #guard: Holder
+  #headroom: Headroom
+  #sends = new AbortController()
+  #guardLine = ''
+
+  constructor (volume: VolumePlace) {
+    this.#volume = volume
+    this.#headroom = new Headroom(volume.file)
+    this.#guard = startHolder(GUARD, [this.#headroom.sysfs, volume.directory, this.#id, DELETE], 'it has no guard')
+    this.#guard.ready.catch(() => {})
+    this.#guard.unref()
+    this.#lookAfter(0)
+  }
+
+  /** Ends the sends that have begun so far. */
+  get signal (): AbortSignal { return this.#sends.signal }
+
+  /** @throws unless a new parent would still be watched after the end of this process */
+  async expectGuard (): Promise<void> {
+    this.#instructGuard()
+    await this.#guard.ready
+  }
+
+  endSends (why: string): void {
+    this.#sends.abort(new Error(`its snapshot was given up, because ${why}`))
+    this.#sends = new AbortController()
+  }
+
+  async keepOnly (standby: string, transfer: string | undefined): Promise<void> {
+    await this.#delete(parentName(standby, ''), transfer === undefined ? '' : parentName(standby, transfer))
+  }
+
+  /** Delete the parents of a standby. The watch ends with the last of them. */
+  async drop (standby: string): Promise<void> {
+    const heardMs = this.standbys.get(standby)
+    await this.keepOnly(standby, undefined)
+    if (this.standbys.get(standby) === heardMs) this.standbys.delete(standby)
+    if (this.standbys.size === 0) this.close()
+  }
+
+  /** Nobody needs to watch a volume that is not mounted, or has no parents. */
+  close (): void {
+    if (watched.get(this.#volume.file) !== this) return
+    watched.delete(this.#volume.file)
+    rmSync(join(this.#volume.directory, GUARD_FILE), { force: true })
+    void this.#guard.release()
+  }
+
+  #lookAfter (pauseMs: number): void {
+    setTimeout(() => {
+      if (watched.get(this.#volume.file) !== this) return
+      this.#look().then(() => this.#lookAfter(LOOK_MS), () => this.#lookAfter(RETRY_MS))
+    }, pauseMs).unref()
+  }
+
+  async #look (): Promise<void> {
+    if (!existsSync(this.#headroom.sysfs)) return
+    if (!this.#headroom.isLow()) return this.#instructGuard()
+    this.endSends(SPACE_NEEDED)
+    await this.#delete(PREFIX, '')
+    this.#headroom = new Headroom(this.#volume.file)
+  }
+
+  #instructGuard (): void {
+    const { totalBytes, marginBytes } = this.#headroom.limits
+    const line = `${this.#id} ${totalBytes} ${marginBytes}\n`
+    if (line !== this.#guardLine) replaceFileSync(join(this.#volume.directory, GUARD_FILE), line, { durable: false })
+    this.#guardLine = line
+  }
+
+  async #delete (prefix: string, kept: string): Promise<void> {
+    await run('unshare', ['--mount', 'sh', '-c', DELETE, this.#headroom.sysfs, this.#volume.directory, prefix, kept])
+  }
+}
