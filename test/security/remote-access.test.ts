@@ -9,7 +9,7 @@ import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect, newAccessToken, PATHS, permissionOf, pinnedCertificate, type RouteName } from '@hivemind/api'
-import { includesPermission, PERMISSIONS, type Permission } from '@hivemind/control'
+import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
 import { openProvider, signInAs } from '../support/openid-provider.ts'
@@ -39,10 +39,15 @@ async function openPort (name: string): Promise<string> {
 interface Door { readonly request: typeof http.request, readonly options: https.RequestOptions }
 type Answers = Readonly<Record<string, 'none' | 'forbidden' | 'allowed'>>
 
+/** Written out, so that opening another route to deployers takes a decision here too. */
+const FOR_DEPLOYERS: readonly RouteName[] =
+  ['access-show', 'logout', 'member-list', 'role-list', 'command-list', 'role-look', 'role-ask']
+
 /** What the contract promises a caller for each route. */
-const expected = (permission: Permission | null): Answers => Object.fromEntries(ROUTES.map(route => {
+const expected = (permission: TokenPermission | null): Answers => Object.fromEntries(ROUTES.map(route => {
   const needed = permissionOf(route)
-  const isAllowed = needed === 'none' || (permission !== null && includesPermission(permission, needed))
+  const isAllowed = needed === 'none' || (permission !== null && includesPermission(permission, needed)) ||
+    (permission === 'deployer' && FOR_DEPLOYERS.includes(route))
   return [route, isAllowed ? 'allowed' : permission === null ? 'none' : 'forbidden']
 }))
 
@@ -63,9 +68,9 @@ async function answersOf ({ request, options }: Door, token: string): Promise<An
 }
 
 /** A caller without a token, with one of each permission, and with some that are not valid. */
-async function tokensOfAllKinds (): Promise<Record<string, { token: string, permission: Permission | null }>> {
-  const create = (name: string, permission: Permission): Promise<string> =>
-    admin('access-token', 'create', name, '--permission', permission)
+async function tokensOfAllKinds (): Promise<Record<string, { token: string, permission: TokenPermission | null }>> {
+  const create = (name: string, permission: TokenPermission, ...more: readonly string[]): Promise<string> =>
+    admin('access-token', 'create', name, '--permission', permission, ...more)
   const [revoked, expired] = [await create('revoked', 'admin'), newAccessToken('expired')]
   await admin('access-token', 'revoke', 'revoked')
   const definition = { hash: expired.hash, permission: 'admin', owner: '', expiresAt: Date.now() - 1 }
@@ -74,7 +79,8 @@ async function tokensOfAllKinds (): Promise<Record<string, { token: string, perm
     [permission, { token: await create(`${permission}-table`, permission), permission }] as const))
   return {
     'nobody': { token: '', permission: null }, 'a revoked token': { token: revoked, permission: null },
-    'an expired token': { token: expired.text, permission: null }, ...Object.fromEntries(valid)
+    'an expired token': { token: expired.text, permission: null }, ...Object.fromEntries(valid),
+    'deployer': { token: await create('deployer-table', 'deployer', '--apps', '*'), permission: 'deployer' }
   }
 }
 

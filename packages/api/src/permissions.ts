@@ -20,3 +20,10 @@ export function permissionOf (route: RouteName): RoutePermission {
   if (access === 'read' || route === 'logout') return 'viewer'
   return OPERATED.has(route) ? 'operator' : 'admin'
 }
+
+/** The asks, which say by themselves how they are scoped, and what a client must know to send them. */
+const SCOPED: ReadonlySet<RouteName> =
+  new Set(['role-ask', 'role-look', 'role-list', 'command-list', 'member-list', 'access-show', 'logout'])
+
+/** Whether a token with the permission `deployer` may use a route. It reads and writes no resources. */
+export const isOpenToDeployers = (route: RouteName): boolean => SCOPED.has(route) || permissionOf(route) === 'none'

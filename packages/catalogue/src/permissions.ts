@@ -18,7 +18,8 @@ export function commandPermission (
 ): CommandPermission | undefined {
   if (permission === undefined) return undefined
   const second = next && shippedPermission(next.role, next.ask)
-  if (second !== undefined && RIGHTS.indexOf(second.needs) > RIGHTS.indexOf(permission.needs)) return second
+  if (second !== undefined && RIGHTS.indexOf(second.needs) > RIGHTS.indexOf(permission.needs))
+    return { ...second, ...second.scoped && permission.scoped === undefined && { scoped: undefined } }
   // The second ask may go to another node, where root of this one is only a viewer.
   const needsToken = next !== undefined && !next.reads
   if (needsToken && permission.needs === 'viewer') return undefined // Only the other role of the team knows.
@@ -26,11 +27,15 @@ export function commandPermission (
 }
 
 /** Such as "operator; admin with a script; root on the node that answers needs no token". */
-export function permissionText ({ needs, ownNode = false, stricter }: AskPermission): string {
+export function permissionText ({ needs, ownNode = false, stricter, scoped }: AskPermission): string {
   const who = (right: AskPermission['needs']): string => right === 'root' ? 'root on the node that answers' : right
   return [
-    who(needs), ...stricter === undefined ? [] : [`${who(stricter.needs)} ${stricter.about}`],
-    ...ownNode && needs !== 'root' ? ['root on the node that answers needs no token'] : [],
-    ...!ownNode && needs === 'root' ? ['that node must be a voter'] : []
+    who(needs),
+    ...(stricter === undefined ? [] : [`${who(stricter.needs)} ${stricter.about}`]),
+    ...(ownNode && needs !== 'root' ? ['root on the node that answers needs no token'] : []),
+    ...(!ownNode && needs === 'root' ? ['that node must be a voter'] : []),
+    ...(scoped === undefined
+      ? []
+      : [`a deployer ${scoped.grant ? `with the grant ${scoped.grant}` : 'within its scope'}`])
   ].join('; ')
 }

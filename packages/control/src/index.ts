@@ -12,7 +12,8 @@ export {
   PERSON_KIND,
   type Permission,
   readAccessToken as readToken,
-  TOKEN_KIND
+  TOKEN_KIND,
+  type TokenPermission
 } from './access/tokens.ts'
 export {
   checkAsker, checkRemoteAsker, checkVoterOnly, checkWriter, limitsMembers, mayHold, mayInherit

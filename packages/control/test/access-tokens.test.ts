@@ -41,6 +41,16 @@ t.test('a token says from where it is valid, and permits at most what its person
   t.type(authorityOf(control, 'x', HASH, 100), 'string', 'it has expired')
 })
 
+t.test('a deployer is valid only with a whole scope, and without a person', async t => {
+  const scope = { apps: ['shop-*'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
+  const check = (fields: object): unknown => authorityOf(withResources({
+    ...ANN, 'access-token/x': { ...TOKEN, permission: 'deployer', owner: '', ...fields }
+  }), 'x', HASH, 99)
+  t.same(check({ scope }), { actor: 'token:x', permission: 'deployer', scope })
+  for (const fields of [{}, { scope: { ...scope, apps: '*' } }, { scope: { apps: ['a'] } }, { scope, owner: 'ann' }])
+    t.type(check(fields), 'string', JSON.stringify(fields))
+})
+
 t.test('a person who is added later gets no token or login of an earlier one of that name', async t => {
   t.type(authorityOf(withResources({ 'access-token/x': TOKEN, ...ANN }), 'x', HASH, 99), 'string')
   t.equal(findLogin(withResources({ 'access-token/x': LOGIN, ...ANN }), 'x', HASH, 99), null)

@@ -1,8 +1,29 @@
 // `selectorIn` is the name of `parseSelector` in the first release.
 export {
-  type ColumnNames, decodeText, didYouMean, type HostPort, ipFamily, NAMES, parseDuration, parseHost, parseHostPort,
-  parseSelector, parseSelector as selectorIn, parseSize, parseTable, type Selector, selects, type Table, type TableRow,
-  type Tags, withPort
+  type ColumnNames,
+  coversApp,
+  coversHost,
+  decodeText,
+  didYouMean,
+  type HostPort,
+  ipFamily,
+  isGranted,
+  NAMES,
+  parseDuration,
+  parseHost,
+  parseHostPort,
+  parseSelector,
+  parseSelector as selectorIn,
+  parseSize,
+  parseTable,
+  type ScopeGrant,
+  type Selector,
+  selects,
+  type Table,
+  type TableRow,
+  type Tags,
+  type TokenScope,
+  withPort
 } from '@hivemind/base'
 export type { ProposeAll, WriteResult } from './context/batch-writes.ts'
 export type { Broadcast, Receive } from './context/broadcasts.ts'
@@ -18,7 +39,8 @@ export type { WriteOptions } from './context/writes.ts'
 export type { Action } from './definition/actions.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './definition/admission.ts'
 export {
-  type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound
+  type Ask, type AskContext, type AskOptions, type CallableAsk, type Caller, defineAsk, incomplete, notFound,
+  requireApp
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
 export {

@@ -4,6 +4,7 @@
  * State comes as `rows` that change what the role knows, followed by `now`, which says that they are complete as of an
  * index. An invalid message ends the process.
  */
+import { readScope, type TokenScope } from '@hivemind/base'
 import * as z from 'zod'
 import { BATCH_MAX } from './context/batch-writes.ts'
 import { manifest } from './definition/manifest.ts'
@@ -80,7 +81,8 @@ const askTerms = origin.extend({
   passedOn: z.boolean().optional(),
   /** The rights of the caller on this node. Absent for asks of the agent itself. */
   asker: z.object({
-    permission: z.enum(PERMISSIONS), isLocal: z.boolean().optional(), isVoter: z.boolean().optional()
+    permission: z.enum([...PERMISSIONS, 'deployer']), isLocal: z.boolean().optional(), isVoter: z.boolean().optional(),
+    scope: z.custom<TokenScope>(value => readScope(value) !== null).optional()
   }).optional(),
   dryRun: z.boolean().optional(),
   /** This process does not hold the role, and answers because no holder does. */

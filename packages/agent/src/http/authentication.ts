@@ -10,8 +10,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
-import { parsePeerAddress } from '@hivemind/base'
-import { authorityOf, type Control, hasProof, type Member, type Permission } from '@hivemind/control'
+import { parsePeerAddress, type TokenScope } from '@hivemind/base'
+import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor } from '../account.ts'
 import { isWithin, networksOf } from './https/settings.ts'
@@ -26,7 +26,9 @@ export interface Caller {
   /** Who is named in the log for what it writes. */
   readonly actor: string
   /** Null for a caller without a valid token. */
-  readonly permission: Permission | null
+  readonly permission: TokenPermission | null
+  /** Set for a deployer. It stays when the caller is reduced to a viewer, who would otherwise read more. */
+  readonly scope?: TokenScope | undefined
   /** An access token with which a voter may do what this node may not; empty for none. */
   readonly token: string
   /** Set for a caller whom an access token permits: what is needed to check it again. */
@@ -97,8 +99,8 @@ const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ON
 
 /** Neither the rights of root on this node are left, nor a token with which a voter would do more. */
 function asViewer (caller: Caller): Caller {
-  const { name, actor, permission } = caller
-  return permission === null ? caller : { name, actor, permission: 'viewer', token: '', readsOnly: true }
+  const { name, actor, permission, scope } = caller
+  return permission === null ? caller : { name, actor, permission: 'viewer', scope, token: '', readsOnly: true }
 }
 
 /**
@@ -116,8 +118,8 @@ export function tokenHolder (
     const isGenuine = token !== null && hasProof(control, token.name, token.hash)
     return { ...ANONYMOUS, rejected: isGenuine ? `token:${token.name}` : ANONYMOUS.actor }
   }
-  const { actor, permission } = found
-  return { actor, permission, name: actor, token: shown, shown: { token: shown, address } }
+  const { actor, permission, scope } = found
+  return { actor, permission, scope, name: actor, token: shown, shown: { token: shown, address } }
 }
 
 /** The owner of a token that is shown on the socket of this node. */

@@ -1,7 +1,7 @@
 /**
  * Authorisation: each route needs a permission, some entries need more, and other paths need as much as a read.
  */
-import { errorOf, permissionOf, type RouteName } from '@hivemind/api'
+import { errorOf, isOpenToDeployers, permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
@@ -21,6 +21,7 @@ const MONITORED: ReadonlySet<RouteName | undefined> =
 /** What browsers say of a request from another origin (Fetch Metadata Request Headers, 2.3). */
 const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
 export const CUT_OFF = 'without a quorum, a token only reads what a viewer may'
+const DEPLOYERS_MAY = 'A deployer can use plan, apply and the app commands. Its scope: hivemind auth whoami.'
 const OPEN_IT = 'Open the console at the address of the agent.'
 
 export function authorise (app: FastifyInstance): void {
@@ -40,6 +41,11 @@ export function checkAccess (caller: Caller, route: RouteName | undefined): void
   if (caller.monitors === true && MONITORED.has(route)) return
   const needed = route === undefined ? 'viewer' : permissionOf(route)
   if (needed === 'none') return
+  if (caller.scope !== undefined && (route === undefined || !isOpenToDeployers(route))) {
+    const message = `${caller.actor} has the permission deployer, and ${route ?? 'this path'} needs ${needed}`
+    throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: DEPLOYERS_MAY }))
+  }
+  if (caller.permission === 'deployer') return
   // Only the holder of a role knows what an ask needs, and a viewer's never gets there.
   const what = route === 'role-ask' ? 'each command of a role that changes something' : route ?? 'this path'
   requirePermission(caller, needed, what, route === 'role-ask' ? `${needed} or more` : needed)
@@ -53,10 +59,15 @@ export function checkDraft (caller: Caller, control: Applied, draft: Draft): voi
 
 /** The rights of a caller for roles. Root on a node that does not vote has those of its token, or else of a viewer. */
 export function askerOf ({ caller, node }: Pick<Call<RouteName>, 'caller' | 'node'>): Asker {
-  if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer' }
+  if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer', scope: caller.scope }
   const isVoter = checkVoterOnly(node.control(), node.view().self, '') === null
   const { permission } = isVoter ? caller : holderHere(node, caller.token)
-  return { permission: permission ?? 'viewer', isLocal: true, isVoter }
+  // What only a deployer's token permits is refused here, and then carried out by a voter.
+  return {
+    permission: permission === null || permission === 'deployer' ? 'viewer' : permission,
+    isLocal: true,
+    isVoter
+  }
 }
 
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */

@@ -40,8 +40,9 @@ export class TokenAuthority {
       ? caller
       : { ...caller, permission: 'viewer', isCutOff: true }
     await this.#confirm(deadlineMs)
-    const { permission } = tokenHolder(caller.shown.token, this.#node.control(), this.#node.now(), caller.shown.address)
-    const confirmed = { ...caller, permission }
+    const { token, address } = caller.shown
+    const { permission, scope } = tokenHolder(token, this.#node.control(), this.#node.now(), address)
+    const confirmed = { ...caller, permission, scope }
     checkAccess(confirmed, route)
     return confirmed
   }

@@ -4,16 +4,20 @@ import { written } from './envelope.ts'
 import { time } from './primitive.ts'
 
 const permission = z.enum(['viewer', 'operator', 'admin'])
+const tokenPermission = z.enum([...permission.options, 'deployer'])
+const names = z.array(z.string()).readonly()
 
 export const access = z.object({
   actor: z.string().meta({ description: 'Who the log names for changes: person:ann, token:ci or account:root.' }),
-  permission: permission.nullable(),
+  permission: tokenPermission.nullable(),
+  scope: z.object({ apps: names, hosts: names, grants: names, memoryMiB: z.int(), diskMiB: z.int() }).optional()
+    .meta({ description: 'What a deployer is limited to.' }),
   node: z.string().meta({ description: 'The agent that answers.' }),
   votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
   token: z.object({
     name: z.string(),
     expiresAt: time,
-    permission: permission.nullable().optional().meta({
+    permission: tokenPermission.nullable().optional().meta({
       description: 'What the token itself permits, also on the socket; null if it is not valid.'
     })
   }).nullable(),

@@ -165,7 +165,9 @@ const askRight = z.enum(['viewer', 'operator', 'admin', 'root'])
 const askPermission = z.object({
   needs: askRight,
   ownNode: z.boolean().optional().meta({ description: 'Whether root on any node may send it to that node.' }),
-  stricter: z.object({ needs: askRight, about: z.string() }).optional().meta({ description: 'Input that needs more.' })
+  stricter: z.object({ needs: askRight, about: z.string() }).optional().meta({ description: 'Input that needs more.' }),
+  scoped: z.object({ grant: z.string().optional() }).optional()
+    .meta({ description: 'Present if a deployer may send it within its scope, with the grant that it needs.' })
 })
 export type AskPermission = z.output<typeof askPermission>
 

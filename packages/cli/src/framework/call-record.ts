@@ -42,7 +42,8 @@ export class CallRecord {
     if (reply === null) return
     const { actor: account, node, votes, token } = reply.item
     if (token !== null && token.permission === undefined && !votes) return // Agents of 0.1.1 do not tell.
-    this.#socket = { account, node, votes, rank: RANKS.indexOf(token?.permission ?? 'none') }
+    const permission = token?.permission ?? 'none'
+    this.#socket = { account, node, votes, rank: RANKS.indexOf(permission === 'deployer' ? 'viewer' : permission) }
   }
 
   /** For a command that succeeded although its token may not permit it; otherwise null. */

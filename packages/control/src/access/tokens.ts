@@ -4,6 +4,7 @@
  *
  * Pure.
  */
+import { readScope, type TokenScope } from '@hivemind/base'
 import type { RoleWrite } from '../entries/envelope.ts'
 import { childrenOf } from '../registry/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
@@ -12,6 +13,8 @@ import type { Control, Resource } from '../state.ts'
 /** Each one includes those before it. */
 export const PERMISSIONS = ['viewer', 'operator', 'admin'] as const
 export type Permission = (typeof PERMISSIONS)[number]
+/** A deployer includes no other permission, and may do only what its scope covers. Agents of 0.1.2 reject its token. */
+export type TokenPermission = Permission | 'deployer'
 
 export const PERSON_KIND = 'person'
 export const TOKEN_KIND = 'access-token'
@@ -20,7 +23,9 @@ export const TOKEN_KIND = 'access-token'
 export interface AccessToken {
   /** The hash of its proof (@hivemind/api). */
   readonly hash: string
-  readonly permission: Permission
+  readonly permission: TokenPermission
+  /** Every deployer has one, and no other token. */
+  readonly scope?: TokenScope
   /** Name of a person; without that person the token is not valid. Empty for a program. */
   readonly owner: string
   /** Wall-clock milliseconds since 1970. */
@@ -33,19 +38,17 @@ export interface AccessToken {
  * The definition of a login, with which a person gets the token of that name. It has no field `hash`, so it is no
  * token.
  */
-export interface Login extends Pick<AccessToken, 'permission' | 'owner' | 'expiresAt'> {
+export interface Login extends Pick<AccessToken, 'owner' | 'expiresAt'> {
+  readonly permission: Permission
   readonly login: string
   /** How long the token will be valid. */
   readonly tokenMs: number
 }
 
 /** What a caller with a valid token may do. */
-export interface Authority {
+export interface Authority extends Pick<AccessToken, 'permission' | 'scope' | 'from'> {
   /** The person, or the token of a program. */
   readonly actor: string
-  readonly permission: Permission
-  /** Networks from where the token is valid; absent for any. */
-  readonly from?: readonly string[]
 }
 
 type Registry = Pick<Control, 'resources' | 'keys'>
@@ -94,17 +97,26 @@ export function findLogin (
   return { resource, login: { login: hash, permission, owner, expiresAt, tokenMs: tokenMs as number } }
 }
 
-export const includesPermission = (one: Permission, other: Permission): boolean =>
-  PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other)
+export const includesPermission = (one: TokenPermission, other: TokenPermission): boolean =>
+  one === 'deployer' || other === 'deployer' ? one === other : PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other)
+
+/** A deployer is a program: its grants could give a person more than that person may do. */
+function rightsIn (definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope'> | null {
+  const { permission, owner } = definition
+  if (isPermission(permission)) return { permission }
+  const scope = readScope(definition['scope'])
+  return permission === 'deployer' && owner === '' && scope !== null ? { permission, scope } : null
+}
 
 /** @returns null for a definition that somebody wrote by hand, and that is no token */
 export function readAccessToken ({ definition }: Pick<Resource, 'definition'>): AccessToken | null {
-  const { hash, permission, owner, expiresAt, from } = definition
-  if (typeof hash !== 'string' || !/^[0-9a-f]{64}$/.test(hash) || !isPermission(permission)) return null
+  const { hash, owner, expiresAt, from } = definition
+  const rights = rightsIn(definition)
+  if (typeof hash !== 'string' || !/^[0-9a-f]{64}$/.test(hash) || rights === null) return null
   if (typeof owner !== 'string' || !Number.isSafeInteger(expiresAt)) return null
-  if (from === undefined) return { hash, permission, owner, expiresAt: expiresAt as number }
+  if (from === undefined) return { hash, ...rights, owner, expiresAt: expiresAt as number }
   const networks = Array.isArray(from) ? from.filter(one => typeof one === 'string') : []
-  return { hash, permission, owner, expiresAt: expiresAt as number, from: networks }
+  return { hash, ...rights, owner, expiresAt: expiresAt as number, from: networks }
 }
 
 /** Whether a token exists and has this hash of its proof, although it may not be valid. */
@@ -124,7 +136,8 @@ export function authorityOf (control: Registry, name: string, hash: string, now:
   if (token.hash !== hash) return 'its secret is wrong'
   if (now >= token.expiresAt) return 'it has expired'
   const from = token.from === undefined ? {} : { from: token.from }
-  if (token.owner === '') return { actor: `token:${name}`, permission: token.permission, ...from }
+  if (token.owner === '')
+    return { actor: `token:${name}`, permission: token.permission, ...from, ...token.scope && { scope: token.scope } }
   const own = ownerOf(control, resource)?.definition['permission']
   if (!isPermission(own)) return `its owner ${token.owner} was removed`
   const permission = includesPermission(own, token.permission) ? token.permission : own

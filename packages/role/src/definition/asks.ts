@@ -1,5 +1,5 @@
 /** Asks: the requests that a role answers, and the errors with which it ends them. */
-import { EXIT, HivemindError } from '@hivemind/base'
+import { coversApp, EXIT, HivemindError, type TokenScope } from '@hivemind/base'
 import type { z } from 'zod'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
@@ -10,6 +10,8 @@ export interface Caller {
   readonly author: string
   /** Whether it could send this ask if that needed an admin. */
   readonly isAdmin: boolean
+  /** Set for a token with the permission `deployer`, which reaches only asks with `scoped`. */
+  readonly scope?: TokenScope | undefined
 }
 
 /** What an ask works with. Its writes carry the caller's reason. */
@@ -75,3 +77,16 @@ export const notFound = (message: string): HivemindError =>
  */
 export const incomplete = (message: string): HivemindError =>
   new HivemindError(errorOf('HIVE_ROLE_INCOMPLETE', message))
+
+/**
+ * End an ask if the scope of its caller does not cover an application. The error does not name the application, which
+ * the caller may not know.
+ *
+ * @param app - undefined for something that belongs to no application
+ * @throws {HivemindError} HIVE_ROLE_FORBIDDEN
+ */
+export function requireApp ({ scope }: Pick<Caller, 'scope'>, app: string | undefined): void {
+  if (scope === undefined || coversApp(scope, app)) return
+  const message = `this token is only for the applications ${scope.apps.join(', ')}`
+  throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message))
+}

@@ -2,10 +2,10 @@
 import { HivemindError } from '@hivemind/base'
 import { namedAsks } from '../context/broadcasts.ts'
 import { roleError } from '../context/context.ts'
-import type { Ask, Caller } from '../definition/asks.ts'
+import { type Ask, type Caller, requireApp } from '../definition/asks.ts'
 import type { Role } from '../definition/definition.ts'
 import { describeIssue } from '../definition/manifest.ts'
-import { type AskRight, missingRight } from '../definition/permissions.ts'
+import { type AskRight, missingRight, scopeRefusal } from '../definition/permissions.ts'
 import type { AskTerms } from '../protocol.ts'
 import { programmingErrorMessage } from '../source-location.ts'
 
@@ -31,18 +31,24 @@ export function checkAsk (
     const missing = needs === undefined || asker === undefined ? null : missingRight({ ...ask, needs }, asker)
     if (missing !== null) throw roleError('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role}${when} needs ${missing}`)
   }
-  demand(ask.needs)
+  const { permission, scope } = asker ?? {}
+  const refusal = scope === undefined ? null : scopeRefusal(ask, scope)
+  if (refusal !== null) throw roleError('HIVE_ROLE_FORBIDDEN', `"${name}" of role ${role} ${refusal}`)
+  if (permission !== 'deployer' || scope === undefined) demand(ask.needs)
   if (dryRun === true && ask.dryRun !== true)
     throw roleError('HIVE_ROLE_ASK', `"${name}" of role ${role} cannot be tried with --dry-run`)
   const read = ask.input.safeParse(given)
   if (!read.success) throw roleError('HIVE_ROLE_ASK', `${role} ${name}: ${describeIssue(read.error)}`)
   const input = read.data as never
   if (ask.stricter?.when(input) === true) demand(ask.stricter.needs, ` ${ask.stricter.about}`)
+  if (scope !== undefined && ask.scoped?.app) requireApp({ scope }, ask.scoped.app(input))
   return { ask, input }
 }
 
-export const callerOf = ({ author = '', asker }: AskTerms): Caller =>
-  ({ author, isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null })
+export const callerOf = ({ author = '', asker }: AskTerms): Caller => ({
+  author, isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null,
+  ...asker?.scope && { scope: asker.scope }
+})
 
 /** The same error, for an ask that may have changed something before it. */
 export const afterChanges = (error: unknown): HivemindError =>
@@ -57,7 +63,7 @@ export function askError (error: unknown): HivemindError {
   if (error instanceof HivemindError) return error
   // A role with a copy of this package has a class of its own.
   const { details } = (error ?? {}) as Partial<HivemindError>
-  return details?.code === 'HIVE_ROLE_DECLINED' || details?.code === 'HIVE_ROLE_INCOMPLETE'
+  return details && ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE', 'HIVE_ROLE_FORBIDDEN'].includes(details.code)
     ? new HivemindError(details)
     : roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
 }

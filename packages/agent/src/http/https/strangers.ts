@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { includesPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import type { Caller, Transport } from '../authentication.ts'
@@ -31,8 +32,9 @@ export function limitStrangers (app: FastifyInstance, { https, transportOf, call
     if (transport === 'unix' || had === null || isLocal === true) return
     if (transport === 'https') https.recognise(raw.socket)
     const recheck = setInterval(() => {
-      const { permission } = callerOf(raw)
-      if (permission === null || !includesPermission(permission, had)) raw.socket.destroy()
+      const { permission, scope } = callerOf(raw)
+      if (permission === null || !includesPermission(permission, had) || !isDeepStrictEqual(scope, caller.scope))
+        raw.socket.destroy()
     }, RECHECK_MS).unref()
     reply.raw.once('close', () => clearInterval(recheck))
   })

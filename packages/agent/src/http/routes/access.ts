@@ -26,11 +26,11 @@ const OWN: ReadonlySet<RouteName> = new Set([
 ])
 
 export const showAccess: Handler<'access-show'> = call => {
-  const { caller: { actor, permission, token }, node, query: { route } } = call
+  const { caller: { actor, permission, scope, token }, node, query: { route } } = call
   const { self, name } = node.view()
   return one(call, 'Access', {
     actor, permission, node: name, votes: node.control().voters.includes(self), token: tokenOf(call, token),
-    decision: route === undefined ? null : decide(call, route)
+    decision: route === undefined ? null : decide(call, route), ...scope && { scope }
   })
 }
 

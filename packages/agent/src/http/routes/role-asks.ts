@@ -3,7 +3,7 @@ import { errorOf, type RoleAnswer, type RoleAnswerRow } from '@hivemind/api'
 import { HivemindError, type NodeId, parseJson } from '@hivemind/base'
 import { checkAsker, checkRemoteAsker, fenceOf } from '@hivemind/control'
 import type { AnswerPart, RoleAsk } from '../../roles/reach/answers.ts'
-import { ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from '../../roles/reach/call-names.ts'
 import type { FromNode } from '../../roles/reach/role-reach.ts'
 import { askerOf } from '../authorisation.ts'
 import { problemOf } from '../problem.ts'
@@ -79,14 +79,16 @@ function withLostQuorum (error: unknown, node: AnyCall['node']): unknown {
 
 async function partsOf (call: AnyCall, { on, ...request }: Request, signal: AbortSignal): Promise<Parts> {
   const { node, deadlineMs, params: { name: role, ask } } = call
-  const { actor: author, isLocal, token, readsOnly } = call.caller
+  const { actor: author, isLocal, token, readsOnly, scope } = call.caller
   // Only a call that this voter carries out for another node has none. What is about that node must not happen here.
   const passedOn = on === undefined && isLocal !== true && readsOnly !== true && token === ''
   const input = { role, ask, ...request, asker: askerOf(call), author, passedOn }
-  const name = request.reason === undefined && request.dryRun !== true ? 'role-ask' : ASK_WITH_TERMS
+  const hasTerms = request.reason !== undefined || request.dryRun === true
+  const name = scope !== undefined ? ASK_WITH_SCOPE : hasTerms ? ASK_WITH_TERMS : 'role-ask'
   if (!node.control().roles.has(role)) await catchUp(call).catch(() => {}) // It may have been enabled a moment ago.
   const reach = await node.roleReach()
-  if (on === undefined && request.readsOnly && isFromLog(node.control().roles.get(role), ask))
+  // A process that stands in for the holder answers as to a viewer, who sees every application.
+  if (on === undefined && scope === undefined && request.readsOnly && isFromLog(node.control().roles.get(role), ask))
     return reach.query(input, deadlineMs, signal)
   if (on === undefined) return reach.askSoon(role, name, input, deadlineMs, signal)
   if (on === 'all') return reach.askAll(role, name, input, deadlineMs, signal)

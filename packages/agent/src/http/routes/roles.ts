@@ -33,8 +33,13 @@ type Settings = Call<'role-enable'>['body']['config']
 type Named = 'role-enable' | 'role-disable' | 'role-show' | 'role-update'
 type AnyCall = Pick<Call<Named>, 'node' | 'deadlineMs' | 'request' | 'stopping' | 'readIndex'>
 
-export const listRoles: Handler<'role-list'> = call =>
-  list(call, 'RoleList', [...call.node.control().roles.values()].map(role => roleOf(call, role)))
+export const listRoles: Handler<'role-list'> = call => {
+  const roles = [...call.node.control().roles.values()].map(role => roleOf(call, role))
+  return list(call, 'RoleList', call.caller.scope === undefined ? roles : roles.map(withoutDetails))
+}
+
+/** A deployer learns where roles work and what they can do. Their settings and output may be about anybody. */
+const withoutDetails = (role: Shown): Shown => ({ ...role, config: {}, previous: null, update: null, here: null })
 
 export const showRole: Handler<'role-show'> = async call => {
   if (!call.node.control().roles.has(call.params.name)) await catchUp(call)

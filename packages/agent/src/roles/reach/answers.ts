@@ -1,5 +1,5 @@
 /** Answers of the roles that work on this node, to its own callers and to those of other agents. */
-import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, type NodeId, readScope } from '@hivemind/base'
 import {
   type Asker, type AskTerms, demandsRoot, END_STREAM, type LogPosition, NEXT_VALUES, PERMISSIONS, roleErrorOf,
   type StreamPage
@@ -106,7 +106,8 @@ export const answerAsks = (
   const denied = isOwn || request.readsOnly ? null : guard.ofRole(from, request.role)
   const untrusted = guard.ofRights(from)
   // Root on another node is not root here, and only a voter's word about its caller counts.
-  const asker = isOwn ? request.asker : { permission: untrusted === null ? request.asker.permission : 'viewer' }
+  const { permission, scope } = request.asker
+  const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }
   const author = authorAt(request.author ?? 'unknown', guard.nameOf(from))
   const readsOnly = request.readsOnly || denied !== null
   try {
@@ -143,10 +144,7 @@ function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
   const { role, ask, input, readsOnly, passedOn, deadlineMs, asker, author, reason, dryRun } =
     (given ?? {}) as Partial<Record<string, unknown>>
   if (typeof role !== 'string' || typeof ask !== 'string' || !ASK.test(ask) || !(Number(deadlineMs) > 0))
-    throw new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))
-  const { permission: named, isLocal, isVoter } = Object(asker) as Partial<Record<string, unknown>>
-  // Agents of 0.1.1 name no permission: their callers who may write are operators at least.
-  const permission = PERMISSIONS.find(one => one === named) ?? (readsOnly === false ? 'operator' : 'viewer')
+    throw invalidRequest()
   return {
     role,
     ask,
@@ -154,9 +152,24 @@ function readAsk (given: unknown): RoleAsk & { readonly asker: Asker } {
     deadlineMs: Number(deadlineMs),
     readsOnly: readsOnly !== false,
     passedOn: passedOn === true,
-    asker: { permission, isLocal: isLocal === true, isVoter: isVoter === true },
+    asker: readAsker(asker, readsOnly === false),
     dryRun: dryRun === true,
     author: typeof author === 'string' ? author : undefined,
     reason: typeof reason === 'string' ? reason.slice(0, 4_000) : undefined
   }
 }
+
+function readAsker (given: unknown, writes: boolean): Asker {
+  const { permission: named, scope: limits, isLocal, isVoter } = Object(given) as Partial<Record<string, unknown>>
+  if (named === 'deployer' || limits != null) {
+    const scope = readScope(limits)
+    if (scope === null) throw invalidRequest()
+    return { permission: named === 'deployer' ? named : 'viewer', scope }
+  }
+  // Agents of 0.1.1 name no permission: their callers who may write are operators at least.
+  const permission = PERMISSIONS.find(one => one === named) ?? (writes ? 'operator' : 'viewer')
+  return { permission, isLocal: isLocal === true, isVoter: isVoter === true }
+}
+
+const invalidRequest = (): HivemindError =>
+  new HivemindError(roleErrorOf('HIVE_ROLE_ASK', 'another agent sent an invalid request to a role'))

@@ -8,7 +8,7 @@ import type { CallHandler } from '../../calls/peer-calls.ts'
 import type { Roles } from '../roles.ts'
 import { parseFacts } from '../state-updates.ts'
 import { type AskGuard, answerAsks } from './answers.ts'
-import { ASK_WITH_TERMS } from './call-names.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from './call-names.ts'
 
 interface AboutRole { readonly role: string, readonly withPrograms?: boolean, readonly topic?: string }
 
@@ -56,6 +56,7 @@ export const roleCallHandlers = (
 ): Readonly<Record<string, CallHandler>> => ({
   'role-ask': askHandler(needs),
   [ASK_WITH_TERMS]: askHandler(needs),
+  [ASK_WITH_SCOPE]: askHandler(needs),
 
   /**
    * The status of its process, with its latest output and, if asked, that of its programs; null when it does not run.

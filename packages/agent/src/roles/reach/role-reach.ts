@@ -11,7 +11,7 @@ import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } fro
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
 import type { AnswerPart } from './answers.ts'
-import { ASK_WITH_TERMS } from './call-names.ts'
+import { ASK_WITH_SCOPE, ASK_WITH_TERMS } from './call-names.ts'
 import { type HandlerNeeds, roleCallHandlers } from './handlers.ts'
 import { mergeAll } from './merge.ts'
 
@@ -35,6 +35,11 @@ const MOVE_MS = 8_000
 const RETRY_MS = 100
 /** For so long a query waits for a role that does not work on its node, before it is answered from the log. */
 const RESTART_MS = 1_000
+
+/** Why the agent of an earlier release refuses a call. */
+const UNSUPPORTED: Readonly<Record<string, string>> = {
+  [ASK_WITH_TERMS]: 'knows neither --reason nor --dry-run', [ASK_WITH_SCOPE]: 'does not know the permission deployer'
+}
 
 const sharedErrorOf = errorFactory(sharedErrors)
 
@@ -224,7 +229,7 @@ export class RoleReach {
     if (error.code === 'HIVE_NET_UNSUPPORTED') {
       const { version = '' } = this.#needs.control().members.get(node) ?? {}
       const message = `${name} runs release ${version}, whose agent ` +
-        (call === ASK_WITH_TERMS ? 'knows neither --reason nor --dry-run' : 'answers only callers on its own node')
+        (UNSUPPORTED[call] ?? 'answers only callers on its own node')
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
     }
     const { changed } = error.details

@@ -2,10 +2,11 @@
 import { newAccessToken } from '@hivemind/api'
 import { EXIT, ipFamily } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
+import { chosen, usageError } from '../../framework/options.ts'
 import { reasonOf, reasonOption, showReply } from '../../output/reply.ts'
 import { formatDuration } from '../../output/units.ts'
-import { permissionIn, permissionOption } from './permission.ts'
+import { tokenPermissionOption } from './permission.ts'
+import { requireUpgrade, scopeIn, scopeOptions, scopeText } from './scope.ts'
 
 /** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
 function networksIn (text: string): string[] {
@@ -29,12 +30,14 @@ export const accessTokenCreate = defineCommand({
     '--person it may do at most what that person may do, and is not valid any more when the person is removed.',
   examples: [
     'hivemind access-token create ann-laptop --person ann --permission admin',
-    'hivemind access-token create ci --permission operator --ttl 30d > token'
+    'hivemind access-token create ci --permission operator --ttl 30d > token',
+    'hivemind access-token create previews --permission deployer --apps \'shop-pr-*\' --hosts \'*.pr.example.com\''
   ],
   operands: [{ name: 'NAME', about: 'Name of the token: lower-case letters, digits, dots and dashes.' }],
   options: {
     person: { kind: 'text', value: 'NAME', about: 'The person whose token it is; none for a program.' },
-    permission: permissionOption,
+    permission: tokenPermissionOption,
+    ...scopeOptions,
     from: {
       kind: 'text', value: 'NETWORKS', repeats: ',',
       about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
@@ -53,19 +56,26 @@ export const accessTokenCreate = defineCommand({
     if (!NAME.test(name))
       throw usageError(`the name is "${name}", expected lower-case letters, digits, dots and dashes, like ann-laptop`)
     const { person: owner = '', ttl, reason } = options
-    const permission = permissionIn(options.permission)
+    const permission = chosen('--permission', options.permission, tokenPermissionOption.choices)
+    const scope = scopeIn(permission, options)
+    if (scope !== undefined && owner !== '') throw usageError('a deployer is a program: remove --person')
     const client = await context.client()
+    if (scope !== undefined) await requireUpgrade(client)
+    const limits = scope && {
+      scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] }
+    }
     if (owner !== '') await client.call('resource-show', { params: { name: `person/${owner}` } })
     const { text, hash } = newAccessToken(name)
     const from = options.from === undefined ? {} : { from: networksIn(options.from) }
-    const definition = { hash, permission, owner, expiresAt: Date.now() + ttl, ...from }
+    const definition = { hash, permission, owner, expiresAt: Date.now() + ttl, ...from, ...limits }
     const body = { kind: 'access-token', name, definition, tags: {}, parent: '', keys: [], ...reasonOf(reason) }
     const reply = await client.call('resource-create', { body })
     const { index, txid } = reply.item
     const item = { token: text, name, permission, person: owner, expiresAt: definition.expiresAt, index, txid }
-    showReply(context, { ...reply, kind: 'AccessTokenCreated', item }, () => text)
+    showReply(context, { ...reply, kind: 'AccessTokenCreated', item: { ...item, ...limits } }, () => text)
+    const rights = scope === undefined ? permission : `${permission} (${scopeText(scope)})`
     if (context.output.form === 'table')
-      context.progress.hint(`${name}: ${permission}, ${formatDuration(ttl)}; it is not shown again`)
+      context.progress.hint(`${name}: ${rights}, ${formatDuration(ttl)}; it is not shown again`)
     return EXIT.ok
   }
 })

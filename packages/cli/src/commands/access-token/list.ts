@@ -1,4 +1,5 @@
 /** `hivemind access-token list`. */
+import { readScope } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { ageText, resultOf } from '../../output/reply.ts'
 import { renderTable } from '../../output/table.ts'
@@ -17,15 +18,19 @@ export const accessTokenList = defineCommand({
       const reply = await client.call('resource-list', { query: { kind: 'access-token' } })
       // Others are logins that nobody has used yet, and the provider for single sign-on.
       const tokens = reply.items.filter(({ definition }) => definition['hash'] !== undefined)
-      const items = tokens.map(({ name, createdAt, definition: { permission, owner, expiresAt, usedOn, from } }) => ({
-        name, permission: String(permission), person: String(owner ?? ''), createdAt,
+      const items = tokens.map(({
+        name, createdAt, definition: { permission, scope, owner, expiresAt, usedOn, from }
+      }) => ({
+        name, permission: String(permission), scope: readScope(scope), person: String(owner ?? ''), createdAt,
         expiresAt: new Date(Number(expiresAt)).toISOString(),
         usedOn: usedOn === undefined ? null : String(usedOn), from: Array.isArray(from) ? from.map(String) : []
       }))
       return resultOf({ ...reply, kind: 'AccessTokenList', items }, style => renderTable({
         columns: ['NAME', 'PERMISSION', 'PERSON', 'EXPIRES', 'LAST USED', 'FROM'].map(title => ({ title })),
-        rows: items.map(({ name, permission, person, expiresAt, usedOn, from }) =>
-          [name, permission, person || '-', ageText(style, expiresAt), usedOn ?? '-', from.join(',') || 'anywhere']),
+        rows: items.map(({ name, permission, scope, person, expiresAt, usedOn, from }) => [
+          name, scope === null ? permission : `${permission} of ${scope.apps.join()}`, person || '-',
+          ageText(style, expiresAt), usedOn ?? '-', from.join(',') || 'anywhere'
+        ]),
         empty: 'no access tokens; create one with: hivemind access-token create NAME'
       }, style))
     })

@@ -10,3 +10,9 @@ export const permissionOption = {
 } as const
 
 export const permissionIn = (text: string): (typeof CHOICES)[number] => chosen('--permission', text, CHOICES)
+
+/** Only a token can be a deployer. */
+export const tokenPermissionOption = {
+  ...permissionOption, choices: [...CHOICES, 'deployer'],
+  about: `${permissionOption.about} deployer sees and changes only the applications of --apps.`
+} as const

@@ -8,6 +8,7 @@ import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
 import { allTeamCommands } from '../../framework/roles/team-commands.ts'
 import { ageText, fields, showReply } from '../../output/reply.ts'
+import { scopeText } from '../access-token/scope.ts'
 
 export const authWhoami = defineCommand({
   name: 'auth whoami',
@@ -17,9 +18,10 @@ export const authWhoami = defineCommand({
   options: {},
   async run (_given, context) {
     const reply = await (await context.client()).call('access-show')
-    const { actor, permission, token, node, votes } = reply.item
+    const { actor, permission, scope, token, node, votes } = reply.item
     showReply(context, reply, style => fields(style, [
       ['actor', actor], ['permission', permission ?? 'none'],
+      ...scope === undefined ? [] : [['scope', scopeText(scope)] as const],
       ['token', token === null ? '-' : `${token.name}, ${permits(token)}expires ${ageText(style, token.expiresAt)}`],
       ['node', votes ? `${node}, a voter` : `${node}, which does not vote: with a token, a voter does what it may not`]
     ]))
@@ -50,14 +52,26 @@ export const authCan = defineCommand({
       if (!('needs' in query) || (error as HivemindError).code !== 'HIVE_API_BAD_REQUEST') throw error
       return await client.call('access-show', { query: { route: query.route } })
     })
-    const { allowed, reason } = reply.item.decision ?? { allowed: false, reason: 'the agent did not decide' }
+    const decision = (command && scopedDecision(command, reply.item)) ?? reply.item.decision
+    const { allowed, reason } = decision ?? { allowed: false, reason: 'the agent did not decide' }
     const note = allowed && command?.permission?.stricter !== undefined
       ? `\npermission: ${permissionText(command.permission)}`
       : ''
-    showReply(context, reply, () => `${allowed ? 'yes' : 'no'}: ${reason}${note}`)
+    const item = { ...reply.item, decision }
+    showReply(context, { ...reply, item }, () => `${allowed ? 'yes' : 'no'}: ${reason}${note}`)
     return allowed ? EXIT.ok : EXIT.permission
   }
 })
+
+/** What a deployer may ask follows from the command's declaration and the token's grants. Null for other callers. */
+function scopedDecision ({ name, permission }: AnyCommand, { actor, scope }: CallerAccess): CallerAccess['decision'] {
+  if (scope === undefined) return null
+  if (permission?.scoped === undefined) return { allowed: false, reason: `${name} is closed to deployers` }
+  const { grant } = permission.scoped
+  return grant === undefined || scope.grants.includes(grant)
+    ? { allowed: true, reason: `${actor} may for the applications ${scope.apps.join(', ')}` }
+    : { allowed: false, reason: `${actor} lacks the grant ${grant}` }
+}
 
 /** The command of these words, if a role answers it. That of a team comes first, as when it is run. */
 async function roleCommand (verb: string, object: string, context: Context): Promise<AnyCommand | undefined> {
