@@ -44,7 +44,7 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ...clusterMetrics(new Map([[ANY, partial({ clusters: [{ url: ANY }] })]]), statistics)
   ],
   'package-server': packageMetrics(''),
-  placement: placementMetrics(partial({ vms: new Map() })),
+  placement: placementMetrics(partial({ vms: new Map() }), new Map([[ANY, 0]])),
   'ssh-proxy': proxyMetrics(partial({ used: 0, capacity: 0 }), 0)
 }
 

@@ -6,34 +6,18 @@
  * Roles: deployer, hypervisor.
  */
 import {
-  APPLICATION_TAG, cancelledReplacement, PROTECTED_VOLUMES, replacedIn, replacementRows, replacementSets, volumeLike
+  APPLICATION_TAG, cancelledReplacement, replacedIn, replacementRows, replacementSets, volumeLike
 } from '@hivemind/contracts'
-import type { ResourceRow, RoleFact, RoleState } from '@hivemind/role'
 import t from 'tap'
-import { Model } from '../../packages/role-deployer/test/rollout/model.ts'
 import { stepReplacements } from '../../packages/role-hypervisor/src/placement/replacements/step.ts'
-import { type PlacementView, trackPlacement } from '../../packages/role-hypervisor/src/placement/view.ts'
-import { NETWORKS_FEATURE } from '../../packages/role-hypervisor/src/shared/exposure.ts'
-import { RUN_OPTIONS } from '../../packages/role-hypervisor/src/shared/run-options.ts'
+import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 40
-const VOLUMES = ['data', 'wal', 'files']
-const NAMES = VOLUMES.map(name => `volume.shop_${name}`)
-const OFFER = {
-  cpus: 8, memoryMiB: 8_192, drivers: ['container', 'hivemind-volume'], storages: { local: { freeMiB: 1e6 } },
-  features: ['replicas', 'wireguard', RUN_OPTIONS, NETWORKS_FEATURE]
-}
 
-class RestoreModel extends Model {
-  /** The chance that a write meets a crash. */
-  risk = 0
-  #late: Array<{ readonly at: number, readonly fact: RoleFact }> = []
+class RestoreModel extends PlacedModel {
   #orders = 0
   /** Ids of the resources that have had the name of a volume, and a disk. */
   readonly #served = new Set<string>()
-
-  override get view (): RoleState { return { ...super.view, capabilities: [PROTECTED_VOLUMES] } }
-  get volumes (): readonly ResourceRow[] { return this.log.rows.filter(({ name }) => NAMES.includes(name)) }
 
   /** The restores from which the volumes come. */
   get origins (): readonly string[] { return [...new Set(this.volumes.map(row => replacedIn(row)?.set ?? 'first'))] }
@@ -58,25 +42,10 @@ class RestoreModel extends Model {
       if (phase === 'filling' && head !== undefined) this.log.change(head.row, cancelledReplacement(head.row))
   }
 
-  get #placementView (): PlacementView {
-    const { members, resources, feeds, self } = this.view
-    const offers = feeds.map(row => row.topic === 'hypervisors' ? { ...row, facts: { node: OFFER } } : row)
-    const tracker = trackPlacement()
-    tracker.apply({
-      members: { put: members, drop: [] }, resources: { put: resources, drop: [] }, feeds: { put: offers, drop: [] }
-    })
-    return tracker.view({ self, degraded: false })
-  }
-
   #place (): void {
-    const due = this.#late.filter(({ at }) => at <= this.now)
-    this.#late = this.#late.filter(({ at }) => at > this.now)
-    for (const { fact } of due) this.log.apply(fact)
+    this.deliverLateWrites()
     if (replacementSets(this.log.rows).length === 0) return
-    for (const { fact } of stepReplacements(this.#placementView, this.now)) {
-      if (this.random() >= this.risk) this.log.apply(fact)
-      else if (this.random() < 0.5) this.#late.push({ at: this.now + 10_000 * this.random() ** 3, fact })
-    }
+    for (const { fact } of stepReplacements(this.placementView, this.now)) this.send(fact)
   }
 
   #fillDisks (): void {
@@ -110,10 +79,9 @@ class RestoreModel extends Model {
 }
 
 function disturb (model: RestoreModel): void {
-  const pick = <One>(all: readonly One[]): One => all[Math.floor(model.random() * all.length)] as One
-  const node = pick(model.nodes)
-  pick([
-    () => model.order(), () => model.order(), () => model.order(pick([1, 2])), () => model.cancel(),
+  const node = model.pick(model.nodes)
+  model.pick([
+    () => model.order(), () => model.order(), () => model.order(model.pick([1, 2])), () => model.cancel(),
     () => node.cutPower(model.now), () => { node.downSince ??= model.now }, () => { node.downSince = null }
   ])()
 }
@@ -128,8 +96,7 @@ async function serving (seed: number): Promise<RestoreModel> {
 /** @returns what has gone wrong */
 async function run (seed: number): Promise<readonly string[]> {
   const model = await serving(seed)
-  model.risk = 0.3
-  model.fault = () => model.random() < model.risk ? model.random() < 0.5 ? 'holder' : 'leader' : null
+  model.beginCrashes()
   model.order()
   for (let round = 0; round < 6; round++) {
     await model.wait(8_000 * model.random())

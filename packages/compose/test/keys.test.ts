@@ -138,6 +138,7 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['build: .', /there is no file Dockerfile/],
   ['volumes: [data:/data]', /"data" is missing under "volumes:"/],
   ['volumes: [data:/data]', /:6: .*expected hourly, daily/, 'volumes:\n  data: { x-hivemind: { backup: 5s } }'],
+  ['volumes: [data:/data]', /:6: .*from 5s to 1d/, 'volumes:\n  data: { x-hivemind: { standby: 1s } }'],
   ['volumes: [data:/data]', /:6: .*is used as it is/, 'volumes:\n  data: { external: true, x-hivemind: { size: 1g } }'],
   ['volumes: [./nginx.conf:/etc/nginx.conf]', /there is no .\/nginx.conf/],
   ['volumes: [./site:/srv:ro]', /there is no .\/site/],

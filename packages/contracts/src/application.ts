@@ -2,12 +2,14 @@
  * An application as the command line compiles it from Compose files, and as the deployer checks it again. Each service
  * has a spec, which every viewer can read, and a private part, which becomes a secret. Pure.
  */
+
 import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
 import { backupSchedule } from './backup.ts'
 import { isStream, matchProblem } from './route-match.ts'
 import { parseTestRequest } from './route-test.ts'
 import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
+import { standbySeconds } from './standby.ts'
 
 export const APPLICATION_LIMITS = {
   servicesMax: 256,
@@ -106,8 +108,9 @@ const volume = z.strictObject({
   path: mountPath,
   readOnly: z.boolean().default(false),
   sizeMiB: z.int().min(16).max(MIB_MAX).optional(),
-  /** A revision keeps the schedule that it began with. The one that counts is in the release. */
+  /** A revision keeps the schedules that it began with. Those that count are in the release. */
   backup: backupSchedule.optional(),
+  standbySeconds: standbySeconds.optional(),
   external: z.literal(true).optional(),
   /** The deployer has added it for a `VOLUME` of the image. */
   ofImage: z.literal(true).optional()

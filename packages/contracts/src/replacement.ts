@@ -31,6 +31,10 @@ const setStamp = {
   at: z.int().min(0)
 }
 
+/** A failover takes standbys as they are. A switchover first fetches the last changes of their volumes. */
+const promotionMode = z.enum(['failover', 'switchover'])
+export type PromotionMode = z.output<typeof promotionMode>
+
 /** The field `replaces`. */
 export const replacesField = z.object({
   ...setStamp,
@@ -40,10 +44,14 @@ export const replacesField = z.object({
   fields: fields.optional(),
   head: z.object({
     count: z.int().min(1),
-    /** From `switching` on, there is no way back. */
+    /** From `switching` on, there is no way back, unless it is tentative. */
     phase: z.enum(['filling', 'switching', 'cancelled']),
     /** When it entered the phase `switching`. */
-    since: z.int().min(0).optional()
+    since: z.int().min(0).optional(),
+    /** Set if the members are standbys. */
+    promotion: promotionMode.optional(),
+    /** Set while a switchover lacks its last transfer: the time at which `placement` cancels it. */
+    tentativeUntil: z.int().min(0).optional()
   }).optional()
 })
 export type Replaces = z.output<typeof replacesField>
@@ -68,6 +76,8 @@ export interface ReplacementSet<Row extends GuestRow = GuestRow> {
   readonly at: number
   /** A set without a head counts as cancelled. */
   readonly phase: NonNullable<Replaces['head']>['phase']
+  readonly promotion: PromotionMode | undefined
+  readonly isTentative: boolean
   readonly head: Replacement<Row> | undefined
   /** Those that do not have their names yet; the head comes last. */
   readonly members: ReadonlyArray<Replacement<Row>>
@@ -84,8 +94,9 @@ export function replacementSets<Row extends GuestRow> (rows: readonly Row[]): Re
     })
   return [...Map.groupBy(all, ({ replaces }) => replaces.set)].map(([id, found]): ReplacementSet<Row> => {
     const head = found.find(({ replaces }) => replaces.head !== undefined)
+    const { phase = 'cancelled', promotion, tentativeUntil } = head?.replaces.head ?? {}
     return {
-      id, head, at: head?.replaces.at ?? 0, phase: head?.replaces.head?.phase ?? 'cancelled',
+      id, head, at: head?.replaces.at ?? 0, phase, promotion, isTentative: tentativeUntil !== undefined,
       members: found.toSorted((one, other) => Number(one === head) - Number(other === head)),
       names: new Set(found.map(({ replaces }) => replaces.name))
     }
@@ -107,18 +118,23 @@ export interface ReplacementDraft extends Pick<GuestRow, 'name' | 'tags' | 'defi
   readonly parent?: string
 }
 
+/** The time of a new set, with which it is the latest among all resources, whatever the clocks say. */
+export function nextSetTime (now: number, present: readonly GuestRow[]): number {
+  const earlier = [...replacementSets(present), ...present.flatMap(row => replacedIn(row) ?? [])]
+  return Math.max(now, ...earlier.map(one => one.at + 1))
+}
+
 const DEFERRED = ['networks', 'aliases', 'services', 'ports', 'volumes', 'wanted']
 
 /**
  * The resources to create for a set, in this order.
  *
- * @param present - all resources, so that the set is the latest whatever the clocks say
+ * @param present - all resources
  */
 export function replacementRows (
   drafts: readonly ReplacementDraft[], set: string, now: number, present: readonly GuestRow[]
 ): ReadonlyArray<GuestRow & { readonly keys: string[] }> {
-  const earlier = [...replacementSets(present), ...present.flatMap(row => replacedIn(row) ?? [])]
-  const at = Math.max(now, ...earlier.map(one => one.at + 1))
+  const at = nextSetTime(now, present)
   return drafts.map(({ id, name, tags, definition, parent = '' }, index) => {
     const entries = Object.entries(definition).filter(([, value]) => value !== undefined)
     const { first = [], later = [] } = Object.groupBy(entries, ([field]) =>

@@ -16,7 +16,9 @@ export const programExit = z.object({
 export type ProgramExit = z.output<typeof programExit>
 
 const offer = z.object({
-  node: z.object({ drivers: z.array(z.string()), features: z.array(z.string()).default([]) })
+  node: z.object({
+    drivers: z.array(z.string()), features: z.array(z.string()).default([]), memoryMiB: z.int().optional()
+  })
 })
 type Offer = z.output<typeof offer>
 

@@ -70,6 +70,10 @@ export interface ReplicaOrder extends Pick<ReplicaFields, 'application' | 'servi
   readonly services: ReadonlyArray<{ readonly name: string, readonly port: number, readonly protocol?: 'udp' }>
 }
 
+/** The memory that a node reserves for each replica. */
+export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
+  container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : MEMORY_ESTIMATE_MIB)
+
 /** A replica that gets a node and its images, and is `prepared` then. It mounts no volume before `startedReplica`. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone } = order
@@ -84,7 +88,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     runtime, sharesMemory
   }
   return withoutUndefined({
-    driver: 'container', image: spec.image, memoryMiB: sharesMemory ? MEMORY_ESTIMATE_MIB : REPLICA_DEFAULTS.memoryMiB,
+    driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),
     ...container, grows, ...job && { restartPolicy: 'no' },
     disks: [{ name: 'root', sizeMiB: diskMiB ?? REPLICA_DEFAULTS.diskMiB }],
     networks: order.networks.map(network => ({ network })), services: order.services,

@@ -67,9 +67,9 @@ export const restoredFields = ({ subject, at, secret }: Backup, { snapshot }: Ba
 
 /** A new volume with the settings of another one, and with at least that size. */
 export function volumeLike (old: GuestRow | undefined, leastMiB = 0): Definition {
-  const { disks = [], storage = 'local', grows, backup } = old?.definition ?? {}
+  const { disks = [], storage = 'local', grows, backup, standbySeconds } = old?.definition ?? {}
   const sizeMiB = Math.max(leastMiB, ...(disks as ReadonlyArray<{ sizeMiB?: number }>).map(one => one.sizeMiB ?? 0))
-  return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup }
+  return { ...volumeDefinition(sizeMiB || undefined, String(storage)), grows, backup, standbySeconds }
 }
 
 /** Whether it has disks that no node can use now. */

@@ -91,3 +91,13 @@ export const sharesNetwork = ({ runtime }: ReleasedService['spec']): boolean =>
 /** A service may be called `constructor`. */
 export const ownValue = <Value>(record: Readonly<Record<string, Value>>, name: string): Value | undefined =>
   Object.hasOwn(record, name) ? record[name] : undefined
+
+export type Protection = Pick<ServiceSpec['volumes'][number], 'backup' | 'standbySeconds'>
+
+/** The schedules that a release has for one of its volumes. */
+export function protectionOf (
+  volume: string, { backups = {}, standbys = {} }: Pick<Release, 'backups' | 'standbys'> = {}
+): Protection {
+  const [backup, standbySeconds] = [ownValue(backups, volume), ownValue(standbys, volume)]
+  return { ...backup !== undefined && { backup }, ...standbySeconds !== undefined && { standbySeconds } }
+}

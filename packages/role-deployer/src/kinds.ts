@@ -41,7 +41,11 @@ export const RELEASE = defineKind('hivemind-release', {
   at: count('When, in milliseconds since 1970.'),
   services: z.record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
     .describe('By service, the number of its revision and of its replicas.'),
-  backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.')
+  backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.'),
+  standbys: z
+    .record(z.string(), z.int())
+    .optional()
+    .describe('By volume, the seconds between transfers to its standby.')
 })
 export type Release = DefinitionOf<typeof RELEASE>
 

@@ -52,6 +52,26 @@ t.test('only the first backup of a volume restarts its service, and a rollback k
   t.notOk((await deployer.plan(shop('hourly'))).changed, 'the volume is converted already')
 })
 
+t.test('volumes that run together all get a standby, and the plan says if no second node has room', async t => {
+  const followed = (standbySeconds: number): Services =>
+    ({ db: { volumes: [{ name: 'data', path: '/data', standbySeconds }, { name: 'logs', path: '/logs' }] } })
+  t.match((await new Deployer().plan(followed(60))).refusals, [/upgrade finish/])
+  const deployer = await deployed(shop())
+  const first = await deployer.apply(followed(60))
+  t.same(changesIn(first), ['db change: volumes'])
+  t.match(first.notes.slice(1), [
+    /are converted.*: data, logs$/, /: data \(every 60s\), logs \(every 60s\)$/, /run together.*: logs$/,
+    /no second node has room.*: db$/
+  ])
+  deployer.end('succeeded')
+  t.notOk((await deployer.plan(followed(60))).changed)
+  t.match(await deployer.apply(followed(10)), { changed: true, services: [{ action: 'keep' }] })
+  deployer.end('succeeded')
+  await deployer.order('restart', {})
+  t.same(deployer.rows(RELEASE.name).at(-1)?.definition['standbys'], { data: 10, logs: 10 })
+  t.match((await deployer.plan(shop())).notes.join(), /lose their standby: data, logs/)
+})
+
 t.test('a restore takes the newest backup up to its time, and bad input changes nothing', async t => {
   const deployer = await deployed()
   const chosen = async (input: Record<string, unknown>): Promise<unknown> =>

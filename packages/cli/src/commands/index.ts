@@ -119,6 +119,7 @@ export const commands = {
   'shadow report': () => import('./shadow/report.ts').then(({ shadowReport }) => any(shadowReport)),
   'vm export': () => import('./vm/export.ts').then(({ vmExport }) => any(vmExport)),
   'vm import': () => import('./vm/import.ts').then(({ vmImport }) => any(vmImport)),
+  'volume promote': () => import('./vm/promote.ts').then(({ volumePromote }) => any(volumePromote)),
   'route replay': () => import('./route/replay.ts').then(({ routeReplay }) => any(routeReplay)),
   'route calibrate': () => import('./route/calibrate.ts').then(({ routeCalibrate }) => any(routeCalibrate)),
   'cp peers': () => import('./cp/peers.ts').then(({ cpPeers }) => any(cpPeers)),

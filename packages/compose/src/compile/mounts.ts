@@ -2,7 +2,15 @@
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
-  backupSchedule, type ContainerSpec, containerSpec, type ServiceDraft, serviceDraft, serviceRights, TMPFS_OPTION,
+  backupSchedule,
+  type ContainerSpec,
+  containerSpec,
+  parseStandby,
+  type ServiceDraft,
+  STANDBY_EXPECTED,
+  serviceDraft,
+  serviceRights,
+  TMPFS_OPTION,
   volumeNameAt
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
@@ -195,13 +203,19 @@ function targetsOf (list: Value): readonly Target[] {
   return [...targets.values()]
 }
 
-type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup'>
+type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup' | 'standbySeconds'>
+
+function standbySecondsOf (standby: Value): number | undefined {
+  const text = standby.text()
+  return text === undefined ? undefined : parseStandby(text) ?? standby.reject(STANDBY_EXPECTED)
+}
 
 function volumeSettingsOf (extension: Value): VolumeSettings {
   const [size, backup] = [extension.get('size'), extension.get('backup')]
   const schema = serviceDraft.shape.volumes.unwrap().element.pick({ sizeMiB: true })
   const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
-  return { sizeMiB, backup: backup.checked(backupSchedule, backup.text()) }
+  const standbySeconds = standbySecondsOf(extension.get('standby'))
+  return { sizeMiB, standbySeconds, backup: backup.checked(backupSchedule, backup.text()) }
 }
 
 function addVolume ({ volumes }: Mounts, target: Target, name: string, settings: VolumeSettings = {}): void {

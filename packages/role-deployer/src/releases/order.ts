@@ -25,7 +25,7 @@ export interface Order {
 export interface Terms { readonly canaryPercent?: number | undefined, readonly shadow?: ShadowOrder | undefined }
 
 export function orderOf (
-  head: Omit<Release, 'services'>, { services, scale, backups }: Draft, parts: PrivateParts,
+  head: Omit<Release, 'services'>, { services, scale, schedules: { backups, standbys } }: Draft, parts: PrivateParts,
   { canaryPercent, shadow }: Terms
 ): Order {
   const { app, number } = head
@@ -34,7 +34,10 @@ export function orderOf (
     .map(one => ({ app, service: one.name, number, spec: one.spec, images: one.images, ...names.of(one.private) }))
   const entries = services.map(({ name, keeps = number, replicas }) => [name, { revision: keeps, replicas }] as const)
   return {
-    release: { ...head, services: Object.fromEntries(entries), ...Object.keys(backups).length > 0 && { backups } },
+    release: {
+      ...head, services: Object.fromEntries(entries), ...Object.keys(backups).length > 0 && { backups },
+      ...Object.keys(standbys).length > 0 && { standbys }
+    },
     revisions, secrets: names.added,
     revise (before) {
       if (before === undefined) return { version: 1, wanted: number, serving: 0, scale, past: [] }

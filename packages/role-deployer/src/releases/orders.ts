@@ -16,7 +16,7 @@ import { clashesOf, TAGS } from '../rollout/index.ts'
 import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from './history.ts'
 import { type Inventory, inventoryOf } from './inventory.ts'
 import { changeApp, type OrderContext } from './order.ts'
-import { presentSchedules, repeatedSchedules, schedulesIn, withSchedules } from './plan/backups.ts'
+import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from './plan/backups.ts'
 import { someOf } from './plan/changes.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
 import type { WantedService } from './plan/draft.ts'
@@ -45,8 +45,8 @@ export async function apply (request: z.output<typeof applyRequest>, context: Or
   const inventory = inventoryOf(context.view)
   const wanted = services
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
-  const backups = schedulesIn(services)
-  return await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, backups }, inventory, context)
+  const schedules = schedulesIn(services)
+  return await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, schedules }, inventory, context)
 }
 
 export async function rollBack (
@@ -92,12 +92,11 @@ export async function restart (
 }
 
 function repeating (
-  release: Release, earlier: readonly WantedService[], application: Application
-): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'backups'> {
+  release: Release, services: readonly WantedService[], application: Application
+): Pick<ReleaseRequest, 'app' | 'restores' | 'services' | 'schedules'> {
   const present = servicesOf(application, currentOf(application.app))
-  const backups = repeatedSchedules(release.backups ?? {}, presentSchedules(application), present)
-  const services = earlier.map(one => ({ ...one, spec: withSchedules(one.spec, backups) }))
-  return { app: release.app, restores: sourceOf(release), services, backups }
+  const schedules = repeatedSchedules(schedulesOf(release), presentSchedules(application), present)
+  return { app: release.app, restores: sourceOf(release), services, schedules }
 }
 
 function refuseJob ({ name, spec }: Pick<ReleasedService, 'name' | 'spec'>): void {

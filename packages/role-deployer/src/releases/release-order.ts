@@ -1,4 +1,5 @@
 /** The one way to a new release, for `apply`, `rollback` and `restart`: plan it, and write it if nothing refuses it. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ServiceChange, startOrder } from '@hivemind/contracts'
 import { type Application, ownValue, servicesOf } from '../applications.ts'
@@ -7,7 +8,7 @@ import { Cluster, clashesOf, withDependencies } from '../rollout/index.ts'
 import { currentOf, isUnderway, stateOf } from './history.ts'
 import type { Inventory } from './inventory.ts'
 import { changeApp, type OrderContext, orderOf, overtaken, type Terms, writeOrder } from './order.ts'
-import { backupNotes, backupRefusals, presentSchedules, type Schedules } from './plan/backups.ts'
+import { backupNotes, presentSchedules, type Schedules, scheduleRefusals, withSchedules } from './plan/backups.ts'
 import { someOf } from './plan/changes.ts'
 import {
   exposureRefusals, hiddenVolumeRefusals, imageRefusals, nextNumber, scaleRefusals, shadowRefusals, sizeRefusals
@@ -15,12 +16,13 @@ import {
 import { type Draft, draftOf, type PrivateParts, type WantedService } from './plan/draft.ts'
 import { imageVolumeRefusals, lossesOf, withImageVolumes } from './plan/image-volumes.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from './plan/notes.ts'
+import { spreadStandbys, standbyNotes } from './plan/standbys.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { adminReasons } from './rights.ts'
 
 export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at'>, Terms {
   readonly services: readonly WantedService[]
-  readonly backups: Schedules
+  readonly schedules: Schedules
   /** Of the application, as the caller has seen it. */
   readonly version?: number | undefined
 }
@@ -45,13 +47,15 @@ export async function orderRelease (
   inventory: Inventory,
   context: OrderContext
 ): Promise<Plan> {
-  const { services: filed, version, canaryPercent, shadow, backups, ...head } = request
+  const { services: filed, version, canaryPercent, shadow, schedules: asked, ...head } = request
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
   const present = servicesIn(application, app => [currentOf(app), app.serving])
-  const services = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
+  const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
+  const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
+  const services = mounted.map(one => ({ ...one, spec: withSchedules(one.spec, schedules) }))
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
-  const draft = draftFor({ ...request, services }, application, parts)
+  const draft = draftFor({ ...request, services, schedules }, application, parts)
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
   const order = orderOf({ ...head, number, author: context.caller.author }, draft, parts, request)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
@@ -72,7 +76,8 @@ export async function orderRelease (
     exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
-      ...backupNotes(services, backups, present, presentSchedules(application)),
+      ...backupNotes(services, schedules, present, presentSchedules(application)),
+      ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]
   }, context, async () => {
@@ -106,9 +111,11 @@ export function stateRefusals (name: string, { applications, rows }: Inventory):
 const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, dryRun }: OrderContext): string[] => [
   ...imageRefusals(app, draft.services, inventory, dryRun),
   ...new Cluster(view).restoresOf(app)
-    .map(() => `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
+    .map(({ promotion }) => promotion !== undefined
+      ? `a standby of ${app} is being promoted: wait for that`
+      : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
   ...imageVolumeRefusals(draft),
-  ...backupRefusals(draft.backups, view),
+  ...scheduleRefusals(draft.schedules, view),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
   ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))

@@ -115,11 +115,10 @@ async function restoreInPlace (order: Order): Promise<RestorePlan> {
   return answer({ ...plan, version: app.version }, selection, set, usersOf(lost))
 }
 
-/** As the clone of a shadow, and without routes or schedules. An external volume becomes an empty one of its own. */
+/** As the clone of a shadow, and without routes. An external volume becomes an empty one of its own. */
 function copySpec (spec: ServiceSpec): ServiceSpec {
   const clone = cloneSpec(spec)
-  const volumes = spec.volumes
-    .map(({ backup: _backup, ...volume }, at) => volume.external ? clone.volumes[at] as typeof volume : volume)
+  const volumes = spec.volumes.map((volume, at) => volume.external ? clone.volumes[at] as typeof volume : volume)
   return { ...clone, routes: [], volumes }
 }
 
@@ -135,7 +134,7 @@ async function restoreCopy (app: string, release: Release, order: Order): Promis
   const services = content.map(one => ({ ...one, spec: { ...one.spec, copy } }))
   // Its data has been through the jobs, and a release that repeats one runs none.
   const head = { app, origin: 'restore', restores: nextNumber(app, inventory), at: now } as const
-  const plan = await orderRelease({ ...head, services, backups: {} }, inventory, context)
+  const plan = await orderRelease({ ...head, services, schedules: { backups: {}, standbys: {} } }, inventory, context)
   if (!context.dryRun) await writeVolumes(selection, order)
   const notes = [`${app} has no routes, no backups and no way out until a file is applied to it`]
   return answer({ ...plan, notes }, selection, set)

@@ -82,7 +82,8 @@ export class AppVolumes {
     const sizes = specs.flatMap(({ volumes }) => volumes).map(one => one.name === name ? one.sizeMiB ?? 0 : 0)
     const definition = {
       ...volumeLike(this.#rowOf(name), Math.max(part?.sizeMiB ?? 0, ...sizes)),
-      ...backup && part && restoredFields(backup, part), ...copy !== undefined && { backup: undefined },
+      ...backup && part && restoredFields(backup, part),
+      ...copy !== undefined && { backup: undefined, standbySeconds: undefined },
       // Its replicas may not exist yet, and must be able to run where it is.
       nodeTags: specs.map(({ container }) => container.nodeTags).find(Boolean)
     }

@@ -141,6 +141,11 @@ export class Cluster {
     return this.#resources.restores.some(one => one.names.has(volume) && one.phase === (phase ?? one.phase))
   }
 
+  /** Whether the standby of a volume still waits for its last changes. */
+  awaitsLastTransfer (volume: string): boolean {
+    return this.#resources.restores.some(({ names, isTentative }) => isTentative && names.has(volume))
+  }
+
   restoresOf (app: string): readonly Restore[] {
     return this.#resources.restores.filter(({ members }) => members.some(({ row }) => row.tags[TAGS.app] === app))
   }

@@ -2,7 +2,7 @@
 import { GUEST_KINDS, isStranded } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import type { Replica } from './cluster.ts'
-import { volumeResource } from './names.ts'
+import { volumeName, volumeResource } from './names.ts'
 import { noteOf } from './progress.ts'
 import type { Outcome } from './services/order.ts'
 import type { Situation, Version } from './situation.ts'
@@ -87,6 +87,14 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
 }
 
 function remedyFor ({ name, spec }: Version, replica: Replica | undefined, { name: app, cluster }: Situation): string {
+  const followed = spec.volumes.find(volume => {
+    const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
+    return row?.definition['standbySeconds'] !== undefined && isStranded(row, node => cluster.isReachable(node))
+  })
+  if (followed !== undefined) {
+    const volume = followed.external ? followed.name : volumeName(app, followed.name)
+    return `Bring the node of its volumes back, or lose their last changes: hivemind volume promote ${volume}`
+  }
   if (replica?.phase === 'unknown' && replica.isPinned)
     return `Its volumes are on ${replica.node?.name}. Bring that node back, or restore them: hivemind app restore ${app}`
   const lost = spec.volumes.find(volume => {

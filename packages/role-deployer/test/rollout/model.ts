@@ -166,7 +166,7 @@ export class Model {
         .filter(({ isDraining }) => !isDraining || home !== undefined)
         .sort((one, other) => crowd(one) - crowd(other))
       if (node !== undefined)
-        for (const one of [row, ...volumes]) this.log.change(one, { placed: 1, installed: true }, node.name)
+        for (const one of [row, ...volumes]) this.log.change(one, { placed: 1, install: 1, installed: true }, node.name)
     }
   }
 

@@ -2,6 +2,7 @@
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and writes `vm`
  * resources, except that the deployer creates and removes its replicas. See docs/vms.md.
  */
+
 import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
@@ -24,6 +25,7 @@ import { consoleAsks, consoleCommands } from './commands/console.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { archiveAsks } from './commands/disks/archives.ts'
 import { keptAsks, keptCommands } from './commands/disks/kept-disks.ts'
+import { promotionAsks } from './commands/disks/promotions.ts'
 import { restoreAsks, restoreCommands } from './commands/disks/restores.ts'
 import { snapshotAsks, snapshotCommands } from './commands/disks/snapshots.ts'
 import { volumeAsks, volumeCommands } from './commands/disks/volumes.ts'
@@ -39,6 +41,7 @@ import { config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
+import { standbyAges } from './standbys/status.ts'
 import { trackPlacement } from './view.ts'
 
 /** With descriptions of their fields, for the reference. */
@@ -60,8 +63,18 @@ export const role = defineRole({
   },
   proposes: { resources: KINDS },
   protects: {
-    reserved: ['network', 'network-address'], privileged: ['vm', 'fence'], data: ['vm.installed'],
-    managed: ['vm.replica', REPLICA_SECRET_FIELD, 'vm.copy', 'vm.replaces', 'network.isolated', 'network.sealed'],
+    reserved: ['network', 'network-address'],
+    privileged: ['vm', 'fence'],
+    data: ['vm.installed'],
+    managed: [
+      'vm.replica',
+      REPLICA_SECRET_FIELD,
+      'vm.copy',
+      'vm.replaces',
+      'vm.follows',
+      'network.isolated',
+      'network.sealed'
+    ],
     admin: [
       'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
       'vm.imported', 'vm.restored', 'vm.replaced', ...ADMIN_FIELDS.map(name => `vm.${name}`)
@@ -76,13 +89,13 @@ export const role = defineRole({
   checkResource: (row, view) => resourceProblem(row, view) ?? applicationProblem(row, view),
   reconcile: async (view, context) => await placement.reconcile(view, context),
   problems: ({ view }) => placementProblems(view, Date.now()),
-  metrics: ({ view }) => placementMetrics(view),
+  metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
   actions,
   asks: {
     ...programAsks, ...hypervisorAsks,
     ...keptAsks,
     ...definitionAsks, ...queryAsks, ...orderAsks, ...fenceAsks, ...networkAsks, ...imageAsks, ...consoleAsks,
-    ...snapshotAsks, ...volumeAsks, ...archiveAsks, ...restoreAsks
+    ...snapshotAsks, ...volumeAsks, ...archiveAsks, ...restoreAsks, ...promotionAsks
   },
   commands: {
     ...programCommands, ...hypervisorCommands,

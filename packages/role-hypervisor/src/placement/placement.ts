@@ -3,7 +3,7 @@
 import type { Context, ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
-import type { Vm } from '../shared/vm.ts'
+import { isStandby, type Vm } from '../shared/vm.ts'
 import { AddressAssigner, type Assignment, type Card } from './addresses.ts'
 import { adoptions } from './adoption.ts'
 import type { Config } from './config.ts'
@@ -12,9 +12,12 @@ import { Fencing } from './fencing.ts'
 import { groundsOf } from './orders/causes.ts'
 import { awaitsSwitch, setsIn } from './replacements/sets.ts'
 import { stepReplacements } from './replacements/step.ts'
+import type { Write } from './replacements/writes.ts'
 import type { Revision } from './revise.ts'
 import { ClusterCapacity } from './scoring/rank.ts'
 import { scorers } from './scoring/scorers.ts'
+import { yieldsToPromotion } from './standbys/promotion.ts'
+import { StandbyUpkeep } from './standbys/upkeep.ts'
 import type { PlacementView } from './view.ts'
 import { vmKeys } from './vm-keys.ts'
 import { reviseWithGroup } from './volumes/follow.ts'
@@ -25,12 +28,13 @@ export type PlacementContext = Context<Config, PlacementView>
 const WRITES_MAX = 32
 /** An address that something else has may be one that an operator chose, so it is not tried all the time. */
 const TAKEN_RETRY_MS = 1_000
-/** A switch ends the guests that take too long to shut down, of which no change of the view tells. */
+/** Switches and promotions have time limits, of which no change of the view tells. */
 const SWITCH_LOOK_MS = 1_000
 
 export class Placement {
   readonly #addresses = new AddressAssigner()
   readonly #fencing = new Fencing()
+  readonly #standbys = new StandbyUpkeep()
   readonly #failedMoves = new FailedMoves()
   readonly #transferSecret = new TransferSecret()
 
@@ -43,12 +47,15 @@ export class Placement {
     await adopt(view, context)
     this.#fencing.update(view, context)
     await replace(view, context)
+    await writeStep(this.#standbys.step(view, Date.now(), context.again), context)
     const capacity = new ClusterCapacity(view, scorers.present)
     const decisions: Decision[] = []
     for (const vm of runningFirst(view.vms.values())) {
       // A container would choose its node by volumes that are about to go.
-      if (vm.replaces !== undefined || (vm.parent === '' && awaitsSwitch(vm, view))) continue
-      const revision = this.#failedMoves.allow(vm, reviseWithGroup(vm, view, capacity), context.again)
+      if (vm.replaces !== undefined || isStandby(vm) || (vm.parent === '' && awaitsSwitch(vm, view))) continue
+      const due = reviseWithGroup(vm, view, capacity)
+      if (due !== null && yieldsToPromotion(vm, due, view)) continue
+      const revision = this.#failedMoves.allow(vm, due, context.again)
       const networks = assigned.cards.get(vm.id)
       const row = view.rows.get(vm.id)
       if (row === undefined || (revision === null && networks === undefined)) continue
@@ -78,16 +85,20 @@ async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext
 }
 
 async function replace (view: PlacementView, context: PlacementContext): Promise<void> {
-  if (setsIn(view).some(({ phase }) => phase === 'switching')) context.again(Date.now() + SWITCH_LOOK_MS)
-  const writes = stepReplacements(view, Date.now(), scorers.present)
+  if (setsIn(view).some(({ phase, promotion }) => phase === 'switching' || promotion !== undefined))
+    context.again(Date.now() + SWITCH_LOOK_MS)
+  await writeStep(stepReplacements(view, Date.now(), scorers.present), context)
+}
+
+async function writeStep (writes: readonly Write[], context: PlacementContext): Promise<void> {
   if (writes.length === 0) return
   const results = await context.proposeAll(writes.map(({ fact }) => fact))
-  for (const [at, { row, fact }] of writes.entries()) {
+  for (const [at, { name, fact }] of writes.entries()) {
     const error = results[at]?.error
-    if (error === undefined) context.log('info', `${row.name}: ${fact.reason}`)
+    if (error === undefined) context.log('info', `${name}: ${fact.reason}`)
     else if (!OUTDATED.has(error.code)) {
-      // One restore that is stuck must not keep all other guests from their nodes.
-      context.log('warn', `${row.name} cannot be written for its restore: ${error.message}`)
+      // One restore or standby that is stuck must not keep all other guests from their nodes.
+      context.log('warn', `${name} cannot be written: ${error.message}`)
       context.again(Date.now() + TAKEN_RETRY_MS)
     }
   }

@@ -1,4 +1,5 @@
 /** Guests without a node, and those that are not as they were ordered. Their nodes report why one fails. Pure. */
+
 import type { Problem } from '@hivemind/role'
 import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
@@ -7,6 +8,8 @@ import { runcProblems } from './checks/runc.ts'
 import { guestState } from './guest-state.ts'
 import { keptProblems } from './kept/kept-disks.ts'
 import { WAITS_TO_LEAVE } from './revise.ts'
+import { setsOf } from './standbys/groups.ts'
+import { standbyProblems } from './standbys/status.ts'
 import type { PlacementView } from './view.ts'
 
 /** Copying disks takes longer than everything else, and has no limit. */
@@ -16,6 +19,7 @@ const COPYING: ReadonlySet<string> = new Set(['installing', 'migrating', 'wiping
 export const placementProblems = (view: PlacementView, now: number): readonly Problem[] => [
   ...[...view.vms.values()].flatMap(vm => problemOf(vm, view, now) ?? []),
   ...clearNetworkProblems(view),
+  ...standbyProblems(view, now),
   ...keptProblems(view),
   ...runcProblems(view, now),
   ...view.invalid.map(({ name, problem }): Problem => ({
@@ -24,15 +28,17 @@ export const placementProblems = (view: PlacementView, now: number): readonly Pr
   }))
 ]
 
-const restoreProblem = ({ replaces, problem }: Vm): Problem | null => problem === '' ? null : {
+const restoreProblem = ({ replaces, follows, problem }: Vm): Problem | null => problem === '' ? null : {
   type: 'restore-waits', object: `vm/${replaces?.name}`,
   severity: replaces?.head?.phase === 'switching' ? 'critical' : 'warning',
-  cause: `the restore of ${replaces?.name} waits: ${problem}`,
-  remedy: 'It goes on by itself once that is solved. To give it up, repeat its command with --cancel.'
+  cause: `the ${follows === undefined ? 'restore' : 'promotion'} of ${replaces?.name} waits: ${problem}`,
+  remedy: 'It goes on by itself once that is solved.' +
+    (follows === undefined ? ' To give it up, repeat its command with --cancel.' : '')
 }
 
 export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | null {
   if (vm.replaces !== undefined) return restoreProblem(vm)
+  if (vm.follows !== undefined || setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
   const { state, node, problem, isSettled } = guestState(vm, view)
   const about = {

@@ -1,4 +1,4 @@
-/** Requests to the role that rolls out applications. */
+/** Requests to the role that rolls out applications, and to others with one holder. */
 import type { RoleRequest } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
@@ -8,15 +8,24 @@ import type { Context } from '../../framework/context.ts'
 /** An order writes a revision and a secret for each of up to 256 services. */
 const ORDER_MS = 60_000
 
-export async function askDeployer<Answer> (
-  context: Context, ask: string, input: unknown, terms: Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'> = {}
+type Terms = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'>
+
+export async function askHolder<Answer> (
+  context: Context, role: string, ask: string, input: unknown, terms: Terms = {}
 ): Promise<Answer> {
   const { globals: { timeout }, io: { stop: signal } } = context
   const deadlineMs = terms.reads === true ? timeout : Math.max(timeout, ORDER_MS)
-  const reply = await (await context.client()).askRole({ role: DEPLOYER, ask, input, signal, deadlineMs, ...terms })
+  const reply = await (await context.client()).askRole({ role, ask, input, signal, deadlineMs, ...terms })
   if (reply.type === 'reply') return reply.reply.item.answer as Answer
-  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the role ${DEPLOYER} has answered ${ask} with a stream`))
+  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the role ${role} has answered ${ask} with a stream`))
 }
+
+export const askDeployer = async <Answer>(
+  context: Context,
+  ask: string,
+  input: unknown,
+  terms?: Terms
+): Promise<Answer> => await askHolder<Answer>(context, DEPLOYER, ask, input, terms)
 
 /** @returns null if there is no such application */
 export async function statusOf (context: Context, name: string): Promise<AppStatus | null> {

@@ -1,7 +1,7 @@
 /** How two versions of a service differ, in names that every operator may read. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import { formerlyRefused, type PrivatePart, type ServiceSpec, UNKNOWN_IMAGE } from '@hivemind/contracts'
-import { ownValue } from '../../applications.ts'
+import { ownValue, type Protection } from '../../applications.ts'
 
 /** What a replica is made from. */
 export interface Content {
@@ -33,12 +33,15 @@ function settingsOf (spec: ServiceSpec): Readonly<Record<string, unknown>> {
     runtime: _runtime,
     ...fields
   } = spec
-  return { ...fields, ...container, volumes: spec.volumes.map(({ backup: _backup, ...volume }) => volume) }
+  const volumes = spec.volumes.map(({ backup: _backup, standbySeconds: _seconds, ...volume }) => volume)
+  return { ...fields, ...container, volumes }
 }
 
-/** A volume is converted for its first backup, which its node can do only while nothing has mounted it. */
-const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(({ name, backup }) =>
-  backup !== undefined && before.volumes.some(one => one.name === name && one.backup === undefined))
+export const isProtected = ({ backup, standbySeconds }: Protection): boolean => (backup ?? standbySeconds) !== undefined
+
+/** A volume is converted for its first schedule, which its node can do only while nothing has mounted it. */
+const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(volume =>
+  isProtected(volume) && before.volumes.some(one => one.name === volume.name && !isProtected(one)))
 
 /** A spec of release 0.1.2 does not tell whether its file had the keys that were ignored then. */
 const runtimeChanges = ({ runtime: before }: ServiceSpec, { runtime: after }: ServiceSpec): string[] =>

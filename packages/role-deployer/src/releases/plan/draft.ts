@@ -4,7 +4,7 @@ import { type PrivatePart, type ServiceChange, startOrder } from '@hivemind/cont
 import { type Application, ownValue, type ReleasedService, scaleMaxOf, servicesOf } from '../../applications.ts'
 import type { App } from '../../kinds.ts'
 import { currentOf } from '../history.ts'
-import type { Schedules } from './backups.ts'
+import { type Schedules, schedulesOf } from './backups.ts'
 import { type Content, changesOf } from './changes.ts'
 
 export interface WantedService extends Content {
@@ -27,7 +27,7 @@ export interface Draft {
   readonly removed: readonly ReleasedService[]
   /** What stays of `app scale`: it lasts until the file has another number. */
   readonly scale: App['scale']
-  readonly backups: Schedules
+  readonly schedules: Schedules
   /** Whether a new release is needed. */
   readonly changed: boolean
 }
@@ -40,7 +40,7 @@ type Known = ReleasedService & Content
 /** @param number - of the release that it is compared with */
 export function draftOf (
   application: Application | undefined,
-  { services: wanted, backups }: { readonly services: readonly WantedService[], readonly backups: Schedules },
+  { services: wanted, schedules }: { readonly services: readonly WantedService[], readonly schedules: Schedules },
   parts: PrivateParts,
   number = application === undefined ? 0 : currentOf(application.app)
 ): Draft {
@@ -62,9 +62,9 @@ export function draftOf (
   const removed = [...current.values()].filter(({ name }) => !byName.has(name))
   // After a failure, or with a shadow, even the same services are a new release: that ends it.
   const changed = app?.wanted !== number || removed.length > 0 ||
-    !isDeepStrictEqual(backups, releases?.get(number)?.backups ?? {}) ||
+    !isDeepStrictEqual(schedules, schedulesOf(releases?.get(number))) ||
     services.some(one => one.change.action !== 'keep' || !hasSameCount(one))
-  return { services, removed, scale, backups, changed }
+  return { services, removed, scale, schedules, changed }
 }
 
 /** Draft services, and restart those that follow one that changes, directly or not. */

@@ -5,7 +5,7 @@
  */
 import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { ownValue } from '../../applications.ts'
+import { type Protection, protectionOf } from '../../applications.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
@@ -52,14 +52,13 @@ export function stepNetworks (at: Situation, { newNetworks }: Surroundings): voi
 export function stepVolumes (at: Situation): void {
   const mounts = [...at.target.values()].flatMap(({ spec: { volumes, runtime } }) =>
     volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: runtime !== undefined })))
-  const { backups = {} } = at.application?.releases.get(at.release) ?? {}
+  const release = at.application?.releases.get(at.release)
   for (const [volume, uses] of Map.groupBy(mounts, ({ name }) => name)) {
     const name = volumeResource(at.name, { name: volume })
     const row = at.cluster.find(GUEST_KINDS.guest, name)
     const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
     const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
-    const backup = ownValue(backups, volume)
-    const settings = { ...grows && { grows }, ...backup !== undefined && { backup } }
+    const settings = { ...grows && { grows }, ...protectionOf(volume, release) }
     if (row === undefined) {
       if (at.cluster.isRestoring(name) || hadData(volume, at.name, at.cluster)) continue
       const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
@@ -69,16 +68,17 @@ export function stepVolumes (at: Situation): void {
   }
 }
 
-interface VolumeSettings { readonly grows?: true, readonly backup?: string }
+interface VolumeSettings extends Protection { readonly grows?: true }
 
 function updateVolume (row: ResourceRow, sizeMiB: number, settings: VolumeSettings, at: Situation): void {
-  const { grows, backup, ...present } = row.definition
+  const { grows, backup, standbySeconds, ...present } = row.definition
   const [disk] = listOf<{ readonly sizeMiB: number }>(present['disks'])
   if (disk === undefined) return
   const why = [
     disk.sizeMiB < sizeMiB && 'it grows',
     Boolean(grows) !== Boolean(settings.grows) && (settings.grows ? 'it may grow' : 'it has a size now'),
-    backup !== settings.backup && 'its backup schedule has changed'
+    backup !== settings.backup && 'its backup schedule has changed',
+    standbySeconds !== settings.standbySeconds && 'its standby has changed'
   ].find(reason => reason !== false)
   const definition = { ...present, disks: [{ ...disk, sizeMiB: Math.max(disk.sizeMiB, sizeMiB) }], ...settings }
   if (why !== undefined) at.write({ type: 'change', row, fields: { definition } }, why)

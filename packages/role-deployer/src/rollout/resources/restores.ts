@@ -57,23 +57,26 @@ export function awaitsData ({ application, cluster, name, timers, isRemoving }: 
 /** The jobs of a release on trial have worked on the data that a switch takes away. */
 export function failureBySwitch (at: Situation): Failure | undefined {
   const version = [...at.target.values()].find(one => at.awaitsSwitch(one))
-  return version && { service: version.name, replica: '', reason: 'a restore has replaced its volume' }
+  return version && { service: version.name, replica: '', reason: 'a restore or promotion has replaced its volume' }
 }
+
+const mountedBy = ({ row }: Replica): readonly string[] =>
+  listOf<{ name: string }>(row.definition['volumes']).map(({ name }) => volumeResourceName(name))
 
 /** End and remove the replicas whose volumes are being switched. `placement` waits for that. @returns the others */
 export function makeWay (replicas: readonly Replica[], at: Situation): readonly Replica[] {
-  const isUser = ({ row }: Replica): boolean => listOf<{ name: string }>(row.definition['volumes'])
-    .some(({ name }) => at.cluster.isRestoring(volumeResourceName(name), 'switching'))
   const { users = [], partners = [], others = [] } = Object.groupBy(replicas, replica => {
-    if (isUser(replica)) return 'users'
+    if (mountedBy(replica).some(name => at.cluster.isRestoring(name, 'switching'))) return 'users'
     const version = replica.isPinned ? at.versionOf(replica.revision, 0) : undefined
     return version !== undefined && at.awaitsSwitch(version) ? 'partners' : 'others'
   })
   // Those that only share a network namespace go first, because `placement` does not wait for them.
   for (const replica of partners.length > 0 ? partners : users) {
-    // It may still run there. Its node lets no successor mount a volume that it has.
-    if (replica.node?.reachable === false || isSilent(replica, at))
-      at.write({ type: 'remove', row: replica.row }, 'its node is away, and its volumes are restored')
+    // It may still run there. Its node lets no successor mount a volume that it has, but a switchover would lose
+    // what it writes after the last transfer.
+    const isAway = replica.node?.reachable === false || isSilent(replica, at)
+    if (isAway && !mountedBy(replica).some(name => at.cluster.awaitsLastTransfer(name)))
+      at.write({ type: 'remove', row: replica.row }, 'its node is away, and its volumes are replaced')
     else retire(replica, 'nothing', at)
   }
   return others

@@ -39,12 +39,13 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
       'hivemind vm define'
 }
 
-/** It would end the backups of an application, or stop its replicas for a conversion. */
-function scheduleProblem ({ volumeName, backup }: Volume, next: Vm, view: View): string | null {
-  const owner = backup === next.backup ? undefined : ownersIn(view).get(`volume ${volumeName}`)
+/** It would end the backups or standbys of an application, or stop its replicas for a conversion. */
+function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: Vm, view: View): string | null {
+  const isSame = backup === next.backup && standbySeconds === next.standbySeconds
+  const owner = isSame ? undefined : ownersIn(view).get(`volume ${volumeName}`)
   return owner === undefined
     ? null
-    : `the volume ${volumeName} belongs to the application ${owner}; only an admin changes its backup schedule`
+    : `the volume ${volumeName} belongs to the application ${owner}; only an admin changes its backup schedule or standby`
 }
 
 /** Under another name, or without its tag, it would be open to every guest. */

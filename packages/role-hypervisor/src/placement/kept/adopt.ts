@@ -77,10 +77,10 @@ export async function adopt (
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
 }
 
-/** With these fields, the word of a node would replace or stop another guest. */
+/** With these fields, the word of a node would replace, stop or read another guest. */
 function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
   if (saved === null) return null
-  const { replaces, replaced: _replaced, resumes: _resumes, ...definition } = saved.row.definition
+  const { replaces, replaced: _replaced, resumes: _resumes, follows: _follows, ...definition } = saved.row.definition
   if (replaces !== undefined) delete definition['secret']
   return { ...saved, row: { ...saved.row, definition } }
 }

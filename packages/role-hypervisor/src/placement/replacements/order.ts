@@ -29,6 +29,10 @@ export const guestLike = (vm: Vm): ResourceRow['definition'] => ({
   networks: vm.networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))
 })
 
+export const freshContainer = (vm: Vm): ReplacementDraft => ({
+  name: vm.name, tags: vm.tags, definition: { ...guestLike(vm), imported: vm.install === 1 ? vm.imported : undefined }
+})
+
 /**
  * A container whose node is away cannot come to its new volumes, so it is installed afresh beside them.
  *
@@ -43,8 +47,7 @@ function strandedContainers (names: ReadonlySet<string>, view: PlacementView): r
       throw new Error(`${vm.name} also needs the volume ${volumeNameOf({ name: other })}, whose node is away. ` +
         'Restore it in the same command, or name it with --empty. Nothing was changed')
     }
-    const definition = { ...guestLike(vm), imported: vm.install === 1 ? vm.imported : undefined }
-    return vm.type === 'container' && isAway(vm.name) ? [{ name: vm.name, tags: vm.tags, definition }] : []
+    return vm.type === 'container' && isAway(vm.name) ? [freshContainer(vm)] : []
   })
 }
 

@@ -38,10 +38,13 @@ export const factAbout = ({ id, parent }: Pick<Vm, 'id' | 'parent'>, view: Place
 export const successorOf = (id: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
   [...vms.values()].find(({ replaced }) => replaced?.ids.includes(id))
 
-/** @returns null unless it is a replacement, to which no order applies */
-export const replacementProblem = ({ name, replaces }: Vm): string | null => replaces === undefined
-  ? null
-  : `${name} is part of a restore of ${replaces.name}; to give that up, repeat its command with --cancel`
+/** @returns null unless it is a replacement or a standby, to which no order applies */
+export function replacementProblem ({ name, replaces, follows }: Vm): string | null {
+  if (follows !== undefined) return `${name} is a standby, which follows the settings of its volume`
+  return replaces === undefined
+    ? null
+    : `${name} is part of a restore of ${replaces.name}; to give that up, repeat its command with --cancel`
+}
 
 export function expectNoReplacement (vm: Vm): void {
   const problem = replacementProblem(vm)

@@ -5,21 +5,21 @@
  * reach the log, at any time, and the next holder goes on from what is there. `contracts/src/replacement.ts` has the
  * overview.
  */
+
 import { cancelledReplacement, type Replaced, type Replacement } from '@hivemind/contracts'
-import type { ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
+import type { ResourceRow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import type { Card } from '../addresses.ts'
 import { isPendingJob, isSameRefusal } from '../orders/replicas.ts'
 import type { Scorer } from '../scoring/scoring.ts'
+import { PromotionStep } from '../standbys/promotion-step.ts'
 import type { PlacementView } from '../view.ts'
 import { vmKeys } from '../vm-keys.ts'
 import { chooseNode } from './nodes.ts'
 import { awaitsSwitch, factAbout, isReachable, mountedBy, type RowSet, setsIn, usersOf } from './sets.ts'
+import { type Write, Writes } from './writes.ts'
 
 type Member = Replacement<ResourceRow>
-type Definition = ResourceRow['definition']
-
-export interface Write { readonly row: ResourceRow, readonly fact: RoleFact & WriteOptions }
 
 /** For a guest without a time of its own, which would otherwise keep the others waiting for ever. */
 const SHUTDOWN_MS = 30_000
@@ -33,17 +33,18 @@ export function stepReplacements (view: PlacementView, now: number, scorer?: Sco
   const step = new Step(view, now, scorer)
   for (const set of setsIn(view)) {
     if (set.head === undefined || set.phase === 'cancelled') step.discard(set)
-    else if (set.phase === 'filling') step.fill(set, set.head)
-    else step.switchOver(set, set.head)
+    else if (set.phase === 'switching') step.switchOver(set, set.head)
+    else if (set.promotion === undefined) step.fill(set, set.head)
+    else new PromotionStep(set, set.head, view, now, step.writes).prepare()
   }
   step.resumeGuests()
-  return step.writes
+  return step.writes.all
 }
 
 const isWhole = ({ head, members }: RowSet): boolean => members.length === head?.replaces.head?.count
 
 class Step {
-  readonly writes: Write[] = []
+  readonly writes: Writes
   readonly #view: PlacementView
   readonly #now: number
   readonly #scorer: Scorer | undefined
@@ -51,6 +52,7 @@ class Step {
   #hasPlaced = false
 
   constructor (view: PlacementView, now: number, scorer: Scorer | undefined) {
+    this.writes = new Writes(view)
     this.#view = view
     this.#now = now
     this.#scorer = scorer
@@ -61,7 +63,7 @@ class Step {
     const rivals = setsIn(this.#view)
       .filter(({ phase, names }) => phase !== 'cancelled' && [...set.names].some(name => names.has(name)))
     if (rivals.slice(rivals.indexOf(set) + 1).some(isWhole)) {
-      this.#change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
+      this.writes.change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
       return
     }
     const members = set.members.flatMap(({ row }) => this.#view.vms.get(row.id) ?? [])
@@ -75,22 +77,22 @@ class Step {
   /** Each member is first bound to its node. A write that would take it from there may still be on its way. */
   #commit (members: readonly Vm[], head: Member): void {
     const unbound = members.filter(({ made, install }) => made !== install)
-    for (const vm of unbound) this.#change(vm, { made: vm.install }, 'its disks are complete')
+    for (const vm of unbound) this.writes.change(vm, { made: vm.install }, 'its disks are complete')
     if (unbound.length > 0) return
     const replaces = { ...head.replaces, head: { ...head.replaces.head, phase: 'switching', since: this.#now } }
-    this.#change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
+    this.writes.change(head.row, { replaces, problem: '' }, 'all data of its restore is complete')
   }
 
   /** @returns why a member gets no node; empty for nothing */
   #place (members: readonly Vm[], set: RowSet): string {
     const orphans = members.filter(vm => vm.placed > 0 && !isReachable(vm.parent, this.#view) && this.#mayLeave(vm))
-    for (const vm of orphans) this.#change(vm, { placed: 0 }, 'its node is away', { parent: '' })
+    for (const vm of orphans) this.writes.change(vm, { placed: 0 }, 'its node is away', { parent: '' })
     const vm = members.find(({ placed }) => placed === 0)
     if (vm === undefined || orphans.length > 0 || this.#hasPlaced) return ''
     const choice = chooseNode(vm, set, this.#view, this.#scorer)
     if ('refusal' in choice) return choice.refusal
     this.#hasPlaced = true
-    this.#change(vm, { placed: vm.install }, choice.reason, { parent: choice.node })
+    this.writes.change(vm, { placed: vm.install }, choice.reason, { parent: choice.node })
     return ''
   }
 
@@ -129,69 +131,89 @@ class Step {
     const isLate = this.#now > (head.replaces.head?.since ?? 0) + SHUTDOWN_MS
     const [busy] = [...guests].filter(vm => !this.#stop(vm, set, isLate))
     const others = set.members.filter(member => member !== head)
-    if (busy === undefined) {
+    const promotion = set.promotion && new PromotionStep(set, head, this.#view, this.#now, this.writes)
+    if (set.isTentative) promotion?.confirm(busy)
+    else if (busy === undefined && promotion?.bringAlong([...guests]) !== false) {
       for (const member of others.length > 0 ? others : [head])
-        this.#takeName(member, old.find(({ name }) => name === member.replaces.name))
+        this.#takeName(member, old.find(({ name }) => name === member.replaces.name), set, isLate)
     }
     if (isLate) this.#note(head, busy === undefined ? 'its switch has not ended' : `${busy.name} has not stopped`)
   }
 
   /** @returns whether it is out of the way */
-  #stop (vm: Vm, { names }: RowSet, isLate: boolean): boolean {
+  #stop (vm: Vm, { names, promotion, head }: RowSet, isLate: boolean): boolean {
     if (vm.type === 'replica') return false // The deployer withdraws it from its routes, and removes it.
     if (vm.parent === '') return true
     if (vm.wanted === 'running') {
-      this.#change(vm, { wanted: 'stopped', force: false, resumes: true }, 'it stops for a restore')
+      this.writes.change(vm, { wanted: 'stopped', force: false, resumes: true }, 'its disks are switched')
       return false
     }
     const { state = 'unknown' } = factAbout(vm, this.#view) ?? {}
+    if (promotion !== undefined && vm.moveTo === head?.row.parent) return true // `bringAlong` has found it stopped.
     if (state === 'stopped' || state === 'installing' || !isReachable(vm.parent, this.#view)) return true
-    if (isLate && !vm.force && vm.stopSeconds === undefined) this.#change(vm, { force: true }, 'it does not shut down')
+    if (isLate && !vm.force && vm.stopSeconds === undefined)
+      this.writes.change(vm, { force: true }, 'it does not shut down')
     // One whose disks are damaged may never report, and needs its restore most.
     return isLate && names.has(vm.name) && state === 'unknown'
   }
 
-  /** Three writes: note the old resource, remove it without the mark that lets disks expire, and take its name. */
-  #takeName ({ row, replaces: { set, at, name, fields } }: Member, old: Vm | undefined): void {
+  /** Three writes: note the old resource, remove it, and take its name. */
+  #takeName ({ row, replaces }: Member, old: Vm | undefined, { promotion }: RowSet, isLate: boolean): void {
+    const { set, at, name, fields } = replaces
     const { replaced = { set, at, ids: [] }, type } = this.#view.vms.get(row.id) ?? {}
     if (old !== undefined) {
-      if (old.placed === 0 || replaced.ids.includes(old.id)) this.#remove(old, 'a restore replaces it')
-      else this.#change(row, { replaced: withPredecessor(replaced, old, row.id) }, `it replaces ${name}`)
+      const isSameData = promotion === 'switchover'
+      if (old.placed > 0 && !replaced.ids.includes(old.id)) {
+        const next = withPredecessor(replaced, old, row.id)
+        // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
+        const noted = isSameData ? { set, at, ...old.replaced, ids: next.ids } : next
+        this.writes.change(row, { replaced: noted }, `it replaces ${name}`)
+      } else if (!isSameData || this.#letExpire(old, isLate)) {
+        this.writes.remove(old, `${promotion === undefined ? 'a restore' : 'its standby'} replaces it`)
+      }
       return
     }
     const { wanted, networks, ...others } = fields ?? {}
     const taken = new Set([...this.#view.rows.values()].flatMap(({ keys }) => keys))
     const isFree = (card: Card): boolean => !vmKeys(row, { networks: [card] }).some(key => taken.has(key))
     const change = {
-      ...others, replaced, problem: '', replaces: undefined, secret: undefined,
+      ...others, replaced, problem: '', replaces: undefined, secret: undefined, follows: undefined,
       networks: (networks as Card[] | undefined)?.map(card => isFree(card) ? card : { network: card.network }),
       // Its volumes may not have their names yet.
       resumes: wanted === 'running' || undefined,
-      ...type === 'volume' && { nodeTags: undefined }
+      ...type === 'volume' && promotion === undefined && { nodeTags: undefined }
     }
-    this.#change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
+    this.writes.change(row, change, `it is ${name} now`, { name, keys: vmKeys(row, change) })
+  }
+
+  /** Mark it as `kept/undefine.ts` does, so that its disk does not hold up a drain. @returns whether it can go */
+  #letExpire (old: Vm, isLate: boolean): boolean {
+    const { version = 0 } = this.#view.rows.get(old.id) ?? {}
+    if (old.removed === version)
+      return isLate || !isReachable(old.parent, this.#view) || factAbout(old, this.#view)?.mayExpire === true
+    this.writes.change(old, { removed: version + 1 }, 'its standby has all its data')
+    return false
   }
 
   /** Start what a switch has stopped or brought, once all its volumes are there. */
   resumeGuests (): void {
     const switching = setsIn(this.#view).filter(({ phase }) => phase === 'switching')
     for (const vm of this.#view.vms.values()) {
-      if (vm.resumes !== true || awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name)))
-        continue
+      if (vm.resumes !== true || vm.moveTo !== '') continue
+      if (awaitsSwitch(vm, this.#view) || switching.some(({ names }) => names.has(vm.name))) continue
       const start = { wanted: 'running', run: vm.run + 1, force: false, resumes: undefined }
-      this.#change(vm, start, 'its restore has ended')
+      this.writes.change(vm, start, 'the switch of its disks has ended')
     }
   }
 
-  /** What was downloaded is wiped. Disks that were kept before are kept again, and so are those of a silent node. */
+  /** What was downloaded is wiped. Disks that were kept before are kept again, and a standby goes on following. */
   discard ({ members }: RowSet): void {
     const reason = 'its restore was cancelled'
     for (const { row } of members) {
-      const { installed, adopted } = row.definition
-      const fact = factAbout(row, this.#view)
-      const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')
-      if (adopted !== undefined || (installed === false && isEmpty)) this.#remove(row, reason)
-      else if (installed !== false) this.#change(row, { installed: false, problem: '' }, reason)
+      const { installed, adopted, follows } = row.definition
+      if (follows !== undefined) this.writes.change(row, { replaces: undefined }, 'it stays a standby', { tags: {} })
+      else if (adopted !== undefined) this.writes.remove(row, reason)
+      else this.writes.wipe({ ...row, installed: installed !== false }, reason)
     }
   }
 
@@ -199,31 +221,7 @@ class Step {
   #note ({ row }: Member, text: string): void {
     const problem = text.slice(0, 500)
     if (!isSameRefusal(problem, String(row.definition['problem'] ?? '')))
-      this.#change(row, { problem }, problem || 'its restore goes on')
-  }
-
-  /** @param change - a field that is undefined is removed */
-  #change ({ id }: Pick<Vm, 'id'>, change: Definition, reason: string, more: Partial<ResourceRow> = {}): void {
-    this.#write(id, reason, row => {
-      const { version: from, name, tags, parent, keys } = { ...row, ...more }
-      const fields = Object.entries({ ...row.definition, ...change }).filter(([, value]) => value !== undefined)
-      const body = { id, from, name, tags, parent, keys, definition: Object.fromEntries(fields) }
-      return { type: 'resource-changed', body }
-    })
-  }
-
-  #remove ({ id }: Pick<Vm, 'id'>, reason: string): void {
-    this.#write(id, reason, ({ version: from }) => ({ type: 'resource-removed', body: { id, from } }))
-  }
-
-  /** The log would refuse a second write for the same version. */
-  #write (id: string, reason: string, factOf: (row: ResourceRow) => RoleFact): void {
-    const row = this.#view.rows.get(id)
-    if (row === undefined || this.writes.some(write => write.row === row)) return
-    const vm = this.#view.vms.get(id)
-    const names = [row.name, vm?.replaces?.name ?? '', ...vm === undefined ? [] : mountedBy(vm)]
-    const { head } = setsIn(this.#view).find(set => names.some(name => set.names.has(name))) ?? {}
-    this.writes.push({ row, fact: { ...factOf(row), reason, cause: (head?.row ?? row).changedIndex } })
+      this.writes.change(row, { problem }, problem || 'its restore goes on')
   }
 }
 

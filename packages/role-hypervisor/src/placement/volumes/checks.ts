@@ -57,7 +57,7 @@ function olderNode ({ hosts }: PlacementView): string | null {
 function useProblem (vm: Vm, name: string, view: PlacementView): string | null {
   const volume = resourceOf(name, view)
   if (volume === undefined) return null
-  if (volume.replaces !== undefined) return replacementProblem(volume)
+  if ((volume.replaces ?? volume.follows) !== undefined) return replacementProblem(volume)
   if (isGuest(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
   if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
     return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`

@@ -97,7 +97,7 @@ async function * restoreVolumes (request: z.output<typeof volumeRequest>, contex
       throw notFound(`there is no volume "${name}"`)
     const definition = {
       ...volumeLike(old, source?.part.sizeMiB), ...source && restoredFields(source.backup, source.part),
-      ...as !== undefined && { backup: undefined }
+      ...as !== undefined && { backup: undefined, standbySeconds: undefined }
     }
     // Every operator can mount a volume of no application.
     if (as !== undefined && source?.backup.isAdminOnly === true)

@@ -1,4 +1,5 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
+
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import { defineAsk, didYouMean, notFound, type ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
@@ -13,20 +14,22 @@ import { guestState, stateWithoutHolder } from '../../guest-state.ts'
 import { allKept } from '../../kept/kept-disks.ts'
 import { undefine } from '../../kept/undefine.ts'
 import { expectVm } from '../../lookup.ts'
+import { standbyStatus, standbyText } from '../../standbys/status.ts'
 import type { PlacementView } from '../../view.ts'
 import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
 import { withRealSize } from '../../volumes/real-size.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
 import { parseMiB, roundingNotes } from '../definition-options.ts'
-import { backupOption, withBackup } from '../options/backup-option.ts'
+import { backupOption, standbyOption, withBackup, withStandby } from '../options/backup-option.ts'
 
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
 const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
-const volumesIn = ({ vms }: PlacementView): readonly Volume[] => [...vms.values()].filter(isVolume)
+const volumesIn = ({ vms }: PlacementView): readonly Volume[] =>
+  [...vms.values()].filter(isVolume).filter(({ follows }) => follows === undefined)
 
-function find (name: string, view: PlacementView): Volume {
+export function findVolume (name: string, view: PlacementView): Volume {
   const found = resourceOf(name, view)
   if (found?.type === 'volume') return found
   const hint = didYouMean(name, volumesIn(view).map(one => one.volumeName)) || '; hivemind volume list shows all'
@@ -65,22 +68,28 @@ function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
   const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
+  const standby = standbyStatus(volume, view, Date.now())
   return {
     name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
-    ...volume.backup !== undefined && { backup: volume.backup }
+    ...volume.backup !== undefined && { backup: volume.backup },
+    ...standby !== undefined && { standby, copy: standbyText(standby, Date.now()) }
   }
 }
 
 /** @throws for a volume whose schedule the deployer would set back */
-function backupNotes (volume: Volume, backup: string | undefined, view: PlacementView): readonly string[] {
-  if (backup === undefined) return []
+function protectionNotes (
+  volume: Volume, options: Readonly<Record<'backup' | 'standby', string | undefined>>, view: PlacementView
+): readonly string[] {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined)
+  const [key] = given[0] ?? []
+  if (key === undefined) return []
   const app = volume.tags[APPLICATION_TAG]
   if (app !== undefined && containersOf(volume, view).some(({ replica }) => replica?.application === app))
-    refuse(`the volume ${volume.volumeName} belongs to the application ${app}; set x-hivemind.backup in its file`)
-  return backup !== 'none' && volume.installed && !isProtected(volume)
+    refuse(`the volume ${volume.volumeName} belongs to the application ${app}; set x-hivemind.${key} in its file`)
+  return given.some(([, value]) => value !== 'none') && volume.installed && !isProtected(volume)
     ? ['its node converts it for snapshots as soon as no container uses it; restart those that run: hivemind vm reboot']
     : []
 }
@@ -91,23 +100,24 @@ export const volumeAsks: Asks = {
       name,
       size: z.string().max(32).optional().describe('Size, such as 20G; 2G for a new volume.'),
       storage: z.string().min(1).max(63).optional().describe('Storage that it is in; local for a new volume.'),
-      backup: backupOption
+      backup: backupOption,
+      standby: standbyOption
     }),
-    async ({ name, size, storage, backup }, context) => {
+    async ({ name, size, storage, backup, standby }, context) => {
       await context.refresh()
       const sizeMiB = size === undefined ? undefined : parseMiB(size)
       const notes = roundingNotes([size])
       if (resourceOf(name, context.view) === undefined) {
-        await create(name, withBackup(volumeDefinition(sizeMiB, storage), backup), context)
+        await create(name, withStandby(withBackup(volumeDefinition(sizeMiB, storage), backup), standby), context)
         return { name, state: 'defined', notes }
       }
-      notes.push(...backupNotes(find(name, context.view), backup, context.view))
+      notes.push(...protectionNotes(findVolume(name, context.view), { backup, standby }, context.view))
       let before = 0
-      const { version } = await context.resources.change({ id: find(name, context.view).id }, now => {
+      const { version } = await context.resources.change({ id: findVolume(name, context.view).id }, now => {
         before = now.version
         const present = expectVm(now)
         const definition = {
-          ...withBackup(now.definition, backup),
+          ...withStandby(withBackup(now.definition, backup), standby),
           ...volumeDefinition(sizeMiB ?? sizeOf(present), storage ?? present.storage)
         }
         const realMiB = sizeOf(withRealSize(present, context.view.hosts))
@@ -132,7 +142,7 @@ export const volumeAsks: Asks = {
   ),
   'volume-show': defineAsk(
     z.strictObject({ name }),
-    ({ name }, context) => describe(find(name, context.view), context),
+    ({ name }, context) => describe(findVolume(name, context.view), context),
     { fromLog: true }
   ),
   'volume-remove': defineAsk(
@@ -140,7 +150,7 @@ export const volumeAsks: Asks = {
     async ({ name }, context) => {
       await context.refresh()
       const { view } = context
-      const volume = find(name, view)
+      const volume = findVolume(name, view)
       expectUnused([volume], view)
       const [note = ''] = await undefine([volume], context)
       return { name, state: 'removed', note }
@@ -152,14 +162,15 @@ export const volumeAsks: Asks = {
 export const volumeCommands: Commands = {
   'volume define': {
     notes: 'notes',
-    about: 'Define a volume for containers, let one grow, or change its backup schedule.',
+    about: 'Define a volume for containers, let one grow, or change its backup schedule or standby.',
     details: 'It gets its node and its space when its first container starts. It grows while containers use it.',
     arguments: ['name'], columns: ['name', 'state'],
     examples: ['hivemind volume define pgdata --size 20G --backup hourly']
   },
   'volume list': {
-    about: 'List volumes: where they are, how full, and which containers have them.',
-    columns: ['name', 'state', 'node', 'size', 'used', 'containers', 'problem'], examples: ['hivemind volume list']
+    about: 'List volumes: where they are, how full, which containers have them, and how old their standbys are.',
+    columns: ['name', 'state', 'node', 'size', 'used', 'containers', 'copy', 'problem'],
+    examples: ['hivemind volume list']
   },
   'volume show': { about: 'Show a volume.', arguments: ['name'], examples: ['hivemind volume show pgdata'] },
   'volume remove': {

@@ -1,5 +1,5 @@
-/** The option `--backup` of `hivemind volume define` and `vm define`. Pure. */
-import { backupSchedule } from '@hivemind/contracts'
+/** The option `--backup` of `hivemind volume define` and `vm define`, and `--standby` of the former. Pure. */
+import { backupSchedule, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
 import * as z from 'zod'
 
 const NONE = 'none'
@@ -14,4 +14,16 @@ export function withBackup<Definition extends Readonly<Record<string, unknown>>>
 ): Omit<Definition, 'backup'> {
   const { backup: _before, ...others } = definition
   return backup === undefined ? definition : backup === NONE ? others : { ...others, backup }
+}
+
+export const standbyOption = z.string().max(32)
+  .refine(text => text === NONE || parseStandby(text) !== undefined, `${STANDBY_EXPECTED}, or none`)
+  .optional().describe('How often a copy on another node gets its changes: an interval such as 1m, or none.')
+
+export function withStandby (
+  definition: Readonly<Record<string, unknown>>, standby: string | undefined
+): Readonly<Record<string, unknown>> {
+  if (standby === undefined) return definition
+  const { standbySeconds: _before, ...others } = definition
+  return standby === NONE ? others : { ...others, standbySeconds: parseStandby(standby) }
 }

@@ -1,0 +1,90 @@
+/** `hivemind volume promote`: shows what would be lost, asks, gives the order, and follows it. */
+import { EXIT } from '@hivemind/base'
+import { shippedPermission } from '@hivemind/catalogue'
+import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
+import { defineCommand } from '../../framework/command.ts'
+import { confirm } from '../../framework/confirm.ts'
+import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
+import { checkOption, reasonOf, reasonOption, yesOption } from '../../output/reply.ts'
+import { printable } from '../../output/terminal.ts'
+import { formatDuration } from '../../output/units.ts'
+import { askHolder } from '../application/deployer.ts'
+import { withRetries } from '../application/retry.ts'
+
+const ROLE = 'placement'
+const ASK = 'volume-promote'
+const POLL_MS = 250
+const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
+
+const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
+
+function planText (plan: PromotionPlan): string {
+  const { from, to, losesAfter, reinstalls } = plan
+  const loss = losesAfter === null
+    ? `Nothing is lost: the containers stop, and ${from} sends the last changes.`
+    : `What was written after ${new Date(losesAfter).toISOString()} ` +
+      `(${formatDuration(Math.max(0, Date.now() - losesAfter))} ago) is lost. The old copy is kept on ${from || 'its node'}.`
+  return [
+    `The standby on ${to} takes the place of ${namesIn(plan)}.`, loss,
+    ...reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]
+  ].map(printable).join('\n')
+}
+
+/** @returns how far it is when it has ended, or the time is up */
+async function follow (context: Context, { volumes }: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+  const endMs = performance.now() + waitMs
+  for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
+    throwIfInterrupted(context.io.stop, GOES_ON)
+    const progress = await withRetries(context, GOES_ON, async () =>
+      await askHolder<PromotionProgress>(context, ROLE, 'volume-promotion', { id: volumes[0]?.id }, { reads: true }))
+    if (progress.phase === 'done' || progress.phase === 'failed' || performance.now() >= endMs) return progress
+    const text = printable(progress.problem || progress.phase)
+    if (text !== shown) context.progress.step(text)
+    shown = text
+  }
+}
+
+function endText (plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
+  if (phase === 'done') return `promoted ${namesIn(plan)} on ${plan.to}, where the containers start now`
+  return printable(phase === 'failed' ? `${namesIn(plan)}: ${problem}` : `${problem || `still ${phase}`}. ${GOES_ON}`)
+}
+
+export const volumePromote = defineCommand({
+  name: 'volume promote',
+  role: ROLE,
+  permission: shippedPermission(ROLE, ASK),
+  about: 'Let the standby of a volume take its place, so that its containers run on that node.',
+  details: 'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
+    'nothing is. Volumes that run together are promoted together. Exit code 10 means that the promotion was given ' +
+    'up, or has not ended in time.',
+  examples: ['hivemind volume promote shop_data --dry-run', 'hivemind volume promote shop_data'],
+  operands: [{ name: 'NAME', about: 'Name of the volume.' }],
+  options: {
+    force: {
+      kind: 'flag',
+      about: 'Take the standby as it is, although the old node is reachable or the new one lacks room for the containers.'
+    },
+    wait: { kind: 'duration', value: 'TIME', default: '15m', about: 'Maximum time to wait for the promotion.' },
+    yes: yesOption, 'dry-run': checkOption, reason: reasonOption
+  },
+  async run ({ operands: [name = ''], options }, context) {
+    const { force, wait, yes } = options
+    const { output } = context
+    const planned = await withRetries(context, 'No promotion was ordered.', async () =>
+      await askHolder<PromotionPlan>(context, ROLE, ASK, { name, force }, { dryRun: true }))
+    context.progress.clear()
+    if (options['dry-run']) {
+      output.show({ kind: 'VolumePromotionPlan', item: planned, text: () => planText(planned) })
+      return EXIT.ok
+    }
+    if (output.form === 'table') output.write(`${planText(planned)}\n`)
+    await confirm(context, yes, name, `promote the standby of ${name}`)
+    // The node may have failed while the user was reading that nothing is lost.
+    const order = { name, force, lossless: planned.losesAfter === null }
+    const plan = await askHolder<PromotionPlan>(context, ROLE, ASK, order, reasonOf(options.reason))
+    const end = await follow(context, plan, wait)
+    context.progress.clear()
+    output.show({ kind: 'VolumePromotion', item: { ...plan, ...end }, text: () => endText(plan, end) })
+    return end.phase === 'done' ? EXIT.ok : EXIT.partial
+  }
+})

@@ -1,0 +1,61 @@
+/** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
+import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
+import { defineAsk } from '@hivemind/role'
+import * as z from 'zod'
+import { volumeName } from '../../../shared/volume.ts'
+import { expectNoPendingJob } from '../../orders/replicas.ts'
+import { isReachable } from '../../replacements/sets.ts'
+import { standbyGroupOf } from '../../standbys/groups.ts'
+import { promotionOf, promotionOrder } from '../../standbys/promotion.ts'
+import type { PlacementView } from '../../view.ts'
+import { type Asks, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
+import { findVolume } from './volumes.ts'
+
+const request = z.strictObject({
+  name: volumeName.describe('Name of the volume.'),
+  force: z.boolean().default(false).describe('Take the standby as it is, also if its node lacks room.'),
+  lossless: z.boolean().default(false).describe('Refuse it if data would be lost.')
+})
+
+async function promote (
+  { name, force, lossless }: z.output<typeof request>, context: PlacementAskContext
+): Promise<PromotionPlan> {
+  await context.refresh()
+  const { view } = context
+  const refusal = (why: string): Error => new Error(`${name} cannot be promoted: ${why}. Nothing was changed`)
+  const volume = findVolume(name, view)
+  const group = standbyGroupOf(volume, view)
+  if (group === undefined) throw refusal('it has no standby')
+  const promotion = promotionOf(group, view, !force)
+  if (typeof promotion === 'string') throw refusal(promotion)
+  const isAway = !isReachable(group.node, view)
+  const mode = force || isAway ? 'failover' : 'switchover'
+  if (mode === 'switchover') expectNoPendingJob(volume, view)
+  else if (lossless) throw refusal('its last changes would be lost')
+  await context.propose(promotionOrder(promotion, view, Date.now(), mode), { reason: `a ${mode} was ordered` })
+  return {
+    volumes: promotion.volumes.map((one, at) => ({ name: one.volumeName, id: promotion.standbys[at]?.id ?? '' })),
+    from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
+    losesAfter: mode === 'failover' ? promotion.receivedAt : null,
+    reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && vm.installed).map(vm => vm.name)
+  }
+}
+
+/** @param id - of the first volume of the plan, which is the head of the set and so gets its name last */
+function progressOf (id: string, { vms }: PlacementView): PromotionProgress {
+  const head = vms.get(id)
+  if (head === undefined) return { phase: 'failed', problem: 'its standby is gone' }
+  const { follows, replaces, problem } = head
+  if (follows === undefined) return { phase: 'done', problem: '' }
+  const { phase = 'cancelled' } = replaces?.head ?? {}
+  if (phase === 'cancelled') return { phase: 'failed', problem: problem || 'its promotion was cancelled' }
+  return { phase: phase === 'filling' ? 'preparing' : phase, problem }
+}
+
+export const promotionAsks: Asks = {
+  'volume-promote': defineAsk(request, promote, WRITE_ONE),
+  'volume-promotion': defineAsk(z.strictObject({ id: z.string().max(128) }), async ({ id }, context) => {
+    await context.refresh()
+    return progressOf(id, context.view)
+  }, { reads: true })
+}

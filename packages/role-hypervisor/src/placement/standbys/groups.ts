@@ -1,0 +1,111 @@
+/** Finds the volumes that are promoted together, and their standbys on each node. Pure. */
+import { STANDBY_SECONDS_MAX } from '@hivemind/contracts'
+import { factName } from '../../shared/facts.ts'
+import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
+import { factAbout, isReachable, mountedBy, type RowSet, setsIn } from '../replacements/sets.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { groupOf } from '../volumes/groups.ts'
+
+/** The standbys that one node has of a group. */
+export interface Site {
+  readonly host: Host
+  readonly standbys: readonly Standby[]
+  /** The moment of their data, as the node has last reported it; null until each volume has a complete copy. */
+  readonly receivedAt: number | null
+}
+
+/** Volumes that run together, of which at least one has a standby or asks for one. */
+export interface StandbyGroup {
+  /** Sorted by id. */
+  readonly volumes: readonly [Volume, ...Volume[]]
+  /** Those of them that ask for a standby. */
+  readonly followed: readonly Volume[]
+  readonly guests: readonly Vm[]
+  /** Id of the node of the volumes; empty if it has left the cluster. */
+  readonly node: string
+  readonly everySeconds: number
+  /** The one with the newest data comes first. There are several only while one replaces another. */
+  readonly sites: readonly Site[]
+}
+
+const hasDisk = (vm: Vm): vm is Volume =>
+  isVolume(vm) && vm.installed && vm.placed === vm.install && (vm.follows ?? vm.replaces ?? vm.copy) === undefined
+
+/** @returns undefined when it was removed, replaced or wiped */
+export function volumeOf ({ follows }: Standby, { vms }: PlacementView): Volume | undefined {
+  const volume = vms.get(follows.id)
+  return volume !== undefined && hasDisk(volume) && volume.install === follows.install ? volume : undefined
+}
+
+export const standbyAt = (site: Pick<Site, 'standbys'> | undefined, { id }: Volume): Standby | undefined =>
+  site?.standbys.find(({ follows }) => follows.id === id)
+
+/** @returns undefined unless its node has reported a complete copy */
+export function receivedAtOf ({ id, parent, install }: Standby, { hosts }: PlacementView): number | undefined {
+  const fact = hosts.get(parent)?.guests.get(factName(id))
+  return fact?.install === install && fact.kept === undefined ? fact.received?.at : undefined
+}
+
+const known = new WeakMap<PlacementView, readonly StandbyGroup[]>()
+
+export function standbyGroups (view: PlacementView): readonly StandbyGroup[] {
+  const groups = known.get(view) ?? findGroups(view)
+  known.set(view, groups)
+  return groups
+}
+
+/** The group of a volume or a container. */
+export const standbyGroupOf = ({ id }: Pick<Vm, 'id'>, view: PlacementView): StandbyGroup | undefined =>
+  standbyGroups(view).find(({ volumes, guests }) => [...volumes, ...guests].some(vm => vm.id === id))
+
+function findGroups (view: PlacementView): readonly StandbyGroup[] {
+  const all = [...view.vms.values()]
+  const standbys = all.filter(isStandby).filter(one => one.installed && volumeOf(one, view) !== undefined)
+  const byVolume = Map.groupBy(standbys, ({ follows }) => follows.id)
+  const groups = new Map<Vm, ReadonlySet<Vm>>()
+  for (const volume of all.filter(hasDisk).filter(one => one.standbySeconds !== undefined || byVolume.has(one.id))) {
+    const partners = partnersOf(volume, byVolume.get(volume.id) ?? [], view)
+    const members = new Set(partners.flatMap(vm => [...groups.get(vm) ?? [vm]]))
+    for (const vm of members) groups.set(vm, members)
+  }
+  return [...new Set(groups.values())].map(members => {
+    const volumes = [...members].filter(hasDisk).sort((one, other) => one.id < other.id ? -1 : 1) as [Volume]
+    const followed = volumes.filter(({ standbySeconds }) => standbySeconds !== undefined)
+    return {
+      volumes, followed, guests: [...members].filter(isGuest), node: volumes[0].parent,
+      everySeconds: Math.min(...volumes.map(({ standbySeconds = STANDBY_SECONDS_MAX }) => standbySeconds)),
+      sites: sitesOf(volumes.flatMap(({ id }) => byVolume.get(id) ?? []), followed, view)
+    }
+  })
+}
+
+/** Containers tell which volumes run together. While there is none, or the node is lost, the standbys remember it. */
+function partnersOf (volume: Volume, standbys: readonly Standby[], view: PlacementView): readonly Vm[] {
+  const present = groupOf(volume, view)
+  if (present.length > 0 && isReachable(volume.parent, view)) return present
+  const earlier = standbys.flatMap(({ follows }) => follows.group).flatMap(id => view.vms.get(id) ?? [])
+    .filter(({ parent, standbySeconds }) => parent === volume.parent && standbySeconds !== undefined)
+  return [volume, ...present, ...earlier]
+}
+
+function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: PlacementView): readonly Site[] {
+  return [...Map.groupBy(all, ({ parent }) => parent)].flatMap(([node, standbys]): Site[] => {
+    const host = view.hosts.get(node)
+    const times = standbys.filter(({ made, install }) => made === install).flatMap(one => receivedAtOf(one, view) ?? [])
+    const isComplete = times.length === standbys.length && followed.every(one => standbyAt({ standbys }, one))
+    return host === undefined ? [] : [{ host, standbys, receivedAt: isComplete ? Math.min(...times) : null }]
+  }).sort((one, other) => (other.receivedAt ?? -1) - (one.receivedAt ?? -1) || (one.host.id < other.host.id ? -1 : 1))
+}
+
+/** Whether one node has all the volumes in order, so that a new standby could be made from them. */
+export const isSound = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
+  volumes.every(vm => vm.parent === node && vm.moveTo === '' && factAbout(vm, view)?.install === vm.install)
+
+/** The restores and promotions that concern these volumes, or those of these containers. */
+export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet[] =>
+  setsIn(view).filter(({ names }) => vms.some(vm => [vm.name, ...mountedBy(vm)].some(name => names.has(name))))
+
+/** Why the transfers to a node fail; empty if it does not say so. */
+export const failureAt = ({ host, standbys }: Site, view: PlacementView): string => host.reachable
+  ? standbys.map(one => factAbout(one, view)?.problem).find(Boolean) ?? ''
+  : `${host.name} is unreachable`

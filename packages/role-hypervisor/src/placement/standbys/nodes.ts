@@ -1,0 +1,50 @@
+/** Which node gets the standbys of a group: one that could run its containers, in another zone if possible. Pure. */
+import type { Vm } from '../../shared/vm.ts'
+import type { RankedNode } from '../scoring/rank.ts'
+import { capacityOf } from '../scoring/scorers.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { withRealSize } from '../volumes/real-size.ts'
+import type { StandbyGroup } from './groups.ts'
+
+/** Under its own id, a guest would be bound to the node of its volumes. */
+const rankAlone = (vm: Vm, view: PlacementView): readonly RankedNode[] =>
+  capacityOf(view).rank({ ...vm, id: '', parent: '', hint: '', tags: {} })
+
+const refusalsIn = (ranks: readonly RankedNode[]): ReadonlyMap<string, string> =>
+  new Map(ranks.filter(({ score }) => score === null).map(({ id, reasons }) => [id, reasons.join(', ')]))
+
+/** By the id of a node, why it could not run the containers of a group now. */
+export function serviceRefusals ({ guests }: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
+  const running = guests.filter(({ wanted, replica }) => wanted === 'running' && replica?.job !== true)
+  const memoryMiB = running.reduce((sum, vm) => sum + vm.memoryMiB, 0)
+  return refusalsIn(running.flatMap(vm => rankAlone({ ...vm, memoryMiB }, view)))
+}
+
+export interface Candidates {
+  /** The best one comes first. */
+  readonly hosts: readonly Host[]
+  /** Why the others are none. */
+  readonly refusal: string
+}
+
+/** The nodes that could take new standbys of a group. */
+export function candidatesFor (group: StandbyGroup, view: PlacementView): Candidates {
+  const volumes = group.followed.map(vm => withRealSize(vm, view.hosts))
+  const ranks = volumes.flatMap(vm => {
+    const disks = volumes.filter(({ storage }) => storage === vm.storage).flatMap(one => one.disks)
+    return rankAlone({ ...vm, disks, cpus: 0, memoryMiB: 0 }, view)
+  })
+  const [refusals, crowded] = [refusalsIn(ranks), serviceRefusals(group, view)]
+  const refusalOf = ({ id, offer }: Host): string | undefined =>
+    volumes.some(({ storage }) => offer?.storages[storage]?.shared) ? 'its storage is shared' : refusals.get(id)
+  const zone = view.hosts.get(group.node)?.tags['zone']
+  const drawbacks = ({ id, tags }: Host): number => 2 * Number(crowded.has(id)) + Number(tags['zone'] === zone)
+  const others = [...new Set(ranks.flatMap(({ id }) => id === group.node ? [] : view.hosts.get(id) ?? []))]
+  const { hosts = [], refused = [] } = Object.groupBy(others, host => refusalOf(host) ? 'refused' : 'hosts')
+  return {
+    hosts: hosts.sort((one, other) => drawbacks(one) - drawbacks(other)),
+    refusal: refused.slice(0, 4).map(host => `${host.name}: ${refusalOf(host)}`).join('; ') || 'there is no other node'
+  }
+}
+
+export const isDeparting = (host: Host | undefined): boolean => host?.isDraining === true || host?.isLeaving === true

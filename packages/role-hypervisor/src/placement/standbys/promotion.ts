@@ -1,0 +1,93 @@
+/**
+ * Whether the standbys of a group can be promoted, and the order for that. Pure.
+ *
+ * The order is one write, which makes a standby the head of a set of replacements. `promotion-step.ts` does the rest,
+ * so an order cannot be interrupted.
+ */
+import { hash } from 'node:crypto'
+import { nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
+import type { ResourceRow, RoleFact } from '@hivemind/role'
+import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
+import { changeOf } from '../replacements/writes.ts'
+import type { Revision } from '../revise.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { groupOf } from '../volumes/groups.ts'
+import { failureAt, type StandbyGroup, setsOf, standbyAt, standbyGroupOf, standbyGroups } from './groups.ts'
+import { serviceRefusals } from './nodes.ts'
+
+export interface Promotion {
+  readonly volumes: readonly Volume[]
+  /** In the order of their volumes. */
+  readonly standbys: readonly Standby[]
+  /** The node of the standbys. */
+  readonly host: Host
+  /** The moment of their data, in milliseconds since 1970. */
+  readonly receivedAt: number
+  readonly everySeconds: number
+}
+
+/**
+ * @param needsRoom - false to promote them also on a node that cannot run the containers now
+ * @returns why there can be none
+ */
+export function promotionOf (group: StandbyGroup, view: PlacementView, needsRoom = true): Promotion | string {
+  const { volumes, everySeconds, node } = group
+  if (setsOf(volumes, view).length > 0) return 'a restore or a promotion of it is underway'
+  const sites = group.sites.filter(({ host }) => host.id !== node)
+  if (sites.length === 0) return 'it has no standby on another node'
+  const refusals = needsRoom ? serviceRefusals(group, view) : undefined
+  const choices = sites.map((site): Promotion | string => {
+    const { host, receivedAt } = site
+    const lacking = volumes.find(volume => standbyAt(site, volume) === undefined)
+    if (!host.reachable) return `${host.name}, which has its standby, is unreachable`
+    if (receivedAt === null) return `its standby on ${host.name} has no complete copy`
+    if (lacking !== undefined) return `it runs together with the volume ${lacking.volumeName}, which has no standby`
+    if (refusals?.has(host.id)) return `${host.name} cannot run its containers: ${refusals.get(host.id)}`
+    return { volumes, host, receivedAt, everySeconds, standbys: volumes.flatMap(one => standbyAt(site, one) ?? []) }
+  })
+  return choices.find(choice => typeof choice !== 'string') ?? String(choices[0])
+}
+
+/** All that are possible now for the volumes of a node. */
+export const promotionsFrom = (node: string, view: PlacementView): readonly Promotion[] => standbyGroups(view)
+  .filter(group => group.node === node).map(group => promotionOf(group, view)).filter(one => typeof one !== 'string')
+
+/** Make a standby a member of a set. With the tags of its volume, it keeps the application from beginning a release. */
+export const enlistment = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 'set' | 'at' | 'head'>): RoleFact =>
+  changeOf(
+    { ...row, tags: volume.tags },
+    { problem: '', replaces: { ...set, name: volume.name, fields: settingsOf(volume) } }
+  )
+
+const settingsOf = (volume: Volume): ResourceRow['definition'] =>
+  ({ ...definedFields(volume), ...volume.grows === true && { grows: true } })
+
+export function promotionOrder (
+  { volumes, standbys }: Promotion, view: PlacementView, now: number, promotion: PromotionMode = 'failover'
+): RoleFact {
+  const row = view.rows.get(standbys[0]?.id ?? '') as ResourceRow
+  return enlistment(row, volumes[0] as Volume, {
+    set: hash('sha256', `${row.id} ${row.version} ${now}`).slice(0, 12), at: nextSetTime(now, [...view.rows.values()]),
+    head: { count: standbys.length, phase: 'filling', promotion }
+  })
+}
+
+/** Whether a group leaves its drained node by a switchover, now or after the first copy. If not, it is moved. */
+export function leavesByStandby (group: StandbyGroup, view: PlacementView): boolean {
+  const { node, volumes, followed, guests, sites } = group
+  if (view.hosts.get(node)?.isDraining !== true || followed.length < volumes.length) return false
+  if ([...volumes, ...guests].some(({ moveTo, parent }) => moveTo !== '' || (parent || node) !== node)) return false
+  if (sites.some(({ standbys }) => standbys.some(({ problem }) => problem !== ''))) return false
+  const refusals = serviceRefusals(group, view)
+  return sites.some(site => site.host.reachable && !site.host.isDraining && !refusals.has(site.host.id) &&
+    (site.receivedAt !== null || failureAt(site, view) === ''))
+}
+
+/** Whether a revision has to wait, because it would move what a promotion brings to another node. */
+export function yieldsToPromotion (vm: Vm, { change: { moveTo } }: Revision, view: PlacementView): boolean {
+  if (moveTo === undefined) return false
+  const sets = setsOf([vm, ...groupOf(vm, view)], view).filter(({ promotion }) => promotion !== undefined)
+  if (moveTo === '') return sets.some(({ phase }) => phase === 'switching')
+  const group = standbyGroupOf(vm, view)
+  return sets.length > 0 || (group !== undefined && leavesByStandby(group, view))
+}

@@ -1,0 +1,134 @@
+/** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
+import { BEHIND_INTERVALS } from '@hivemind/contracts'
+import type { Problem } from '@hivemind/role'
+import type { Volume } from '../../shared/vm.ts'
+import { isReachable } from '../replacements/sets.ts'
+import type { PlacementView } from '../view.ts'
+import { failureAt, type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups } from './groups.ts'
+import { candidatesFor, isDeparting, serviceRefusals } from './nodes.ts'
+import { promotionOf } from './promotion.ts'
+
+export interface StandbyStatus {
+  /** Name of its node; empty while it has none. */
+  readonly node: string
+  /** The moment of its data, in milliseconds since 1970; null until its first copy is complete. */
+  readonly receivedAt: number | null
+  readonly everySeconds: number
+  readonly isBehind: boolean
+}
+
+/** A standby on the node of its volume, where a move can leave it for a while, protects nothing. */
+const siteOf = ({ sites, node }: StandbyGroup): Site | undefined => sites.find(({ host }) => host.id !== node)
+
+function statusOf (site: Site | undefined, everySeconds: number, now: number): StandbyStatus {
+  const { host, receivedAt = null } = site ?? {}
+  const isBehind = receivedAt !== null && now - receivedAt > BEHIND_INTERVALS * everySeconds * 1_000
+  return { node: host?.name ?? '', receivedAt, everySeconds, isBehind }
+}
+
+/** @returns undefined for a volume that asks for none */
+export function standbyStatus (volume: Volume, view: PlacementView, now: number): StandbyStatus | undefined {
+  if (volume.standbySeconds === undefined) return undefined
+  const group = standbyGroupOf(volume, view)
+  return statusOf(group && siteOf(group), group?.everySeconds ?? volume.standbySeconds, now)
+}
+
+const ageSeconds = (at: number, now: number): number => Math.max(0, Math.round((now - at) / 1_000))
+
+export function standbyText ({ node, receivedAt, isBehind }: StandbyStatus, now: number): string {
+  if (receivedAt === null) return node === '' ? 'no node' : `${node}, no copy yet`
+  const seconds = ageSeconds(receivedAt, now)
+  const age = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
+  return `${node}, ${age} old${isBehind ? ', behind' : ''}`
+}
+
+/** In seconds, by the name of the volume. */
+export const standbyAges = (view: PlacementView, now: number): ReadonlyMap<string, number> => new Map(
+  standbyGroups(view).flatMap(group => {
+    const at = siteOf(group)?.receivedAt ?? null
+    return at === null ? [] : group.followed.map(one => [one.volumeName, ageSeconds(at, now)] as const)
+  })
+)
+
+const timeText = (at: number): string => new Date(at).toISOString().replace(/\.\d+/, '')
+
+type Finding = Pick<Problem, 'type' | 'cause' | 'remedy'> & Partial<Problem>
+
+export const standbyProblems = (view: PlacementView, now: number): readonly Problem[] => standbyGroups(view)
+  .filter(({ volumes }) => setsOf(volumes, view).length === 0)
+  .flatMap(group => {
+    const [{ name, volumeName } = group.volumes[0]] = group.followed
+    const findings = isReachable(group.node, view)
+      ? [...lag(volumeName, group, view, now), ...obstacles(volumeName, group, view)]
+      : [loss(volumeName, group, view)]
+    return findings.map((finding): Problem => ({ object: `vm/${name}`, severity: 'warning', ...finding }))
+  })
+
+function loss (name: string, group: StandbyGroup, view: PlacementView): Finding {
+  const promotion = promotionOf(group, view, false)
+  const node = view.hosts.get(group.node)?.name
+  const found = `the volume ${name} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
+  const about = { type: 'volume-lost', severity: 'critical' } as const
+  if (typeof promotion === 'string')
+    return { ...about, cause: `${found}, and ${promotion}`, remedy: 'Bring a node back, or restore a backup.' }
+  return {
+    ...about, cause: `${found}; its standby is on ${promotion.host.name}`,
+    remedy: `Bring that node back, or lose what was written after ${timeText(promotion.receivedAt)}: ` +
+      `hivemind volume promote ${name}`
+  }
+}
+
+function lag (name: string, group: StandbyGroup, view: PlacementView, now: number): readonly Finding[] {
+  const site = siteOf(group)
+  if (group.followed.length === 0) return []
+  if (site === undefined) {
+    const { hosts, refusal } = candidatesFor(group, view)
+    return hosts.length > 0 ? [] : [{
+      type: 'standby-missing', cause: `no node can take the standby of the volume ${name}: ${refusal}`,
+      remedy: 'Add a node with the role hypervisor, or make room on one: hivemind vm nodes'
+    }]
+  }
+  const { node, receivedAt, isBehind } = statusOf(site, group.everySeconds, now)
+  if (receivedAt !== null && !isBehind) return []
+  const failure = failureAt(site, view)
+  const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${timeText(receivedAt)}`
+  return [{
+    type: 'standby-behind', cause: `the standby of the volume ${name} on ${node} ${state}${failure && `: ${failure}`}`,
+    remedy: 'It catches up by itself. If it does not, check both nodes and their network, or choose a longer interval.'
+  }]
+}
+
+/** What would keep a promotion from working, told while there is still time. */
+function obstacles (name: string, group: StandbyGroup, view: PlacementView): readonly Finding[] {
+  const site = siteOf(group)
+  if (site?.host.reachable !== true || group.followed.length === 0) return []
+  const { host, standbys } = site
+  const unusable = (why: string, remedy: string): Finding =>
+    ({ type: 'standby-unusable', cause: `the standby of the volume ${name} on ${host.name} ${why}`, remedy })
+  if (isDeparting(host)) {
+    const { hosts, refusal } = candidatesFor(group, view)
+    const stuck = unusable(`cannot leave: ${refusal}`, `Add a node, or run: hivemind node drain ${host.name} --undo`)
+    // A drain looks for the problems of the resources that are still on its node.
+    return hosts.length > 0 || group.sites.length > 1
+      ? []
+      : standbys.map(one => ({ ...stuck, object: `vm/${one.name}` }))
+  }
+  const lacking = group.volumes.find(volume => !group.followed.includes(volume))?.volumeName
+  if (lacking !== undefined) {
+    return [unusable(`cannot be promoted without one of the volume ${lacking}`,
+      `Give it one: hivemind volume define ${lacking} --standby ${group.everySeconds}s`)]
+  }
+  const refusal = serviceRefusals(group, view).get(host.id)
+  if (refusal !== undefined)
+    return [
+      unusable(`has no room for its containers: ${refusal}`, 'Make room on a node, or add one: hivemind vm nodes')
+    ]
+  return standbys
+    .filter(({ problem }) => problem !== '')
+    .slice(0, 1)
+    .map(({ problem }) => ({
+      type: 'promotion-failed',
+      cause: `the volume ${name} has lost nothing, but ${problem}`,
+      remedy: `A drain moves the volume instead. Otherwise try again: hivemind volume promote ${name}`
+    }))
+}

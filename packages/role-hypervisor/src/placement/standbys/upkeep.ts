@@ -1,0 +1,193 @@
+/**
+ * Makes, replaces and ends standbys, and orders the switchovers of a drain. It does no I/O.
+ *
+ * A complete standby is wiped only for a complete one of a higher generation, and only while its volume is in order.
+ * A standby becomes complete, or the highest, by a write of its own. That voids any order to wipe it which an earlier
+ * holder has sent, so late writes cannot wipe two standbys in favour of each other.
+ */
+import { hash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { factName } from '../../shared/facts.ts'
+import { isStandby, type Standby, VM_KIND, type Volume } from '../../shared/vm.ts'
+import { sizeOf, volumeDefinition } from '../../shared/volume.ts'
+import { isPendingJob } from '../orders/replicas.ts'
+import { factAbout, isReachable } from '../replacements/sets.ts'
+import { type Write, Writes } from '../replacements/writes.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { isOff } from '../volumes/groups.ts'
+import { withRealSize } from '../volumes/real-size.ts'
+import {
+  isSound, receivedAtOf, type Site, type StandbyGroup, setsOf, standbyAt, standbyGroups, volumeOf
+} from './groups.ts'
+import { candidatesFor, isDeparting, serviceRefusals } from './nodes.ts'
+import { leavesByStandby, promotionOf, promotionOrder } from './promotion.ts'
+
+/** How long each condition has to last before it has consequences. */
+const PATIENCE_MS = {
+  /** A reboot or a rollout is no reason for a full copy. */
+  unreachable: 300_000, crowded: 300_000,
+  /** After a switch, the containers that tell which volumes run together are missing for a moment. */
+  unused: 15_000,
+  damaged: 60_000, orphaned: 60_000,
+  /** For this long, `status` shows a promotion that was given up, and a drain moves the volume instead. */
+  failed: 600_000
+} as const
+
+type HasLasted = (condition: keyof typeof PATIENCE_MS, id: string) => boolean
+
+export class StandbyUpkeep {
+  /** When each condition of the last step was first seen. */
+  #sinceMs = new Map<string, number>()
+
+  /** @param again - asks for another step at a time */
+  step (view: PlacementView, now: number, again: (at: number) => void): readonly Write[] {
+    const before = this.#sinceMs
+    this.#sinceMs = new Map()
+    const step = new Step(view, now, (condition, id) => {
+      const key = `${condition} ${id}`
+      const sinceMs = before.get(key) ?? now
+      const dueMs = sinceMs + PATIENCE_MS[condition]
+      this.#sinceMs.set(key, sinceMs)
+      if (now < dueMs) again(dueMs)
+      return now >= dueMs
+    })
+    for (const vm of view.vms.values()) if (isStandby(vm) && vm.replaces === undefined) step.review(vm)
+    for (const group of standbyGroups(view)) step.maintain(group)
+    return step.writes.all
+  }
+}
+
+const generationOf = (standby: Standby | undefined): number => standby?.follows.generation ?? 0
+
+class Step {
+  readonly writes: Writes
+  readonly #view: PlacementView
+  readonly #now: number
+  readonly #hasLasted: HasLasted
+  /** The next choice of a node has to count this one. */
+  #hasPlaced = false
+  #hasPromoted = false
+
+  constructor (view: PlacementView, now: number, hasLasted: HasLasted) {
+    this.writes = new Writes(view)
+    this.#view = view
+    this.#now = now
+    this.#hasLasted = hasLasted
+  }
+
+  /** What concerns one standby, whatever the others of its group do. */
+  review (standby: Standby): void {
+    const { id, parent, installed, install, made, problem } = standby
+    if (parent === '') this.writes.remove(standby, 'its node has left the cluster')
+    else if (!installed) {
+      // A node that is away has to find the order when it returns.
+      if (factAbout(standby, this.#view) !== undefined) this.writes.wipe(standby, 'it is wiped')
+    } else if (volumeOf(standby, this.#view) === undefined) this.#release(standby)
+    else if (made !== install && receivedAtOf(standby, this.#view) !== undefined)
+      this.writes.change(standby, { made: install }, 'its first copy is complete')
+    else if (problem !== '' && this.#hasLasted('failed', id))
+      this.writes.change(standby, { problem: '' }, 'its failed promotion is forgotten')
+  }
+
+  /** Its volume is gone. Unless the node of that answers, the standby may be all that is left of the data. */
+  #release (standby: Standby): void {
+    const { id } = standby.follows
+    const isRedundant = isReachable(this.#view.vms.get(id)?.parent ?? '', this.#view) ||
+      [...this.#view.hosts.values()].some(({ reachable, guests }) => reachable && guests.get(factName(id))?.kept)
+    if (isRedundant || standby.made === undefined) this.writes.wipe(standby, 'its volume is gone')
+    else if (this.#hasLasted('orphaned', standby.id)) this.writes.remove(standby, 'its volume is gone, so it is kept')
+  }
+
+  maintain (group: StandbyGroup): void {
+    const { volumes, followed, guests, sites } = group
+    if (!isSound(group, this.#view) || setsOf([...volumes, ...guests], this.#view).length > 0) return
+    for (const standby of sites.flatMap(({ standbys }) => standbys)) {
+      if (!followed.some(({ id }) => id === standby.follows.id)) this.writes.wipe(standby, 'it is not wanted any more')
+      else if (this.#isDamaged(standby)) this.writes.wipe(standby, 'its node has lost its copy')
+    }
+    if (followed.length === 0) return
+    const target = this.#targetOf(group)
+    if (target === undefined) return
+    const isSettled = followed.map(volume => this.#provide(volume, target, group)).every(Boolean)
+    if (!isSettled) return
+    const isComplete = target.receivedAt !== null && target.host.reachable
+    const others = sites.filter(site => site !== target).flatMap(({ standbys }) => standbys)
+    for (const standby of others.filter(({ made }) => isComplete || made === undefined))
+      this.writes.wipe(standby, `the standby on ${target.host.name} takes its place`)
+    if (others.length === 0) this.#drain(group)
+  }
+
+  #isDamaged (standby: Standby): boolean {
+    const isMissing = factAbout(standby, this.#view) !== undefined && receivedAtOf(standby, this.#view) === undefined
+    return standby.made === standby.install && isMissing && this.#hasLasted('damaged', standby.id)
+  }
+
+  /** Where the standbys are to be. They stay on a node that is unfit for as long as there is no better one. */
+  #targetOf (group: StandbyGroup): Site | undefined {
+    const { node, guests, sites, volumes: [{ id }] } = group
+    if (sites.length === 0 && guests.length === 0 && !this.#hasLasted('unused', id)) return undefined
+    const refusals = serviceRefusals(group, this.#view)
+    const elsewhere = sites.filter(({ host }) => host.id !== node)
+    const usable = elsewhere.filter(({ host }) => !isDeparting(host) && !this.#isDead(host))
+    const [fit] = usable.filter(({ host }) => !refusals.has(host.id) || !this.#hasLasted('crowded', `${id} ${host.id}`))
+    if (fit !== undefined || this.#hasPlaced) return fit
+    const host = candidatesFor(group, this.#view).hosts
+      .find(one => (usable.length === 0 || !refusals.has(one.id)) && !this.#isWiping(one, group))
+    if (host === undefined) return usable[0] ?? elsewhere[0]
+    this.#hasPlaced = true
+    return { host, standbys: [], receivedAt: null }
+  }
+
+  #isDead ({ id, reachable }: Host): boolean {
+    return !reachable && (isOff(id, this.#view) || this.#hasLasted('unreachable', id))
+  }
+
+  #isWiping (host: Host, { volumes }: StandbyGroup): boolean {
+    return [...this.#view.vms.values()].some(({ parent, installed, follows }) =>
+      parent === host.id && !installed && volumes.some(({ id }) => id === follows?.id))
+  }
+
+  /** Make the standby of a volume at a site, or bring it up to date. @returns whether it needed nothing */
+  #provide (volume: Volume, target: Site, group: StandbyGroup): boolean {
+    const { id, install, storage } = volume
+    const present = standbyAt(target, volume)
+    const rivals = group.sites.filter(site => site !== target).map(site => generationOf(standbyAt(site, volume)))
+    const generation = Math.max(generationOf(present), 1 + Math.max(0, ...rivals))
+    const sizeMiB = Math.max(sizeOf(withRealSize(volume, this.#view.hosts)), sizeOf(present ?? volume))
+    const fields = {
+      ...volumeDefinition(sizeMiB, storage), standbySeconds: group.everySeconds,
+      follows: { ...present?.follows, id, install, generation, group: group.followed.map(one => one.id) }
+    }
+    if (present !== undefined) {
+      if (isDeepStrictEqual(present, { ...present, ...fields })) return true
+      this.writes.change(present, fields, `it follows ${volume.name}`)
+    } else if (!this.#isWiping(target.host, group)) {
+      // The name lets a node have one standby of a volume. The id is never used again, since a node may keep its disk.
+      const key = hash('sha256', `${id} ${install} ${target.host.id}`)
+      this.writes.create({
+        id: `R${hash('sha256', `${key} ${this.#now}`).slice(0, 16)}`, kind: VM_KIND, parent: target.host.id, tags: {},
+        name: `${volume.name}.standby-${key.slice(0, 6)}`,
+        definition: { ...fields, installed: true, install: 1, placed: 1 }
+      }, `${target.host.name} has room for the standby of ${volume.name}`, volume)
+    }
+    return false
+  }
+
+  #drain (group: StandbyGroup): void {
+    if (this.#hasPromoted || !leavesByStandby(group, this.#view) || group.guests.some(isPendingJob)) return
+    const promotion = promotionOf(group, this.#view)
+    if (typeof promotion === 'string' || this.#expectsContainers(promotion.host)) return
+    const cause = this.#view.members.get(group.node)?.drainedIndex
+    this.#hasPromoted = true
+    this.writes.add(promotion.standbys[0] as Standby, 'the node of its volume is drained', () =>
+      ({ ...promotionOrder(promotion, this.#view, this.#now, 'switchover'), ...cause !== undefined && { cause } }))
+  }
+
+  /** Its free memory does not count the containers of another promotion until they run there. */
+  #expectsContainers ({ id }: Host): boolean {
+    const isStarting = ({ volumes, guests }: StandbyGroup): boolean => volumes[0].replaced !== undefined &&
+      !guests.some(vm => vm.parent === id && vm.wanted === 'running') && !this.#hasLasted('unused', volumes[0].id)
+    return [...this.#view.vms.values()].some(vm => isStandby(vm) && vm.parent === id && vm.replaces !== undefined) ||
+      standbyGroups(this.#view).filter(group => group.node === id && isStarting(group)).length > 0
+  }
+}
