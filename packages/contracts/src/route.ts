@@ -1,6 +1,6 @@
 /** Routes of the role `nginx`, and what its nodes publish. The role `certificates` reads both. Pure. */
 import * as z from 'zod'
-import { type DefinitionOf, defineKind } from './kind.ts'
+import { type DefinitionOf, defineKind, withoutDefaults } from './kind.ts'
 import { defineTopic } from './topic.ts'
 
 /** Each request is compared with the purges of its route. */
@@ -75,6 +75,13 @@ export const routeSettings = {
     .describe('Find slow paths, and keep them to some instances while they hold up others; by default apart.')
 }
 
+/** What the file of an application may set on its routes. None of them names a target, a secret or a file. */
+export const applicationSettings = z.strictObject(withoutDefaults(routeSettings)).pick({
+  timeoutSeconds: true, bodyMiB: true, allow: true, cache: true, rate: true, rateBy: true, burst: true, sticky: true,
+  streaming: true, protocol: true, https: true
+}).partial()
+export type ApplicationSettings = z.output<typeof applicationSettings>
+
 /** Only admins write such a field. It has the texts of targets, so it does not cover one that is put in their place. */
 export const targetList = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>> =>
   z.array(line).max(72).optional().describe(about)
@@ -92,6 +99,10 @@ export const ROUTE = defineKind('route', {
   purges: z.array(purge).max(PURGES_MAX).describe('What was purged from the cache.').default([]),
   groups: z.array(group).max(8).optional()
     .describe('Only these instances of the service get requests, each group by its weight.'),
+  hold: z.boolean().optional()
+    .describe('The instances that the groups list are being replaced, so requests wait while there is none.'),
+  overridden: z.strictObject({ names: z.array(z.string().max(40)).max(32), values: applicationSettings }).optional()
+    .describe('The settings that the file of an application has taken over, and the values that they had before.'),
   adminTargets: targetList('Entries of `to` and `clusters` that an admin has chosen, which may lead to any address.'),
   inheritedTargets: targetList('Entries that led to a closed address before release 0.1.3. They serve, and are reported.')
 })

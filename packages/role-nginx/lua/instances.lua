@@ -1,5 +1,5 @@
 --- The instances of each pool, in memory that all workers share, so that a change needs no reload. So are the purges of
---- each route.
+--- each route, and the names of the pools whose requests are held.
 --
 -- The role replaces them with a PUT on the control socket. It writes the same text to a file first: the memory survives
 -- a reload of nginx and not a restart, which reads the file.
@@ -13,10 +13,10 @@ local shared = ngx.shared.hive_instances
 
 --- Lists that this worker has decoded: { key, version, instances } by pool.
 local decoded = {}
-local NONE = {}
+local NONE, HELD = {}, { true }
 
---- Reads `{ writer, index, pools, purges }`. `writer` orders the processes of the role by the time when they started, in
--- milliseconds since the machine did; `index` counts the updates of one.
+--- Reads `{ writer, index, pools, purges, held }`. `writer` orders the processes of the role by the time when they
+-- started, in milliseconds since the machine did; `index` counts the updates of one.
 local function read(text)
   local update = cjson.decode(text)
   if type(update) ~= 'table' or type(update.writer) ~= 'number' or type(update.index) ~= 'number' or
@@ -40,6 +40,11 @@ local function replace(update)
   local writer, index = shared:get('writer') or 0, shared:get('index') or 0
   if update.writer < writer or (update.writer == writer and update.index < index) then
     return 409, 'there are newer instances, of index ' .. index
+  end
+  -- A hold begins before its pool is emptied, and ends after that is filled, since other workers read meanwhile.
+  for _, pool in ipairs(update.held or NONE) do
+    update.pools['held:' .. pool] = HELD
+    store('held:' .. pool, HELD)
   end
   for pool, instances in pairs(update.pools) do
     local stored, problem = store(pool, instances)
@@ -93,6 +98,11 @@ function M.of(pool)
   local instances = cjson.decode(shared:get('list|' .. pool) or '[]') or NONE
   decoded[pool] = { key = key, version = version, instances = instances }
   return instances
+end
+
+--- Whether the requests of a pool wait while it is empty.
+function M.is_held(pool)
+  return #M.of('held:' .. pool) > 0
 end
 
 return M

@@ -11,6 +11,7 @@ local cells = require 'cells'
 local forwarding = require 'forwarding'
 local groups = require 'groups'
 local health = require 'health'
+local hold = require 'hold'
 local instances = require 'instances'
 local interim = require 'interim'
 local overload = require 'overload'
@@ -76,6 +77,7 @@ local function reset(request, plan, now)
   request.plan, request.route, request.pool, request.slots = plan, plan.route, plan.pool, plan.slots or false
   request.tried, request.attempts, request.instance, request.status, request.now = NOTHING_TRIED, 0, false, false, now
   request.is_doubtful, request.is_websocket, request.situation, request.slow_ms = false, false, false, false
+  request.last_instances = false
   return request
 end
 
@@ -214,6 +216,7 @@ function M.balance()
   if request.attempts > 0 then
     instance, may_retry = next_instance(request, available, status, now), retry_budget.has_retry(request.route, now)
   else
+    if #available == 0 then available = request.last_instances or available end
     instance, may_retry = first_instance(request, available, now), retry_budget.earn(request.route, now)
   end
   if not instance then
@@ -255,6 +258,7 @@ function M.log()
   if request and request.plan then
     route, was_limited, request.now = request.route, status == 429 and request.attempts == 0, now
     if request.instance then finish_attempt(request, answers.final(request.plan.grpc)) end
+    hold.leave(request)
     if request.tapped then taps.finish(request.tapped, answers.final()) end
     request.plan, request.tapped = false, false
     if ended < ENDED_MAX then ended = ended + 1 else requests[key] = nil end

@@ -1,6 +1,6 @@
 /** What routes with other clusters add to the configuration of nginx; see `lua/clusters.lua`. Pure. */
 import { REQUEST_HEADERS } from '../nginx/forwarding.ts'
-import type { Line } from '../routes/directive.ts'
+import { buffersBodies, type Line } from '../routes/directive.ts'
 import { errorHeaders, errorLocation, headerLines } from '../routes/headers.ts'
 import { replacesPath } from '../routes/prefix.ts'
 import type { Route } from '../routes/route.ts'
@@ -16,11 +16,10 @@ const isOneOf = (line: Line, names: RegExp): boolean => typeof line !== 'string'
 
 /** What Lua knows about the route. Clients that stay for long, or at one instance, move only in an outage. */
 export function clustersPlan (route: Route): object {
-  const { sticky, streaming, cache, directives } = route
-  const isUnbuffered = streaming || directives.some(line => isOneOf(line, /^proxy_request_buffering$/))
+  const { sticky, streaming, cache } = route
   return {
     here: hereName(route), to: Object.fromEntries(clustersOf(route).map(one => [one.id, awayName(route, one)])),
-    ...(sticky !== 'none' || streaming) && { stays: true }, ...isUnbuffered && { unbuffered: true },
+    ...(sticky !== 'none' || streaming) && { stays: true }, ...!buffersBodies(route) && { unbuffered: true },
     ...cache !== '' && { cached: true }
   }
 }
@@ -49,6 +48,9 @@ export const recoveryCall = (routes: readonly Route[]): string =>
 export const visitorCheck = (route: Route): string =>
   exchanges(route) ? "local client = require('visitors').admit()" : ''
 
+/** The call that may send a request to another cluster, in Lua; empty for none. */
+export const clusterChoice = (route: Route): string => exchanges(route) ? "require('clusters').choose()" : ''
+
 /**
  * For a route that takes no requests of other clusters. `lua/proxy.lua` refuses those that would reach an instance,
  * but files and the cache need none: the sender's clients would read what only its balancer can reach.
@@ -65,7 +67,6 @@ export function refusalLines (route: Route): readonly Line[] {
 export const exchangeLines = (route: Route): readonly Line[] => !exchanges(route) ? [] : [
   ['set_real_ip_from', '0.0.0.0/0'], ['set_real_ip_from', '::/0'], ['real_ip_header', MARK],
   ['real_ip_recursive', 'off'], ['proxy_pass_header', 'X-Accel-Buffering'],
-  "access_by_lua_block { require('clusters').choose() }",
   // A page of the route's own could fail again and again.
   ...route.directives.some(line => isOneOf(line, /^error_page$/)) ? [] : [['recursive_error_pages', 'on'] as const]
 ]

@@ -41,10 +41,10 @@ export function withGroups (pools: Pools, routes: readonly Route[]): Pools {
 
 /** An instance that one route has not admitted must not get the requests of another. So that takes the same groups. */
 export function inheritGroups (routes: readonly Route[]): readonly Route[] {
-  const named = new Map(routes.filter(admitsByName).map(route => [targetPool(route), route.groups]))
+  const named = new Map(routes.filter(admitsByName).map(route => [targetPool(route), route]))
   return named.size === 0 ? routes : routes.map(route => {
-    const groups = route.groups === undefined ? named.get(targetPool(route)) : undefined
-    return groups === undefined ? route : { ...route, groups }
+    const other = route.groups === undefined ? named.get(targetPool(route)) : undefined
+    return other === undefined ? route : { ...route, groups: other.groups, ...other.hold && { hold: true } }
   })
 }
 

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { replaceFileSync } from '@hivemind/system'
 import type { PurgePatterns } from '../cache/purge-list.ts'
+import { heldPools } from '../groups/hold.ts'
 import { withGroups } from '../groups/membership.ts'
 import type { Route } from '../routes/route.ts'
 import type { Instance, Pools } from '../view.ts'
@@ -65,7 +66,7 @@ export class InstanceSender {
     this.#sending = (async () => {
       await earlier.catch(() => {})
       const known = withGroups(keepUnknown(pools, this.#saved, unknownNodes), routes)
-      await this.#send(this.#unused.keep(known, this.#saved, performance.now()), purges)
+      await this.#send(this.#unused.keep(known, this.#saved, performance.now()), purges, heldPools(routes))
     })()
     await this.#sending
   }
@@ -82,8 +83,8 @@ export class InstanceSender {
   /** After a restart of nginx, which has read the file. */
   forget (): void { this.#sent = '' }
 
-  async #send (pools: Pools, purges: PurgePatterns): Promise<void> {
-    const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)}`
+  async #send (pools: Pools, purges: PurgePatterns, held: readonly string[]): Promise<void> {
+    const fields = `"pools":${JSON.stringify(pools)},"purges":${JSON.stringify(purges)},"held":${JSON.stringify(held)}`
     if (fields === this.#sent) return
     const text = `{"writer":${WRITER},"index":${++this.#count},${fields}}`
     replaceFileSync(FILES.instances, text, { mode: 0o644, durable: false })

@@ -1,6 +1,9 @@
 /** The locations of a route in the configuration of nginx. Pure. */
 import { cacheCheck, cacheDirectives, cacheFilter, cacheSeconds } from '../cache/settings.ts'
-import { exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck } from '../clusters/config-lines.ts'
+import {
+  clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
+} from '../clusters/config-lines.ts'
+import { holdCheck } from '../groups/hold.ts'
 import { limitCheck } from '../limits/settings.ts'
 import { accessLines } from '../routes/access.ts'
 import { type Directive, directiveText, type Line } from '../routes/directive.ts'
@@ -54,7 +57,7 @@ function location (where: string, route: Route, rest: string, first: string, kee
   const all = ownLines(route, rest, keepsBodies)
   return locationText(where, [
     ...refusalLines(route), ['set', '$hive_route', route.name], ...hstsLines(route), ...checks(route),
-    ...exchangeLines(route), ...route.protocol === 'grpc' ? forGrpc(all) : all
+    ...exchangeLines(route), ...afterAccess(route), ...route.protocol === 'grpc' ? forGrpc(all) : all
   ], first)
 }
 
@@ -81,6 +84,12 @@ function checkCalls (route: Route): string {
 
 const checks = (route: Route): readonly Line[] =>
   checkCalls(route) === '' ? [] : [`rewrite_by_lua_block { ${checkCalls(route)} }`]
+
+/** What Lua does with a request that has passed networks and passwords. Another cluster is better than a wait. */
+function afterAccess (route: Route): readonly Line[] {
+  const calls = [clusterChoice(route), holdCheck(route)].filter(call => call !== '').join(' ')
+  return calls === '' ? [] : [`access_by_lua_block { ${calls} }`]
+}
 
 const INTERIM_FILTER = "if ngx.status < 200 then require('interim').notice(require('proxy').request()) end"
 

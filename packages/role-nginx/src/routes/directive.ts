@@ -2,6 +2,7 @@
  * Custom directives of a route. They are split into words by the rules of nginx and quoted again, so that their text
  * cannot end the directive or the block that it is in. Pure.
  */
+import type { RouteDefinition } from '@hivemind/contracts'
 
 /** Directives that concern only the requests of the route, and neither run code nor choose files of the node. */
 export const ALLOWED_DIRECTIVES: ReadonlySet<string> = new Set([
@@ -25,6 +26,12 @@ export type Directive = readonly [name: string, ...values: string[]]
 
 /** A directive, or constant text for what is none. */
 export type Line = Directive | string
+
+type Buffering = Pick<RouteDefinition, 'streaming' | 'protocol'> & { readonly directives: readonly Directive[] }
+
+/** Whether nginx is certain to read the whole body of a request before it chooses an instance. */
+export const buffersBodies = ({ streaming, protocol, directives }: Buffering): boolean =>
+  !streaming && protocol !== 'grpc' && !directives.some(([name]) => name === 'proxy_request_buffering')
 
 /**
  * Parse a directive as it is written in a configuration of nginx, with or without the semicolon.
