@@ -26,7 +26,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
-       npm run torture -- [--updates N] [--rollouts N] [--seed N]
+       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--seed N]
        npm run torture -- --backups N [--seed N]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
@@ -41,6 +41,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --clusters    instead: two clusters share a route; one is overloaded, then loses its instance
   --upgrade COMMIT  instead: upgrade three voters of that release under writes, and print the longest pause
   --updates N   instead: update an application N times under load, then apply three bad versions
+  --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
 examples:
@@ -69,6 +70,7 @@ const { values } = parseArgs({
     clusters: { type: 'boolean' },
     upgrade: { type: 'string' },
     updates: { type: 'string' },
+    uploads: { type: 'string' },
     rollouts: { type: 'string' },
     backups: { type: 'string' },
     help: { type: 'boolean' }
@@ -88,7 +90,7 @@ function misused (): never {
   process.exit(2)
 }
 
-const isForApplications = values.updates !== undefined || values.rollouts !== undefined
+const isForApplications = [values.updates, values.uploads, values.rollouts].some(text => text !== undefined)
 const seedOf = (): number => whole(values.seed, Date.now() % 1_000_000)
 
 async function hurt (): Promise<number> {
@@ -102,10 +104,10 @@ async function broken (): Promise<number> {
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
   if (isForApplications) {
-    const [updates = 0, rollouts = 0] = [values.updates, values.rollouts].map(text =>
+    const [updates = 0, volumeUpdates = 0, rollouts = 0] = [values.updates, values.uploads, values.rollouts].map(text =>
       text === undefined ? 0 : whole(text, 1)
     )
-    return await tortureApplications(say, { updates, rollouts, seed: seedOf() })
+    return await tortureApplications(say, { updates, volumeUpdates, rollouts, seed: seedOf() })
   }
   if (values.requests !== undefined)
     return await tortureTraffic(say, { requests: whole(values.requests, 200_000), seed: seedOf() })

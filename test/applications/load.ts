@@ -18,6 +18,7 @@ export class Load {
   /** How often each text was the answer, whatever its status. */
   readonly answers = new Map<string, number>()
   readonly failures: string[] = []
+  slowestMs = 0
   readonly #clients: ReadonlyArray<Promise<void>>
   #isStopped = false
 
@@ -31,7 +32,9 @@ export class Load {
   get answered (): number { return [...this.answers.values()].reduce((sum, count) => sum + count, 0) }
 
   async #send (address: string, host: string, method: string): Promise<void> {
+    const startMs = performance.now()
     const { status, body } = await get(address, host, '/', method).catch(error => ({ status: 0, body: String(error) }))
+    this.slowestMs = Math.max(this.slowestMs, performance.now() - startMs)
     this.answers.set(body, (this.answers.get(body) ?? 0) + 1)
     if (status === 200) return
     this.failures.push(`${new Date().toISOString()} ${method} at ${address}: ${status} ${body.slice(0, 80)}`)

@@ -4,12 +4,15 @@
  *
  * Roles: certificates, deployer, hypervisor, nginx.
  */
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { type IncomingMessage, request } from 'node:http'
 import t from 'tap'
 import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
+import { expectOk, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
+import { GALLERY, linesOf, writeGallery } from './gallery.ts'
 import { get, Load } from './load.ts'
 import { migrationsAt, Shop, WEB } from './shop.ts'
 
@@ -60,4 +63,25 @@ t.test('no request has failed, and the volume has kept its data', async t => {
   t.same(load?.failures, [])
   t.same([...load?.answers.keys() ?? []], ['1', '2'])
   t.same(await migrationsAt(address), ['1', '2', '3'])
+})
+
+t.test('a service with a volume is updated in either order, and no request fails', async t => {
+  const deploy = async (version: string, isConcurrent: boolean) =>
+    expectOk(await cluster.apply(writeGallery(shop, version, { isConcurrent, startSeconds: 0 }), ['--yes']))
+  await deploy('1', true)
+  load = new Load([address], GALLERY)
+  await deploy('2', true)
+  await until('the end of the first version', async () => (await linesOf(address, 'runs')).includes('end 1'))
+  await deploy('3', false)
+  await load.stop()
+  t.same(load.failures, [])
+  t.same(await linesOf(address, 'runs'), ['start 1', 'start 2', 'end 1', 'end 2', 'start 3'])
+})
+
+t.test('a route has the settings of its file', async t => {
+  const headers = { host: GALLERY, 'content-length': 2 * 2 ** 20, expect: '100-continue' }
+  const upload = request({ host: address, method: 'POST', headers }).on('error', () => {})
+  const [answer] = await once(upload, 'response') as [IncomingMessage]
+  upload.destroy()
+  t.equal(answer.statusCode, 413)
 })

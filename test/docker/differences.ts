@@ -14,7 +14,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'In an update, new replicas start before the old ones stop.',
     why: `That way no request is lost, and a broken release is [rolled back](rollouts.md#going-back). A service that
-      writes to a volume stops first, as under Docker.`,
+      writes to a volume stops first, as under Docker, unless the volume is
+      [concurrent](rollouts.md#services-with-volumes).`,
     observed: { 'update: order without a volume': 'built starts, built starts, built stops' }
   },
   {

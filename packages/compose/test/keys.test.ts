@@ -49,6 +49,15 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
   ['ports: [2222:22]\nx-hivemind: { public: true }', { ports: [{ published: 2_222, target: 22, public: true }] }],
   ['ports: [80:8000]\nx-hivemind: { route: Shop.example.com, test: GET /up, pool: web }',
     { ports: [], routes: [{ ...route, host: 'shop.example.com', port: 8_000, test: 'GET /up' }], pool: 'web' }],
+  ['x-hivemind: { port: 1, max_body: 1g, cache: 10m, route: [a.test, { route: b.test, cache: "", allow: 10.0.0.0/8 }] }',
+    {
+      routes: [
+        { ...route, host: 'a.test', port: 1, settings: { bodyMiB: 1_024, cache: '10m' } },
+        { ...route, host: 'b.test', port: 1, settings: { bodyMiB: 1_024, cache: '', allow: ['10.0.0.0/8'] } }
+      ]
+    }],
+  ['ports: [80:1]\nx-hivemind: { public: true, response_timeout: 5m, https: off }',
+    { routes: [{ ...route, host: '*', port: 1, settings: { timeoutSeconds: 300, https: 'off' } }] }],
   ['x-hivemind: { port: 1, route: [a.test, { route: b.test/api, port: 2, public: false }] }',
     {
       routes: [
@@ -112,6 +121,11 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['enviroment: []', /^compose.yaml:4: services.web.enviroment: unknown key; did you mean "environment"\?$/],
   ['healthcheck:\n  retry: 3', /:5: services.web.healthcheck.retry: unknown key/],
   ['x-hivemind: { rout: a.test }', /unknown key; expected .*route/],
+  ['x-hivemind: { cache: 1m }', /cache: expected a "route" beside it/],
+  ['x-hivemind: { route: a.test, port: 1, allow: [office] }', /expected an address, or a network/],
+  ['x-hivemind: { route: a.test, port: 1, allow: [] }', /expected at least one address/],
+  ['x-hivemind: { route: a.test, port: 1, rate: fast }', /such as 100\/s/],
+  ['x-hivemind: { route: a.test, port: 1, cache: 1m, streaming: true }', /streamed cannot be kept/],
   ['x-hivemind: { route: a.test }', /expected a "port"/],
   ['x-hivemind: { route: "tcp:25", port: 25 }', /TCP is under "ports"/],
   ['x-hivemind: { route: a.test, port: 1, test: /up }', /expected GET or HEAD/],

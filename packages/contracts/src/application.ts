@@ -7,6 +7,7 @@ import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
 import { backupSchedule } from './backup.ts'
 import { isStream, matchProblem } from './route-match.ts'
+import { checkedSettings, settingsConflict } from './route-settings.ts'
 import { parseTestRequest } from './route-test.ts'
 import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
 import { standbySeconds } from './standby.ts'
@@ -112,6 +113,8 @@ const volume = z.strictObject({
   backup: backupSchedule.optional(),
   standbySeconds: standbySeconds.optional(),
   external: z.literal(true).optional(),
+  /** Two revisions may write to it at once. Only a mount for writing has this. */
+  concurrent: z.literal(true).optional(),
   /** The deployer has added it for a `VOLUME` of the image. */
   ofImage: z.literal(true).optional()
 })
@@ -159,13 +162,14 @@ const httpRoute = z.strictObject({
   port,
   /** As in a route, such as `GET /healthz 204`; empty for none. */
   test: z.string().max(600).default(''),
-  public: z.boolean().default(true)
+  public: z.boolean().default(true),
+  settings: checkedSettings.optional()
 }).superRefine((route, context) => {
   try {
     if (route.test !== '') parseTestRequest(route.test)
     const problem = isStream(route)
       ? `expected a host name; ${route.host.slice(0, 3).toUpperCase()} is under "ports"`
-      : matchProblem(route)
+      : matchProblem(route) ?? settingsConflict({ ...route.settings, test: route.test })
     if (problem !== null) context.addIssue(problem)
   } catch (error) {
     context.addIssue((error as SyntaxError).message)
@@ -241,6 +245,12 @@ export const compiledApplication = z.strictObject({
   for (const { service, message } of applicationProblems(services)) context.addIssue(`service ${service}: ${message}`)
 })
 export type CompiledApplication = z.output<typeof compiledApplication>
+
+/** What its volumes and routes have that release 0.1.2 does not know. */
+export const newVolumeAndRouteOptions = ({ volumes, routes }: Pick<ServiceDraft, 'volumes' | 'routes'>): string[] => [
+  ...volumes.some(({ concurrent }) => concurrent) ? ['concurrent'] : [],
+  ...routes.some(({ settings }) => settings !== undefined) ? ['settings of routes'] : []
+]
 
 export const needsAdmin = (
   { rights = {}, volumes, runtime }: Pick<ServiceDraft, 'rights' | 'volumes' | 'runtime'>

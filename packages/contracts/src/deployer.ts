@@ -67,14 +67,17 @@ export interface Exposure {
   /** The host and path of a route, `tcp:PORT` or `udp:PORT`. */
   readonly at: string
   readonly port: number
-  readonly to: 'everybody' | 'private networks'
+  readonly to: 'everybody' | 'private networks' | 'the networks of allow'
 }
+
+const audienceOf = (one: Pick<ServiceDraft['routes'][number], 'public' | 'settings'>): Exposure['to'] =>
+  one.settings?.allow !== undefined ? 'the networks of allow' : one.public ? 'everybody' : 'private networks'
 
 export const exposuresOf = (services: ReadonlyArray<{ name: string, spec: ServiceDraft }>): Exposure[] =>
   services.flatMap(({ name: service, spec: { routes, ports } }) => [
-    ...routes.map(route => ({ ...route, at: route.host + route.path })),
-    ...ports.map(port => ({ ...port, at: portHostOf(port), port: port.target }))
-  ].map(({ at, port, public: isPublic }) => ({ service, at, port, to: isPublic ? 'everybody' : 'private networks' })))
+    ...routes.map(route => ({ service, at: route.host + route.path, port: route.port, to: audienceOf(route) })),
+    ...ports.map(port => ({ service, at: portHostOf(port), port: port.target, to: audienceOf(port) }))
+  ])
 
 /** The answer to `app-apply`, and to the other orders. */
 export interface Plan {

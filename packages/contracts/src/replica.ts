@@ -50,6 +50,8 @@ export const replicaFields = z.object({
   runtime: runtimeOptions.optional(),
   /** It has no limit of its own, and `memoryMiB` is an estimate. */
   sharesMemory: z.literal(true).optional(),
+  /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
+  concurrent: z.literal(true).optional(),
   /** Of a clone: what it writes to paths of its node goes to its own disk. */
   isClone: z.boolean().optional()
 })
@@ -81,11 +83,13 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
   const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
   const grows = (runtime !== undefined && diskMiB === undefined) || undefined
+  const written = volumes.filter(({ readOnly }) => !readOnly)
+  const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
   const replica = {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, sharesMemory
+    runtime, sharesMemory, concurrent
   }
   return withoutUndefined({
     driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),

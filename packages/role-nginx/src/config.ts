@@ -1,7 +1,8 @@
 /** Settings of the role. */
+
+import { isNetwork } from '@hivemind/contracts'
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
-import { isNetwork } from './routes/access.ts'
 
 const address = z.string().refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address')
 const network = z.string().refine(isNetwork, 'expected an address, or a network such as 10.0.0.0/8')

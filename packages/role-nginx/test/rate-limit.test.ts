@@ -1,7 +1,8 @@
 /** Rate limits in the real nginx, of one balancer and of several that report to each other. */
+
+import { clientVariable, parseRate } from '@hivemind/contracts'
 import t from 'tap'
 import { parseUntil } from '../src/commands/lift-limits.ts'
-import { clientVariable, parseRate } from '../src/limits/rate.ts'
 import { AdmittedElsewhere, isPossible, longestBucket } from '../src/limits/shared-limits.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'

@@ -11,12 +11,18 @@ import { expectOk } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 import { Kills } from './kills.ts'
 import { applyFlawed, update } from './updates.ts'
+import { updateVolumeService } from './volume-updates.ts'
 
-export interface ApplicationOptions { readonly updates: number, readonly rollouts: number, readonly seed: number }
+export interface ApplicationOptions {
+  readonly updates: number
+  readonly volumeUpdates: number
+  readonly rollouts: number
+  readonly seed: number
+}
 
 /** @returns the number of violations */
 export async function tortureApplications (
-  say: (line: string) => void, { updates, rollouts, seed }: ApplicationOptions
+  say: (line: string) => void, { updates, volumeUpdates, rollouts, seed }: ApplicationOptions
 ): Promise<number> {
   const lacking = appsUnavailable()
   if (lacking !== false) throw new Error(`applications cannot run here: ${lacking}`)
@@ -30,7 +36,8 @@ export async function tortureApplications (
     const cluster = new AppHosts(cleanup)
     const shop = new Shop(cluster.fleet.directory)
     await cluster.fleet.voters(HOSTS.length)
-    expectOk(await cluster.apply(shop.write('first'), ['--yes']))
+    if (volumeUpdates > 0) for await (const cycle of updateVolumeService(cluster, shop, volumeUpdates)) report(cycle)
+    if (updates + rollouts > 0) expectOk(await cluster.apply(shop.write('first'), ['--yes']))
     for (let nth = 1; nth <= updates; nth++) report(await update(cluster, shop, `update-${nth}`))
     if (updates > 0)
       for (const flaw of ['crash', 'unfit', 'flaky'] as const) report(await applyFlawed(cluster, shop, flaw))

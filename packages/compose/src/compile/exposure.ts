@@ -1,6 +1,9 @@
 /** How clients reach a service: its published ports, and its routes and pool under `x-hivemind`. */
-import { parseMatch, parseTestRequest, type ServiceDraft, serviceDraft } from '@hivemind/contracts'
+import {
+  type ApplicationSettings, parseMatch, parseTestRequest, type ServiceDraft, serviceDraft
+} from '@hivemind/contracts'
 import { type Port, pairPorts, parsePorts } from '../syntax/ports.ts'
+import { routeSettingsOf, SETTING_KEYS } from './route-settings.ts'
 import type { Value } from './value.ts'
 
 const [HTTP_PORT, HTTPS_PORT, FIRST_UNPRIVILEGED_PORT] = [80, 443, 1_024]
@@ -15,7 +18,8 @@ export function compileExposure (service: Value, hasHostNetwork: boolean): Expos
   const listed = service.get('ports').items().flatMap(item => portsOf(item).map(one => ({ ...one, item })))
   const exposed = service.get('expose').items().flatMap(item => item.parsed(exposedPorts) ?? [])
   const candidates = new Set([...listed, ...exposed].flatMap(one => one.protocol === 'tcp' ? [one.target] : []))
-  const routes = route.oneOrMore().flatMap(item => routesOf(item, { port, test, isPublic, candidates }))
+  const settings = routeSettingsOf(own)
+  const routes = route.oneOrMore().flatMap(item => routesOf(item, { port, test, isPublic, settings, candidates }))
   if (!route.isGiven && service.get('expose').isGiven)
     service.get('expose').note('not needed: services reach all ports of each other')
   if (hasHostNetwork && listed.length > 0) service.get('ports').note('not used: the service listens on its node itself')
@@ -26,11 +30,15 @@ export function compileExposure (service: Value, hasHostNetwork: boolean): Expos
     else if (route.isGiven) item.note('not published: port 80 of the balancers serves the route of this service')
     else {
       item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts that have no other')
-      routes.push({ host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false })
+      const others = { host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false }
+      routes.push(...checkedRoute(item, others, settings))
     }
   }
   if (!route.isGiven && port.isGiven) port.reject('expected a "route" beside it')
-  if (!route.isGiven && routes.length === 0 && test.isGiven) test.reject('expected a "route" beside it')
+  for (const value of [test, ...SETTING_KEYS.map(key => own.get(key))])
+    if (!route.isGiven && routes.length === 0 && value.isGiven) value.reject('expected a "route" beside it')
+  if (settings.allow !== undefined && ports.length > 0)
+    own.get('allow').note('it limits the routes, and not the "ports"')
   if (isPublic !== undefined && routes.length + ports.length === 0) own.get('public').note('nothing is published')
   return { ports, routes, ...poolOf(own.get('pool'), routes) }
 }
@@ -73,6 +81,7 @@ interface RouteDefaults {
   readonly port: Value
   readonly test: Value
   readonly isPublic: boolean | undefined
+  readonly settings: ApplicationSettings
   /** The ports that the service is known to listen on. */
   readonly candidates: ReadonlySet<number>
 }
@@ -89,8 +98,13 @@ function routesOf (item: Value, defaults: RouteDefaults): Exposure['routes'] {
     : item.reject('expected a "port" beside it, since "ports" and "expose" do not name exactly one')
   const isPublic = (isLong ? item.get('public').flag() : undefined) ?? defaults.isPublic
   const route = { ...match, port, test: testOf(setting('test')), public: isPublic }
-  return match === undefined || port === undefined ? [] : item.checked(serviceDraft.shape.routes, [route]) ?? []
+  const settings = { ...defaults.settings, ...isLong && routeSettingsOf(item) }
+  return match === undefined || port === undefined ? [] : checkedRoute(item, route, settings)
 }
+
+/** A route without settings lacks the field, so that it equals what earlier releases have stored. */
+const checkedRoute = (item: Value, route: object, settings: ApplicationSettings): Exposure['routes'] =>
+  item.checked(serviceDraft.shape.routes, [Object.keys(settings).length === 0 ? route : { ...route, settings }]) ?? []
 
 function poolOf (value: Value, routes: Exposure['routes']): Pick<Exposure, 'pool'> {
   const pool = value.checked(serviceDraft.shape.pool, value.text())

@@ -119,7 +119,9 @@ export class MountCompiler {
       if (device !== undefined) addHostPath(mounts, target, resolve(this.#surroundings.directory, device), image)
       return
     }
-    addVolume(mounts, target, source, volumeSettingsOf(definition.get('x-hivemind')))
+    const extension = definition.get('x-hivemind')
+    const concurrent = (extension.get('concurrent').flag() && !target.readOnly) || undefined
+    addVolume(mounts, target, source, { ...volumeSettingsOf(extension), concurrent })
   }
 
   #addBind (mounts: Mounts, target: Target, source: string, mayCreate: boolean, image: string): void {
@@ -203,7 +205,7 @@ function targetsOf (list: Value): readonly Target[] {
   return [...targets.values()]
 }
 
-type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup' | 'standbySeconds'>
+type VolumeSettings = Pick<ServiceDraft['volumes'][number], 'sizeMiB' | 'backup' | 'standbySeconds' | 'concurrent'>
 
 function standbySecondsOf (standby: Value): number | undefined {
   const text = standby.text()

@@ -1,7 +1,8 @@
 /** The names and tags of what an application has in the cluster. They are in the log, so they keep their form. Pure. */
 import { createHash } from 'node:crypto'
 import {
-  APPLICATION_TAG, type Match, portHostOf, routeKey, routeName, type ServiceSpec, volumeResourceName
+  APPLICATION_TAG, type ApplicationSettings, type Match, portHostOf, routeKey, routeName, type ServiceSpec,
+  volumeResourceName
 } from '@hivemind/contracts'
 
 export const TAGS = {
@@ -70,6 +71,7 @@ export interface Entrance {
   readonly test: string
   readonly isHttp: boolean
   readonly isPublic: boolean
+  readonly settings?: ApplicationSettings | undefined
 }
 
 /** Without a digest, `a-b` with the service `c` and `a` with `b-c` would share their traffic. */
@@ -89,9 +91,9 @@ export function entrancesOf (app: string, { name, spec }: { name: string, spec: 
   const entrance = (match: Match, suffix: string) =>
     ({ match, route: routeName(match, sha256), key: routeKey(match, sha256), offer: offerName(app, name, suffix) })
   const entrances = [
-    ...spec.routes.map(({ host, path, port, test, public: isPublic }) => ({
+    ...spec.routes.map(({ host, path, port, test, settings, public: isPublic }) => ({
       ...entrance({ host, path }, port === httpPorts[0] ? '' : `-${httpPorts.indexOf(port) + 1}`),
-      port, test, isHttp: true, isPublic
+      port, test, settings, isHttp: true, isPublic
     })),
     ...spec.ports.map(one => ({
       ...entrance({ host: portHostOf(one), path: '/' }, `-${one.published}${one.protocol ?? ''}`),

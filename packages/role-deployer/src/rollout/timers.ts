@@ -49,6 +49,8 @@ export const LIMITS_MS = {
   steady: 5_000,
   /** Other containers may still have its address for the name of its service. */
   names: 2_000,
+  /** One that stops first finishes its open requests. New ones wait meanwhile, and a websocket would never finish. */
+  lastRequests: 5_000,
   /** A balancer that does not follow a route is passed over. */
   balancer: 15_000,
   /** A release is watched for at least and at most so long. */

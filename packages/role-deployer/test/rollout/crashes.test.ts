@@ -15,7 +15,7 @@ import { TAGS } from '../../src/rollout/index.ts'
 import { Model } from './model.ts'
 import type { Draft, Drafts } from './model-client.ts'
 import type { Behaviour } from './model-node.ts'
-import { shop, version } from './shop.ts'
+import { shop, uploads, version } from './shop.ts'
 
 const SEEDS = Number(process.env['ROLLOUT_SEEDS'] ?? 12)
 const FIRST = Number(process.env['ROLLOUT_FIRST'] ?? 1)
@@ -49,7 +49,15 @@ function renamed (drafts: Drafts): Drafts {
     [nameOf(name), { ...draft, dependsOn: dependsOn.map(one => ({ ...one, service: nameOf(one.service) })) }]))
 }
 
-function order (model: Model, drafts: Record<string, Draft>, number: number, hasShadows: boolean): void {
+interface Variant {
+  readonly hitsNodes: boolean
+  readonly hasShadows: boolean
+  /** Whether the web server has a volume, which some of its revisions call concurrent. */
+  readonly hasUploads: boolean
+}
+
+function order (model: Model, drafts: Record<string, Draft>, number: number, variant: Variant): void {
+  const { hasShadows, hasUploads } = variant
   const { client, random } = model
   const { serving, canaryPercent } = client.app
   const chance = random()
@@ -61,6 +69,7 @@ function order (model: Model, drafts: Record<string, Draft>, number: number, has
     const image = random() < 0.2 ? pick(model, faults[name] ?? ['crashes' as const]) : 'good'
     if (random() < 0.5 || drafts[name]?.image !== 'good') drafts[name] = { ...version(number), image }
   }
+  if (hasUploads) drafts['web'] = { ...drafts['web'], ...uploads(random() < 0.6) }
   if (hasShadows && !['starting', 'canary', 'watching'].includes(client.app.rollout?.phase ?? '') && random() < 0.8) {
     const web = random() < 0.3 ? { web: { ...version(number), image: 'differs' as const } } : {}
     return client.apply(shop({ ...drafts, ...web }), { shadow: { promote: random() < 0.8 } })
@@ -69,7 +78,7 @@ function order (model: Model, drafts: Record<string, Draft>, number: number, has
   client.apply(services, { isKilled: random() < 0.15, canaryPercent: random() < 0.2 ? 10 : undefined })
 }
 
-function expectOneRelease (model: Model): void {
+function expectOneRelease (model: Model, { hasUploads }: Variant): void {
   const { client, replicas, log } = model
   const { serving, scale, rollout } = client.app
   const wanted = Object.entries(client.servicesOf(serving))
@@ -89,6 +98,7 @@ function expectOneRelease (model: Model): void {
     [web],
     'the route has its replicas'
   )
+  assert.ok(log.ofKind('route').every(({ definition }) => !definition['hold']), 'no request waits any more')
   assert.deepEqual(
     log.ofKind('network').map(({ name }) => name),
     ['shop.default']
@@ -98,7 +108,7 @@ function expectOneRelease (model: Model): void {
       .ofKind('vm')
       .filter(row => !replicas.includes(row))
       .map(({ name }) => name),
-    ['volume.shop_data']
+    ['volume.shop_data', ...hasUploads ? ['volume.shop_uploads'] : []]
   )
   assert.deepEqual(
     log.ofKind(SHADOW.name).filter(({ definition }) => !definition['report']),
@@ -116,17 +126,19 @@ function expectNoHarm (model: Model, hitsNodes: boolean): void {
   if (!hitsNodes) assert.equal(model.balancer.failed, 0, 'no request fails')
 }
 
-async function run (model: Model, hitsNodes: boolean, hasShadows: boolean): Promise<void> {
+async function run (model: Model, variant: Variant): Promise<void> {
+  const { hitsNodes, hasUploads } = variant
   const { client } = model
   const drafts: Record<string, Draft> = {}
-  client.apply(shop())
+  client.apply(shop(hasUploads ? { web: uploads(true) } : {}))
   await model.reach('done')
   const volume = model.log.find('vm', 'volume.shop_data')
   model.load = 12
-  model.balancer.requestMs = 8_000 // Longer than the shortest watch, and shorter than the grace period.
+  // Shorter than the time that a replica gets for its requests, and if possible longer than the shortest watch.
+  model.balancer.requestMs = hasUploads ? 4_000 : 8_000
   const heal = disturb(model, hitsNodes)
   for (let number = 1; number <= ORDERS; number++) {
-    order(model, drafts, number, hasShadows)
+    order(model, drafts, number, variant)
     const next = model.now + 40_000 * model.random() ** 2
     await model.until(() => {
       heal()
@@ -143,7 +155,7 @@ async function run (model: Model, hitsNodes: boolean, hasShadows: boolean): Prom
   expectNoHarm(model, hitsNodes)
   model.load = 0
   await model.wait(45_000)
-  expectOneRelease(model)
+  expectOneRelease(model, variant)
   const { id, parent } = model.log.find('vm', 'volume.shop_data') ?? {}
   assert.deepEqual([id, parent, model.violations], [volume?.id, volume?.parent, []])
 }
@@ -152,7 +164,8 @@ t.test(`${SEEDS} runs with killed holders, leaders, hypervisors and clients end 
   const outcomes = new Set<string | undefined>()
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
     const model = new Model(seed)
-    await run(model, seed % 2 === 0, seed % 3 === 0).catch((error: Error) => {
+    const variant = { hitsNodes: seed % 2 === 0, hasShadows: seed % 3 === 0, hasUploads: seed % 3 === 1 }
+    await run(model, variant).catch((error: Error) => {
       t.fail(`seed ${seed}: ${error.message}`, { trace: model.trace.slice(-60) })
     })
     outcomes.add(model.client.app.rollout?.outcome)

@@ -20,10 +20,12 @@ export class ModelBalancer {
   requestMs = 300
   /** Requests by revision. */
   readonly served = new Map<string, number>()
-  /** Those that found no instance, or were open when their instance got its signal. */
+  /** Those that found no instance and could not wait, or were open when their instance got its signal. */
   failed = 0
   /** Nodes whose instances get neither a test nor requests. */
   readonly spares = new Set<string>()
+  /** Why it leaves a route out; empty if it does not. */
+  refusalOf: (route: ResourceRow) => string = () => ''
   readonly #figures = new Map<string, GroupFigures>()
   /** Requests at very slow instances. They are counted when they end. */
   #pending: Array<{ readonly key: string, readonly one: Container, readonly at: number }> = []
@@ -57,7 +59,7 @@ export class ModelBalancer {
         })
         const one = group?.own[Math.floor(random() * group.own.length)]
         const key = `${route.id} ${group?.name}`
-        if (one === undefined) this.failed++
+        if (one === undefined) this.failed += Number(route.definition['hold'] !== true)
         else if (one.behaviour === 'very-slow') this.#pending.push({ key, one, at: now + VERY_SLOW_MS })
         else this.#count(key, one, now, random() < 0.2)
       }
@@ -74,7 +76,7 @@ export class ModelBalancer {
 
   report (containers: readonly Container[], now: number): void {
     this.facts = Object.fromEntries(this.routes.flatMap(route => groupsFacts({
-      id: route.id, version: route.version, refusal: '',
+      id: route.id, version: route.version, refusal: this.refusalOf(route),
       groups: Object.fromEntries(groupsOf(route).flatMap(({ name }) => {
         const figures = this.#figures.get(`${route.id} ${name}`)
         return figures === undefined ? [] : [[name, figures]]

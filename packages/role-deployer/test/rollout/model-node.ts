@@ -32,6 +32,7 @@ export class Container {
   get behaviour (): Behaviour { return this.row.definition['image'] as Behaviour }
   get revision (): string { return this.row.tags[TAGS.revision] ?? '' }
   get isClone (): boolean { return (this.row.definition['replica'] as { isClone?: true }).isClone === true }
+  get isConcurrent (): boolean { return (this.row.definition['replica'] as { concurrent?: true }).concurrent === true }
   get isJob (): boolean { return (this.row.definition['replica'] as { job: boolean }).job }
 
   get volumes (): readonly string[] {

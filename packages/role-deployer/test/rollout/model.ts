@@ -2,7 +2,7 @@
  * A cluster in memory, around the real `Rollouts`: the log, hypervisors, placement, a balancer, and requests. Each part
  * follows the others with a delay. The holder takes a step only when its view has changed or it has asked for one.
  */
-import { ROUTE_GROUPS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
+import { ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
 import { listOf } from '../../src/rollout/cluster.ts'
 import { Rollouts, TAGS } from '../../src/rollout/index.ts'
@@ -53,6 +53,7 @@ export class Model {
   readonly nodes: ModelNode[] = []
   /** Requests a second, for each route. */
   load = 0
+  isUpgraded = true
   /** Whether there is a second balancer, which never reports. */
   hasStuckBalancer = false
   /** Until then, the first one loads no route. */
@@ -91,6 +92,7 @@ export class Model {
       ({ topic, origin, facts, boot: 1, seq: 1, at: 0 })
     return {
       self: { id: 'a', name: 'a' }, degraded: false, resources: this.log.rows,
+      capabilities: this.isUpgraded ? [RUNTIME_OPTIONS] : [],
       members: [BALANCER, ...this.hasStuckBalancer ? [STUCK] : [], ...this.nodes.map(node => node.member(this.now))],
       feeds: [
         row(ROUTE_GROUPS.name, BALANCER.id, this.balancer.facts),
@@ -115,6 +117,7 @@ export class Model {
     const { name } = one.row
     const sharesIt = (volume: string): boolean => one.volumes.includes(volume)
     const neighbours = [...node.containers.values()].filter(other => other !== one && other.startedAt !== null)
+      .filter(other => !(one.isConcurrent && other.isConcurrent))
     if (one.isJob && this.events.includes(`start ${name}`)) this.violations.push(`${name} runs twice`)
     if (neighbours.some(other => other.revision !== one.revision && other.volumes.some(sharesIt)))
       this.violations.push(`${name} shares a volume with another revision`)

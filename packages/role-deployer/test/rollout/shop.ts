@@ -7,6 +7,9 @@ export const ROUTE = { host: 'shop.example.com', port: 8000, test: 'GET /healthz
 /** Another revision of a service, which does the same. */
 export const version = (number: number): Draft => ({ container: { command: [String(number)] } })
 
+export const uploads = (isConcurrent: boolean): Draft =>
+  ({ volumes: [{ name: 'uploads', path: '/uploads', ...isConcurrent && { concurrent: true } }] })
+
 export const shop = ({ db, migrate, web, worker }: Drafts = {}): Drafts => ({
   db: { volumes: [{ name: 'data', path: '/data' }], ...db },
   migrate: { job: true, dependsOn: [{ service: 'db', condition: 'healthy' }], ...migrate },

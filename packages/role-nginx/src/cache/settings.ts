@@ -1,20 +1,7 @@
-/** How long a route keeps answers, and the configuration of nginx for that. Pure. */
+/** The configuration of nginx for routes that keep answers. Pure. */
 import { createHash } from 'node:crypto'
-import type { RouteDefinition } from '@hivemind/contracts'
-import { parseDuration } from '@hivemind/role'
+import { cacheSeconds, type RouteDefinition } from '@hivemind/contracts'
 import type { Directive } from '../routes/directive.ts'
-
-const SECONDS_MAX = 365 * 86_400
-
-/** @returns how many seconds answers are kept; 0 for no cache @throws {SyntaxError} */
-export function cacheSeconds (text: string): number {
-  if (text === '') return 0
-  try {
-    const seconds = Math.round(parseDuration(text) / 1_000)
-    if (seconds >= 1 && seconds <= SECONDS_MAX) return seconds
-  } catch (error) { throw new SyntaxError(`cache: expected ${(error as Error).message}`) }
-  throw new SyntaxError(`cache "${text}": expected from 1s to 365d`)
-}
 
 interface CachedRoute extends Readonly<Pick<RouteDefinition, 'path' | 'to' | 'cache' | 'requestHeaders'>> {
   readonly id: string

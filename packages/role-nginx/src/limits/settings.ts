@@ -1,6 +1,5 @@
 /** The rate limit of a route, as configuration of nginx. Pure. */
-import type { RouteDefinition } from '@hivemind/contracts'
-import { clientVariable, parseRate } from './rate.ts'
+import { clientVariable, parseRate, type RouteDefinition } from '@hivemind/contracts'
 
 type LimitFields = Pick<RouteDefinition, 'rate' | 'rateBy' | 'burst' | 'limitsLiftedUntil'>
 

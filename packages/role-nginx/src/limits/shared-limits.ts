@@ -1,10 +1,11 @@
 /** Tells the other balancers what this one has admitted, so that a rate limit applies to all of them together. */
+
+import { parseRate } from '@hivemind/contracts'
 import type { Context, Self } from '@hivemind/role'
 import * as z from 'zod'
 import { askNginx } from '../nginx/control-client.ts'
 import type { Route } from '../routes/route.ts'
 import type { View } from '../view.ts'
-import { parseRate } from './rate.ts'
 
 /** The topic of the reports. */
 export const ADMITTED = 'route-admitted'

@@ -6,8 +6,8 @@
  */
 
 import { createHash } from 'node:crypto'
-import { isStream } from '@hivemind/contracts'
-import { cacheSeconds, cacheStorage } from '../cache/settings.ts'
+import { cacheSeconds, isStream } from '@hivemind/contracts'
+import { cacheStorage } from '../cache/settings.ts'
 import { visitorLines } from '../clusters/config-lines.ts'
 import { limitLines } from '../limits/settings.ts'
 import { ambiguousPathLines, dotSegmentLines } from '../routes/access.ts'

@@ -1,5 +1,6 @@
 /** The locations of a route in the configuration of nginx. Pure. */
-import { cacheCheck, cacheDirectives, cacheFilter, cacheSeconds } from '../cache/settings.ts'
+import { cacheSeconds } from '@hivemind/contracts'
+import { cacheCheck, cacheDirectives, cacheFilter } from '../cache/settings.ts'
 import {
   clusterChoice, exchangeLines, namedLocations, recoveryCall, refusalLines, visitorCheck
 } from '../clusters/config-lines.ts'

@@ -1,19 +1,11 @@
 /** Who may use a route: clients from some networks, and those with a password. Pure. */
-import type { RouteDefinition } from '@hivemind/contracts'
-import { ipFamily } from '@hivemind/role'
+import { expectNetworks, type RouteDefinition } from '@hivemind/contracts'
 import { FILES } from '../nginx/files.ts'
 import type { Directive } from './directive.ts'
 import { depthOf } from './match.ts'
 
 /** The role may read secrets that begin with its name. */
 const SECRET = /^nginx\.[a-z0-9][a-z0-9._-]*$/
-
-/** An address, alone or with the length of its network. */
-export function isNetwork (text: string): boolean {
-  const [, address = '', length = '0'] = /^([0-9A-Fa-f:.]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
-  const family = ipFamily(address)
-  return family !== 0 && Number(length) <= (family === 4 ? 32 : 128)
-}
 
 type Access = Pick<RouteDefinition, 'allow' | 'auth'> & { readonly directives: readonly Directive[] }
 
@@ -22,8 +14,7 @@ export const accessLines = (route: Access): readonly Directive[] => [...networkL
 
 function networkLines ({ allow = [], directives }: Access): readonly Directive[] {
   if (allow.length === 0) return []
-  const wrong = allow.find(one => !isNetwork(one))
-  if (wrong !== undefined) throw new SyntaxError(`allow "${wrong}": expected an address, or a network such as 10.0.0.0/8`)
+  expectNetworks(allow)
   // nginx obeys `return` before it looks at the client.
   const [other] = directives.find(([name]) => ['allow', 'deny', 'return'].includes(name)) ?? []
   if (other !== undefined) throw new SyntaxError(`allow: the directive "${other}" would override it; remove that`)

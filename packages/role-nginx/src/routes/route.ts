@@ -1,6 +1,7 @@
 /** The resource `route`: which requests it matches, where it sends them, and how. Pure. */
 
 import {
+  cacheSeconds,
   isUdp,
   matchProblem,
   matchText,
@@ -9,11 +10,11 @@ import {
   type RouteDefinition,
   readDefinition,
   routeSettings,
+  settingsConflict,
   withoutDefaults
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { cacheSeconds } from '../cache/settings.ts'
 import { clustersProblem } from '../clusters/settings.ts'
 import { groupsProblem } from '../groups/membership.ts'
 import { limitCheck } from '../limits/settings.ts'
@@ -52,27 +53,23 @@ export function readRoute (
     const route = { ...rest, id, name, targets, directives: directives.map(parseDirective) }
     for (const read of [limitCheck, accessLines, headerLines, hstsLines]) read(route)
     return tcpProblem(route) ?? targetsProblem(targets) ?? groupsProblem(route) ?? protocolProblem(route) ??
-      settingsProblem(route) ?? clustersProblem(route) ?? route
+      settingsConflict(route) ?? settingsProblem(route) ?? clustersProblem(route) ?? route
   } catch (error) { return (error as Error).message }
 }
 
-function protocolProblem ({ protocol, targets, cache, test, spread, sticky, requestHeaders }: Route): string | null {
+function protocolProblem ({ protocol, targets, spread, sticky, requestHeaders }: Route): string | null {
   const hasInstances = targets.every(target => isProxied(target) && target.type !== 'bucket')
   if (spread === true && !hasInstances) return 'spread: expected a route to a service or to servers'
   if (spread === true && sticky !== 'none') return 'spread: clients cannot move while "sticky" binds them'
   if ((requestHeaders ?? []).length > 0 && !targets.every(isProxied)) return 'request-header: no instance would get it'
-  if (protocol !== 'grpc') return null
-  if (!hasInstances) return 'protocol: expected a route to a service or to servers'
-  if (cache !== '') return 'cache: answers of gRPC cannot be kept'
-  return test === '' ? null : 'test: a gRPC server does not answer it; give its service a check'
+  return protocol === 'grpc' && !hasInstances ? 'protocol: expected a route to a service or to servers' : null
 }
 
 /** @throws {SyntaxError} when the test is invalid */
-function settingsProblem ({ sticky, targets, test, cache, streaming, tls }: Route): string | null {
+function settingsProblem ({ sticky, targets, test, cache, tls }: Route): string | null {
   if (targets[0]?.type === 'redirect' && (cache !== '' || sticky !== 'none'))
     return 'a redirect has no instances, so it takes neither "cache" nor "sticky"'
   if (cacheSeconds(cache) > 0 && !targets.every(isProxied)) return 'cache: files are on every node already'
-  if (cacheSeconds(cache) > 0 && streaming) return 'cache: answers that are streamed cannot be kept'
   if (sticky !== 'none' && !targets.every(isProxied)) return 'sticky: files are the same on every node'
   const problem = tlsProblem({ tls, targets })
   if (problem !== null || test === '') return problem

@@ -40,7 +40,7 @@ function settingsOf (spec: ServiceSpec): Readonly<Record<string, unknown>> {
 export const isProtected = ({ backup, standbySeconds }: Protection): boolean => (backup ?? standbySeconds) !== undefined
 
 /** A volume is converted for its first schedule, which its node can do only while nothing has mounted it. */
-const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(volume =>
+export const needsConversion = (before: ServiceSpec, after: ServiceSpec): boolean => after.volumes.some(volume =>
   isProtected(volume) && before.volumes.some(one => one.name === volume.name && !isProtected(one)))
 
 /** A spec of release 0.1.2 does not tell whether its file had the keys that were ignored then. */

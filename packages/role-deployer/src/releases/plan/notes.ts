@@ -4,6 +4,7 @@ import {
 } from '@hivemind/contracts'
 import type { MemberRow } from '@hivemind/role'
 import { type Application, type ReleasedService, servicesOf, sharesNetwork } from '../../applications.ts'
+import { stopsForVolumes } from '../../rollout/index.ts'
 import { currentOf, isUnderway } from '../history.ts'
 import type { Inventory } from '../inventory.ts'
 import { someOf } from './changes.ts'
@@ -17,11 +18,23 @@ const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolea
   'these images are compared only when apply has built or pulled them': ({ spec }) =>
     spec.image === UNKNOWN_IMAGE || spec.filesImage === UNKNOWN_IMAGE,
   'these keep the replicas of "app scale" until the file has another number': ({ change, replicas }) =>
-    change.replicas !== replicas,
-  'these have a volume, so they stop before they start again': ({ change, spec }) =>
-    change.action === 'change' && spec.volumes.length > 0 && !spec.job,
-  'these share a network namespace, so they stop before they start again': ({ change, spec }) =>
-    change.action === 'change' && sharesNetwork(spec) && !spec.job
+    change.replicas !== replicas
+}
+
+/** The services that are unavailable during the rollout. */
+function stopNotes (services: readonly DraftedService[], serving: readonly ReleasedService[]): string[] {
+  const updates = services.flatMap(({ name, spec, keeps }) => {
+    const before = serving.find(one => one.name === name)
+    return before === undefined || before.number === keeps || spec.job ? [] : [{ name, spec, before: before.spec }]
+  })
+  const forVolumes = updates.filter(({ before, spec }) => stopsForVolumes(before, spec))
+  const forNetwork = updates.filter(({ before, spec }) => [before, spec].some(sharesNetwork))
+  const routed = forVolumes.filter(({ spec }) => spec.routes.length > 0 && stopsForVolumes(spec, spec))
+  return Object.entries({
+    'these have a volume, so they stop before they start again': forVolumes,
+    'these share a network namespace, so they stop before they start again': forNetwork,
+    'these serve no requests meanwhile; a volume that two versions can share may say "concurrent: true"': routed
+  }).flatMap(([text, some]) => listed(text, some.map(({ name }) => name)))
 }
 
 const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<string> =>
@@ -67,6 +80,7 @@ export function notesOf (
     ...isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : [],
     ...changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : [],
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) => listed(text, services.filter(has).map(one => one.name))),
+    ...stopNotes(services, application === undefined ? [] : servicesOf(application, application.app.serving)),
     ...addressNotes(services),
     ...earlierRevisionNotes(services, present),
     ...listed('these volumes are no longer used, and keep their data', [...before].filter(name => !mounted.has(name))),

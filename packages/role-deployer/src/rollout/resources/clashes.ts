@@ -1,7 +1,7 @@
 /** Why the cluster cannot have the services of a release, as far as that is known before a rollout. Pure. */
 import {
-  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, POOL, REPLICAS_FEATURE, ROUTE, RUNTIME_OPTIONS, readFacts,
-  routeClaimProblem, type ServiceSpec
+  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, newVolumeAndRouteOptions, POOL, REPLICAS_FEATURE, ROUTE, RUNTIME_OPTIONS,
+  readFacts, routeClaimProblem, type ServiceSpec
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { View } from '../../view.ts'
@@ -9,6 +9,7 @@ import { Cluster } from '../cluster.ts'
 import { type Entrance, entrancesOf, networkName, TAGS, volumeResource } from '../names.ts'
 import { ROUTED_REPLICAS_MAX } from '../services/replica-set.ts'
 import { hadData } from './restores.ts'
+import { settingsClash } from './route-settings.ts'
 
 interface Named { readonly name: string, readonly spec: ServiceSpec }
 
@@ -18,7 +19,7 @@ export function clashesOf (view: View, app: string, services: readonly Named[]):
   const pools = Map.groupBy(services, ({ spec }) => spec.pool)
   const clashes = services.flatMap(service => [
     ...foreignOf(service, app, cluster).map(row => describeOwner(row, app)),
-    ...entrancesOf(app, service).map(entrance => routeProblem(entrance, view)),
+    ...entrancesOf(app, service).map(entrance => routeProblem(entrance, app, cluster)),
     ...missingVolumes(service, app, cluster), ...removedVolumes(service, app, cluster),
     runtimeProblem(service, view), sizeProblem(service, app), poolProblem(service, app, cluster),
     service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service
@@ -37,7 +38,8 @@ function upgradeProblems ({ feeds }: View): readonly string[] {
 }
 
 const runtimeProblem = ({ spec }: Named, { capabilities }: View): string | null =>
-  spec.runtime === undefined || capabilities?.includes(RUNTIME_OPTIONS) === true
+  (spec.runtime === undefined && newVolumeAndRouteOptions(spec).length === 0) ||
+  capabilities?.includes(RUNTIME_OPTIONS) === true
     ? null
     : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
 
@@ -69,8 +71,10 @@ function describeOwner ({ kind, name, tags }: ResourceRow, app: string): string 
     : `${kind}/${name} exists, and is not part of the application. Remove it, or give it the tag ${TAGS.app}=${app}`
 }
 
-function routeProblem ({ match }: Entrance, view: View): string | null {
-  const problem = routeClaimProblem(match, view)
+function routeProblem (entrance: Entrance, app: string, cluster: Cluster): string | null {
+  const { match, key } = entrance
+  const own = cluster.ownedBy(app, ROUTE.name).find(({ keys }) => keys.includes(key))
+  const problem = routeClaimProblem(match, cluster.view) ?? settingsClash(entrance, own)
   return problem === null ? null : `${matchText(match)}: ${problem}`
 }
 

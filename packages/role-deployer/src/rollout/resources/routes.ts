@@ -5,7 +5,9 @@
  * service that takes over only some routes of another answers them with 503 until it has passed.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { isUdp, PRIVATE_NETWORKS, ROUTE, type RouteGroup, TCP_IDLE_SECONDS } from '@hivemind/contracts'
+import {
+  type ApplicationSettings, isUdp, PRIVATE_NETWORKS, ROUTE, type RouteGroup, TCP_IDLE_SECONDS
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { listOf, type Replica } from '../cluster.ts'
 import { entrancesOf, groupName, TAGS } from '../names.ts'
@@ -13,10 +15,17 @@ import { instanceName, isFollowed, routeOf } from '../services/gates.ts'
 import { leadsTo } from '../services/offers.ts'
 import type { Outcome } from '../services/order.ts'
 import type { RouteOwner, Situation, Version } from '../situation.ts'
+import { isHeld, type RouteUsers } from './holds.ts'
 import { withPurge } from './purges.ts'
+import { withoutSettings, withSettings } from './route-settings.ts'
 
 /** A revision that has a route. Of several, the one with the highest rank says where it leads. */
-interface Claim extends RouteOwner { readonly outcome: Outcome, readonly rank: number }
+interface Claim extends RouteOwner {
+  readonly outcome: Outcome
+  readonly rank: number
+  /** Of all services, since one that was renamed makes way for another. */
+  readonly yielding: ReadonlySet<Replica>
+}
 
 type Claims = [Claim, ...Claim[]]
 
@@ -35,14 +44,15 @@ function rankOf (version: Version, { current, service: { target, fallback } }: O
 
 /** By the key of the route, the highest rank first. */
 function claimsOf (outcomes: readonly Outcome[], { name: app }: Situation): ReadonlyMap<string, Claims> {
-  const claims = outcomes.flatMap(outcome => versionsOf(outcome).flatMap(version =>
-    entrancesOf(app, version).map(entrance => ({ version, entrance, outcome, rank: rankOf(version, outcome) }))))
+  const yielding = new Set(outcomes.flatMap(outcome => [...outcome.yielding]))
+  const claims = outcomes.flatMap(outcome => versionsOf(outcome).flatMap(version => entrancesOf(app, version)
+    .map((entrance): Claim => ({ version, entrance, outcome, yielding, rank: rankOf(version, outcome) }))))
   const sorted = claims.sort((one, other) => other.rank - one.rank)
   return Map.groupBy(sorted, ({ entrance }) => entrance.key) as Map<string, Claims>
 }
 
 /** Those of the service that has the route. */
-function groupsOf ({ entrance, outcome }: Claim, at: Situation): readonly RouteGroup[] {
+function groupsOf ({ entrance, outcome, yielding }: Claim, at: Situation): readonly RouteGroup[] {
   const { current, next, replicas, service: { fallback, isCanary } } = outcome
   const versions = versionsOf(outcome)
     .filter(one => entrancesOf(at.name, one).some(({ offer }) => offer === entrance.offer))
@@ -56,7 +66,7 @@ function groupsOf ({ entrance, outcome }: Claim, at: Situation): readonly RouteG
   return versions.toSorted((one, other) => one.number - other.number).map(version => {
     if (version === canary) return group(version, share, next?.members ?? [])
     if (version !== main) return group(version, 0, [])
-    const own = replicas.filter(({ revision }) => revision === version.revision)
+    const own = replicas.filter(one => one.revision === version.revision && !yielding.has(one))
     return group(version, 100 - share, own.filter(one => version === current ? one.isLive : one.isStarted))
   })
 }
@@ -85,18 +95,32 @@ function testOf (claims: Claims, present: ResourceRow | undefined): string {
   return (coming ?? claims[0]).entrance.test
 }
 
-/** People may change all else with `route change`, and limit the networks further. */
+const isOfTarget = ({ version, outcome }: Claim): boolean => version.revision === outcome.service.target?.revision
+
+/** Those of a failed release go at once: if the balancers refuse them, no other replica can pass its gates. */
+const settingsOf = (claims: Claims, at: Situation): ApplicationSettings | undefined =>
+  (at.isTrial ? claims[0] : claims.find(isOfTarget) ?? claims[0]).entrance.settings
+
+/** During a trial, the old revision may come back while the new one still waits for its dependencies. */
+const usersOf = (claims: Claims, at: Situation): RouteUsers => ({
+  target: claims.find(isOfTarget)?.version ?? (at.isTrial ? claims[0].version : undefined),
+  live: claims.flatMap(({ outcome }) => outcome.replicas.filter(({ isLive }) => isLive)),
+  yielding: claims[0].yielding
+})
+
+/** People may change what the file does not name with `route change`, and limit the networks further. */
 function definitionOf (claims: Claims, present: ResourceRow | undefined, at: Situation): ResourceRow['definition'] {
   const { match, isHttp, isPublic } = claims[0].entrance
-  const { allow, ...others } =
-    present?.definition ?? (isHttp || isUdp(match) ? {} : { timeoutSeconds: TCP_IDLE_SECONDS })
+  const { allow, hold: _hold, ...others } =
+    withoutSettings(present?.definition ?? (isHttp || isUdp(match) ? {} : { timeoutSeconds: TCP_IDLE_SECONDS }))
   const isOwnList = listOf(allow).length === 0 || isDeepStrictEqual(allow, PRIVATE_NETWORKS)
   // Each change of a TCP route reloads nginx, and it has no figures to keep.
   const groups = allGroupsOf(claims, at).filter(({ weight }) => isHttp || weight > 0)
-  return {
+  const hold = isHttp && present !== undefined && isHeld(present, usersOf(claims, at), at)
+  return withSettings({
     ...others, ...match, to: targetOf(claims[0], present, at), test: testOf(claims, present), groups,
-    ...isOwnList ? !isPublic && { allow: PRIVATE_NETWORKS } : { allow }
-  }
+    ...isOwnList ? !isPublic && { allow: PRIVATE_NETWORKS } : { allow }, ...hold && { hold }
+  }, settingsOf(claims, at))
 }
 
 /** @returns whether they are as they should be, and the balancers follow them */
@@ -111,8 +135,9 @@ export function stepRoutes (outcomes: readonly Outcome[], at: Situation): boolea
     const row = routeOf(entrance, at)
     const definition = withPurge(definitionOf(forRoute, row, at), row?.definition)
     const cause = at.latestOf(outcome.replicas.map(replica => replica.row))
+    const why = `${describe(definition)}${definition['hold'] === true ? '; requests wait while none serves' : ''}`
     if (row !== undefined && !isDeepStrictEqual(definition, row.definition))
-      at.write({ type: 'change', row, fields: { definition } }, describe(definition), cause)
+      at.write({ type: 'change', row, fields: { definition } }, why, cause)
     // Until a replica runs, a new route would only take requests from a less specific one.
     if (row !== undefined || (rank === RANK.coming && !outcome.next?.members.some(isUp))) continue
     const fields = { definition, keys: [entrance.key], tags: { [TAGS.app]: at.name } }

@@ -2,12 +2,13 @@
 import { startOrder } from '@hivemind/contracts'
 import type { Replica } from '../cluster.ts'
 import { makeWay } from '../resources/restores.ts'
+import { settingsFailure } from '../resources/route-settings.ts'
 import type { Situation, Version } from '../situation.ts'
 import type { Failure } from '../state.ts'
 import { LIMITS_MS } from '../timers.ts'
 import { isAtWork, type JobResult, retireJobs, stepJob } from './job.ts'
 import { type ServiceResult, stepService } from './service.ts'
-import { stopsFirst, type Writers, writersOf } from './volumes.ts'
+import { isExclusive, type Writers, writersOf } from './volumes.ts'
 
 /** The service that another one waits for. It is idle if no limit of its own ends the wait. */
 interface Obstacle { readonly service: string, readonly isIdle: boolean }
@@ -43,7 +44,7 @@ export function withDependencies<Named extends Pick<Version, 'name' | 'spec'>> (
 
 /** Whether two revisions of a service can share the requests of a route. */
 const canShare = (target: Version, fallback: Version | undefined): boolean => [target, fallback].every(one =>
-  one !== undefined && one.spec.routes.length > 0 && one.replicas > 0 && !one.spec.job && !stopsFirst(one))
+  one !== undefined && one.spec.routes.length > 0 && one.replicas > 0 && !one.spec.job)
 
 class Walk {
   readonly outcomes = new Map<string, Outcome>()
@@ -66,7 +67,12 @@ class Walk {
 
   #isCanary (version: Version): boolean {
     const at = this.#at
-    return at.canaryPercent > 0 && at.isChanged(version) && canShare(version, at.fallback.get(version.name))
+    return at.canaryPercent > 0 && at.isChanged(version) && canShare(version, at.fallback.get(version.name)) &&
+      !this.#isExclusive(version.name)
+  }
+
+  #isExclusive (name: string): boolean {
+    return isExclusive(name, this.#replicas.get(name) ?? [], this.#writers, this.#at)
   }
 
   #obstacleOf (version: Version | undefined): Obstacle | undefined {
@@ -102,10 +108,13 @@ class Walk {
     const mayBegin = !hasWork || (obstacle === undefined && !isHeld)
     const isCanary = version !== undefined && this.#isCanary(version)
     const [jobs, others] = [replicas.filter(({ isJob }) => isJob), replicas.filter(({ isJob }) => !isJob)]
-    const result = stepService({ name, target, fallback, mayBegin, isCanary, replicas: others }, this.#writers, at)
+    const isExclusive = this.#isExclusive(name)
+    const service = { name, target, fallback, mayBegin, isCanary, isExclusive, replicas: others }
+    const result = stepService(service, this.#writers, at)
     const job = version?.spec.job === true ? this.#stepJob(version, jobs, mayBegin) : undefined
     const isDone = job?.isFinished ?? isAsWanted(result, at)
-    const failure = result.failure ?? job?.failure ?? (hasWork && !isDone ? idleFailure(name, obstacle, at) : undefined)
+    const failure = result.failure ?? job?.failure ?? settingsFailure(target, at) ??
+      (hasWork && !isDone ? idleFailure(name, obstacle, at) : undefined)
     this.outcomes.set(name, {
       ...result, replicas, job, obstacle, isHeld, isDone, failure, hasStarted: isDone || (mayBegin && isFound(result)),
       retiring: [...result.retiring, ...retireJobs(jobs, at)]

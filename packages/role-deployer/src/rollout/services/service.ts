@@ -13,7 +13,7 @@ import { LIMITS_MS } from '../timers.ts'
 import { type Gate, gateOf } from './gates.ts'
 import { maintain, type ReplicaSet } from './replica-set.ts'
 import { admit, isDown, isSilent, needsStart, type Remains, retire, start } from './replicas.ts'
-import { isPrepared, passVolumes, stopsFirst, type Writers } from './volumes.ts'
+import { isPrepared, passVolumes, type Writers } from './volumes.ts'
 
 export interface Service {
   readonly name: string
@@ -25,6 +25,8 @@ export interface Service {
   readonly mayBegin: boolean
   /** Whether the target gets only a share of the requests. */
   readonly isCanary: boolean
+  /** Whether only one revision may run. */
+  readonly isExclusive: boolean
 }
 
 export interface ServiceResult {
@@ -39,6 +41,8 @@ export interface ServiceResult {
   readonly passed: number
   /** Those that are not needed, and are not as they should be left yet. */
   readonly retiring: readonly Replica[]
+  /** Those that make way for its revision, also of other services. They get no more requests. */
+  readonly yielding: ReadonlySet<Replica>
   readonly failure: Failure | undefined
 }
 
@@ -65,26 +69,24 @@ interface Succession {
   readonly next: ReplicaSet | undefined
   /** Whether the target has taken over. */
   readonly isOver: boolean
-  /** Whether only one revision may run. */
-  readonly isExclusive: boolean
 }
 
 function successionOf (service: Service, at: Situation): Succession {
-  const { target, fallback, replicas, mayBegin } = service
+  const { target, replicas, mayBegin, isExclusive } = service
   const live = liveVersionOf(service, at)
-  const isExclusive = [target, fallback, live].some(stopsFirst)
   const isRunning = replicas.some(({ revision, isStarted }) => revision === target?.revision && isStarted)
   const hasBegun = target !== undefined && (mayBegin || live === target || isRunning)
   const next = hasBegun ? maintain(target, replicas, !isExclusive, at) : undefined
   const isOver = next !== undefined && (live === target || (next.wanted === 0 && mayBegin))
   const isCut = isExclusive && next !== undefined && isTimeToCut(next, service)
   const old = live === undefined || isOver || isCut ? undefined : maintain(live, replicas, !isExclusive, at)
-  return { old, next, isOver, isExclusive }
+  return { old, next, isOver }
 }
 
 export function stepService (given: Service, writers: Writers, at: Situation): ServiceResult {
   const service = { ...given, target: withRoom(given) }
-  const { old, next, isOver, isExclusive } = successionOf(service, at)
+  const { isExclusive } = service
+  const { old, next, isOver } = successionOf(service, at)
   const sets = [old, next].flatMap(set => set ?? [])
   const gates = new Map(sets.flatMap(set => set.members.map(one => [one, gateOf(one, set, at)])))
   const passed = next?.members.filter(one => gates.get(one)?.isPassed).length ?? 0
@@ -97,7 +99,7 @@ export function stepService (given: Service, writers: Writers, at: Situation): S
   }
   const kept = new Set(sets.flatMap(({ members, leaving }) => [...members, ...leaving]))
   return {
-    service, next, gates, passed,
+    service, next, gates, passed, yielding,
     // Routes follow the log, so the old revision keeps them until a replica of the target is live there.
     current: isOver ? next?.version : old?.version,
     retiring: service.replicas.filter(one => !kept.has(one) && (yielding.has(one) || retireOne(one, service, at))),

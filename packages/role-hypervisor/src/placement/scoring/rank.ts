@@ -50,7 +50,7 @@ const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
   : [`revision ${serviceOf(vm)}/${vm.replica.revision}`]
 
 /** Such a replica stops before the next one of its service starts. */
-const handsOver = (vm: Vm): boolean => vm.replica?.job === false && !isReplaceable(vm)
+const handsOver = (vm: Vm): boolean => vm.replica?.job === false && !vm.replica.concurrent && !isReplaceable(vm)
 
 /** What guests use of each node. Made with one look at all guests, so that thousands are placed one after the other. */
 export class ClusterCapacity {

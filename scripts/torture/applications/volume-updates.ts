@@ -1,0 +1,55 @@
+/** Updates of a service with an uploads volume and a slow start, in both orders, then a restart and a drain. */
+import { GALLERY, linesOf, writeGallery } from '../../../test/applications/gallery.ts'
+import { Load } from '../../../test/applications/load.ts'
+import type { Shop } from '../../../test/applications/shop.ts'
+import { type AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
+import { expectOk, until } from '../../../test/support/fleet.ts'
+import type { Cycle } from '../fault.ts'
+
+const START_SECONDS = 3
+/** A node that moves a replica does not wait for the balancers. This is what two clients send in a second. */
+const DRAIN_FAILURES_MAX = 20
+
+/** @param order - the starts and ends of the program that the change must cause */
+async function underLoad (
+  addresses: readonly string[], title: string, order: string, change: () => Promise<unknown>, failuresMax = 0
+): Promise<Cycle> {
+  const [address = ''] = addresses
+  const [runs, requests] = [await linesOf(address, 'runs'), await linesOf(address, 'requests')]
+  const load = new Load(addresses, GALLERY)
+  const newRuns = async (): Promise<readonly string[]> => (await linesOf(address, 'runs')).slice(runs.length)
+  try {
+    await change()
+    await until('a start and an end', async () => (await newRuns()).length >= 2)
+  } finally { await load.stop() }
+  const events = (await newRuns()).map(line => line.split(' ')[0]).join(', ')
+  const stored = (await linesOf(address, 'requests')).length - requests.length
+  const isEachStoredOnce = stored <= load.answered && stored >= load.answered - load.failures.length
+  return {
+    summary: `${title}: ${events}; ${load.answered} requests, ${load.failures.length} failed, ` +
+      `the slowest took ${(load.slowestMs / 1_000).toFixed(1)} s`,
+    errors: [
+      ...events === order ? [] : [`expected ${order}`],
+      ...isEachStoredOnce ? [] : [`the volume has ${stored} of the requests`],
+      ...load.failures.length > failuresMax ? load.failures : []
+    ]
+  }
+}
+
+export async function * updateVolumeService (cluster: AppHosts, shop: Shop, updates: number): AsyncGenerator<Cycle> {
+  const apply = async (version: string, isConcurrent: boolean): Promise<unknown> =>
+    expectOk(await cluster.apply(writeGallery(shop, version, { isConcurrent, startSeconds: START_SECONDS }), ['--yes']))
+  await apply('first', true)
+  for (const isConcurrent of [true, false]) {
+    for (let nth = 1; nth <= updates; nth++) {
+      const [version, order] = isConcurrent ? [`concurrent-${nth}`, 'start, end'] : [`alone-${nth}`, 'end, start']
+      yield await underLoad(cluster.addresses, version, order, async () => await apply(version, isConcurrent))
+    }
+  }
+  const restart = async (): Promise<string> => await cluster.hivemind('app', 'restart', 'gallery')
+  yield await underLoad(cluster.addresses, 'restart', 'end, start', restart)
+  const home = HOSTS.find(host => cluster.containers(host).length > 0) ?? ''
+  const others = HOSTS.filter(host => host !== home).map(host => cluster.network.ip(host))
+  const drain = async (): Promise<string> => await cluster.hivemind('node', 'drain', home)
+  yield await underLoad(others, 'drain', 'end, start', drain, DRAIN_FAILURES_MAX)
+}
