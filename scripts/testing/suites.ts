@@ -56,7 +56,7 @@ const WAITING: readonly string[] = [
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'user-data machine-namespaces'),
   ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
-    volume-moves volumes backup-jobs protected-volumes standby-transfers`),
+    volume-moves volumes backup-jobs protected-volumes standby-transfers forged-streams`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows
     websockets`)

@@ -6,7 +6,7 @@
  * Roles: hypervisor.
  */
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
@@ -177,4 +177,12 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   })
   t.match(outcome, /it did not move.*data is a link/)
   t.equal(readFileSync(join(secrets, 'marker'), 'utf8'), 'untouched')
+
+  // A drain tries again, and only the next start of an agent unmounts a copy during which it was killed.
+  await onVoter('node', 'drain', 'b', '--undo')
+  await until('the end of all moves', async () => {
+    const { items } = await client.call('resource-list', { query: { kind: 'vm' } })
+    const isCopied = existsSync(join(fleet.agent('a').dataDir, 'roles/hypervisor/guests', id))
+    return !isCopied && items.every(({ definition }) => !definition['moveTo'])
+  })
 })

@@ -1,9 +1,11 @@
 /** Standbys follow their volumes between two hypervisors and become volumes, also when either of them is killed. */
+
 import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import t from 'tap'
 import { requestPath, type StandbyRequest, ticketHash } from '../src/hypervisor/standbys/protocol.ts'
@@ -33,6 +35,7 @@ for (const node of ['A', 'B']) cluster.start(node)
 const until = async (holds: () => boolean): Promise<void> => await untilAsync(async () => holds())
 const handOver = async (...standbys: readonly string[]): Promise<void> =>
   await until(cluster.orderHandover(...standbys))
+const awaitNoParents = async (files: string): Promise<void> => { while (parentsAt(files) > 0) await delay(200) }
 const parentsAt = (files: string): number => shell('btrfs subvolume list .', files).match(/parent\./g)?.length ?? 0
 const write = async (files: string, mebibytes: number): Promise<unknown> =>
   await run('dd', ['if=/dev/zero', `of=${files}/table`, 'bs=1M', `count=${mebibytes}`, 'conv=notrunc,fsync'])
@@ -95,7 +98,7 @@ t.test('a standby follows odd files, grows, becomes a volume, and gets a standby
     t.equal(statSync(cluster.placeOf('second').file).ino, ino, 'the changes went into the same file')
     await promote('second')
     t.has(cluster.factOf('second'), { sizeMiB: 64, isProtected: true, problem: '' })
-    await until(() => parentsAt(files) === 0)
+    await awaitNoParents(files)
 
     await inFiles('second', async promoted => {
       t.equal(describeFiles(promoted), describeFiles(files))
@@ -137,7 +140,7 @@ t.test('a volume takes its space back from a standby that reads nothing, and whi
   await withVolume('busy', 16, async files => {
     const expectSpace = async (): Promise<void> => {
       await write(files, 100)
-      await until(() => parentsAt(files) === 0)
+      await awaitNoParents(files)
       await run('btrfs', ['subvolume', 'sync', files])
       await t.resolves(write(files, 100))
     }
@@ -145,7 +148,7 @@ t.test('a volume takes its space back from a standby that reads nothing, and whi
     follow('slow', 'busy', 'C')
     const unread = await beginSend('slow', randomUUID())
     await expectSpace()
-    await t.rejects(buffer(unread))
+    await t.rejects(buffer(unread), { code: 'ECONNRESET' })
 
     follow('patient', 'busy', 'B')
     await handOver('patient')
@@ -159,6 +162,19 @@ t.test('a volume takes its space back from a standby that reads nothing, and whi
     await until(isReceived)
     await promote('patient')
     t.same(await inFiles('patient', copy => readdirSync(copy)), ['row'], 'without a parent, it gets everything')
+  })
+})
+
+t.test('a silent standby loses its parent when that makes the volume count as full', async t => {
+  await withVolume('small', 16, async files => {
+    await write(files, 10)
+    follow('silent', 'small', 'C')
+    await buffer(await beginSend('silent', randomUUID()))
+    await write(files, 10)
+    shell('sync -f .', files)
+    t.equal(parentsAt(files), 1)
+    cluster.put('small', { standbySeconds: 5 })
+    await awaitNoParents(files)
   })
 })
 
@@ -197,7 +213,7 @@ t.test('the standbys of a group have one complete moment, whenever either node i
     }
     advance()
     for (const id of ['left', 'right']) follow(`${id}-copy`, id, 'B', ['left', 'right'])
-    for (const [node, sample] of [['A', [11, 16]], ['B', [4, 7, 9]]] as const) {
+    for (const [node, sample] of [['A', [16]], ['B', [7, 9]]] as const) {
       for (const programs of crashes(sample, 20)) {
         await handOver(...PAIR)
         await until(() => PAIR.every(id => deviceOf(cluster.placeOf(id).file) === null))

@@ -193,7 +193,7 @@ export class Keeper {
     if (!this.#node.clusterLog.isReplaced(this.#id)) return NOT_IN_LOG
     const driver = this.#node.driver(disks.driver)
     if ((await driver.status(place)).process === 'running') await driver.stop(place)
-    return 'a restore has replaced them'
+    return 'a promotion or a restore has replaced them'
   }
 
   /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */

@@ -115,7 +115,7 @@ export class Receiver {
         performance.now() + backoffMs(failures, RETRY_MS.first, Math.min(RETRY_MS.most, intervalMsOf(group)))
       const leftMs = (): number => (failures > 0 ? retryAtMs : beganMs + intervalMsOf(group)) - performance.now()
       while (!signal.aborted && leftMs() > 0 && handoversOf(group) === handovers)
-        await group.waker.sleep(leftMs(), signal)
+        await group.waker.sleep(Math.max(0, leftMs()), signal)
     }
   }
 

@@ -16,8 +16,8 @@ export const sendSnapshot = (snapshot: VolumeSnapshot, signal: AbortSignal): Asy
  * Anybody may have written the stream. `--chroot` keeps its paths and links in one directory, and no device can be
  * opened there. The program ends with this process, so it changes nothing after the next one has checked the result.
  *
- * @param point - must be the root of a mount. btrfs opens the sources of clones relative to that root, and from a root
- *   outside of the chroot, `..` would lead to all files of the node
+ * @param point - the root of a mount, because btrfs looks for parents and for the sources of clones in the whole mount,
+ *   also outside of the chroot
  */
 export async function receiveAt (stream: Readable, point: string, signal: AbortSignal): Promise<void> {
   await feed(['btrfs', 'receive', '--quiet', '--chroot', point], stream, signal, ['setpriv', '--pdeathsig', 'KILL'])
