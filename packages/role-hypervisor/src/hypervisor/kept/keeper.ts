@@ -182,10 +182,15 @@ export class Keeper {
       file.write({ ...known, removal: { at: Date.now(), until: Date.now() + this.#node.keepMs() } })
       if (file.isSaved) return 'again'
     }
-    const kept = await this.#show(found, known?.removal ? 'it was undefined' : await this.#yieldPlace(found), null)
+    const kept = await this.#show(found, known?.removal ? this.#whyRemoved() : await this.#yieldPlace(found), null)
     if (kept.deleteAt === 0 || Date.now() < kept.deleteAt || isInUse(kept)) return 'rest'
     await this.#node.clusterLog.refresh()
     return this.#node.find(this.#id) === null ? await this.#delete(found) : 'again'
+  }
+
+  /** A volume also expires after a promotion that has lost nothing. */
+  #whyRemoved (): string {
+    return this.#node.clusterLog.isReplaced(this.#id) ? 'its standby has taken its place' : 'it was undefined'
   }
 
   /** A guest that was restored while this node was away must not run beside its successor. @returns why it is gone */
