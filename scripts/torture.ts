@@ -15,6 +15,7 @@ import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
 import { killCycles } from './torture/kill.ts'
 import { torture } from './torture/run.ts'
+import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
 import { tortureTasks } from './torture/tasks.ts'
 import { tortureTraffic } from './torture/traffic.ts'
 import { upgradeCluster } from './torture/upgrade.ts'
@@ -27,6 +28,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
        npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--seed N]
+       npm run torture -- --setup PARTS
        npm run torture -- --backups N [--seed N]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
@@ -40,6 +42,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --requests N  instead: N web requests through two balancers while instances and routes change
   --clusters    instead: two clusters share a route; one is overloaded, then loses its instance
   --upgrade COMMIT  instead: upgrade three voters of that release under writes, and print the longest pause
+  --setup PARTS instead: set up and upgrade machines over ssh; all, or some of mixed,cuts,upgrade,firewalls
   --updates N   instead: update an application N times under load, then apply three bad versions
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
@@ -69,6 +72,7 @@ const { values } = parseArgs({
     requests: { type: 'string' },
     clusters: { type: 'boolean' },
     upgrade: { type: 'string' },
+    setup: { type: 'string' },
     updates: { type: 'string' },
     uploads: { type: 'string' },
     rollouts: { type: 'string' },
@@ -101,6 +105,7 @@ async function hurt (): Promise<number> {
 }
 
 async function broken (): Promise<number> {
+  if (values.setup !== undefined) return await tortureSetup(say, values.setup)
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
   if (isForApplications) {
@@ -124,6 +129,7 @@ async function broken (): Promise<number> {
 if (values.help === true) {
   say(USAGE)
 } else {
+  if (values.setup !== undefined) prepareSetupTorture()
   if (isForApplications || values.backups !== undefined) enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1

@@ -21,6 +21,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   contracts: ['base'],
   compose: ['base', 'contracts'],
   clouds: [],
+  installer: ['base', 'system'],
   role: ['base'],
   api: ['base'],
   catalogue: ['api'],
@@ -41,7 +42,7 @@ export const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'catalogue'
   ],
   // The command line starts the agent as a program and never imports it.
-  cli: ['base', 'contracts', 'compose', 'system', 'api', 'catalogue'],
+  cli: ['base', 'contracts', 'compose', 'installer', 'system', 'api', 'catalogue'],
   // Simulations run the real log on a simulated disk, and measure encoded messages.
   sim: ['base', 'raft', 'swim', 'control', 'feed', 'kernel', 'wal', 'wire'],
   ui: ['api', 'contracts']
@@ -55,7 +56,7 @@ export const MAY_DEPEND_ON: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Roles use the SDK, and what the shipped ones share. */
-const ROLE_MAY_IMPORT: readonly string[] = ['role', 'clouds', 'contracts', 'system']
+const ROLE_MAY_IMPORT: readonly string[] = ['role', 'clouds', 'contracts', 'installer', 'system']
 
 export const allowedImports = (packageName: string): readonly string[] | undefined =>
   packageName.startsWith('role-') ? ROLE_MAY_IMPORT : MAY_IMPORT[packageName]

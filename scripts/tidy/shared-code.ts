@@ -29,6 +29,7 @@ const SHARED: readonly SharedCode[] = [
       'cli/src/commands/role/role-tool.ts',
       'cli/src/console/browser.ts',
       'db/src/crash-on-open.ts',
+      'installer/src/machine/ssh.ts',
       'role-fleet/src/local/machine-processes.ts',
       'role-hypervisor/src/hypervisor/drivers/container/console.ts',
       'role-hypervisor/src/hypervisor/drivers/container/images/extract.ts',

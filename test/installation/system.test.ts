@@ -1,6 +1,7 @@
 /**
  * Goal: the Debian package and its service do what docs/install.md says, from the installation to the purge. Method:
- * a container that boots systemd. Its steps build on each other.
+ * a container that boots systemd and sshd, which `setup` installs and `upgrade run` upgrades. Its steps build on each
+ * other. `npm run torture -- --setup` has the same with several machines and with faults.
  *
  * Roles: all.
  */
@@ -9,8 +10,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Container, prepareContainers } from '../support/container.ts'
-import { until } from '../support/fleet.ts'
+import { prepareContainers } from '../support/container.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { createLan, enterOwnNetwork } from '../support/host-network.ts'
+import { prepareSshRoot, SshMachines } from '../support/ssh-machines.ts'
 import { checkSystemdGuest } from './systemd-guest.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -29,10 +32,14 @@ if (problem !== false) {
   t.pass('', { skip: problem })
   process.exit()
 }
+const root = prepareSshRoot('bookworm')
+enterOwnNetwork()
+createLan()
 const folder = mkdtempSync(join(tmpdir(), 'hm-'))
-const container = new Container()
+const machines = new SshMachines()
+const container = machines.add('a', root)
 t.teardown(async () => {
-  await container.remove()
+  await machines.remove()
   rmSync(folder, { recursive: true })
 })
 
@@ -42,22 +49,47 @@ const mainPid = (): string => container.run('systemctl show --property=MainPID -
 const sleeperPid = (): string => container.run('pidof sleep')
 const addAddress = (): string => container.run(`ip address add ${ADDRESS}/24 dev lo`)
 
-let upgrade = ''
+const next = join(folder, 'next.deb')
+let [first, upgrade] = ['', '']
 t.before(async () => {
   const words = [join(ROOT, 'scripts/package.ts'), '--to', folder]
   const [path = ''] = execFileSync(process.execPath, words, { encoding: 'utf8' }).match(/.*\.deb$/m) ?? []
-  await container.boot()
-  container.run(`dpkg -i ${container.copyIn(path)}`)
+  first = path
+  await machines.boot('a')
   const tree = join(folder, 'next')
   execFileSync('dpkg-deb', ['-R', path, tree])
   const control = join(tree, 'DEBIAN/control')
   writeFileSync(control, readFileSync(control, 'utf8').replace(/^Version: .*$/m, '$&+next'))
-  const next = join(folder, 'next.deb')
   execFileSync('dpkg-deb', ['-Znone', '--build', tree, next], { stdio: 'ignore' })
   upgrade = container.copyIn(next)
 })
 
+t.test('setup makes a cluster of a machine with only sshd, and a second run changes nothing', async t => {
+  const setup = ['setup', 'root@a', '--package', first]
+  t.match(await machines.hivemind(setup), { stderr: /opens port 7443.*admin's token.*HIVE_CLI_UNCONFIRMED/s })
+  container.run('test ! -e /var/lib/hivemind && test ! -e /var/log/hivemind-setup.log')
+  t.match(expectOk(await machines.hivemind([...setup, '--yes'])).stdout, /^recovery key /m)
+  t.match(expectOk(await machines.hivemind(['node', 'list'])).stdout, /^a /m, 'the context works')
+  t.equal(container.try('systemctl is-enabled nginx'), 'disabled')
+  const pid = mainPid()
+  t.notMatch(expectOk(await machines.hivemind([...setup, '--yes'])).stdout, /recovery key/)
+  t.match(await machines.hivemind([...setup, '--yes', '--cluster', 'other']), { code: 9, stderr: /another cluster/ })
+  t.equal(mainPid(), pid)
+})
+
+t.test('upgrade run saves a backup, keeps changed settings, and leaves a package that leads back', async t => {
+  const version = (): string => container.run('dpkg-query --show hivemind')
+  container.run('echo PASSWORD=private >> /etc/hivemind/environment')
+  expectOk(await machines.hivemind(['upgrade', 'run', '--package', next, '--yes']))
+  t.match(version(), /\+next$/)
+  container.run('hivemind backup verify /var/backups/hivemind/before-upgrade-* && rm -r /var/backups/hivemind')
+  container.run('dpkg -i /var/lib/hivemind-setup/previous.deb && grep PASSWORD /etc/hivemind/environment')
+  t.notMatch(version(), /next/)
+})
+
 t.test('a new installation waits for a cluster, and becomes a member without a restart', async t => {
+  container.run(`dpkg --remove hivemind && rm -r /var/lib/hivemind && dpkg --purge hivemind &&
+    dpkg -i ${container.copyIn(first)}`)
   t.ok(await isActive())
   t.match(container.run('stat -c %a /var/lib/hivemind'), '700')
   const pid = mainPid()

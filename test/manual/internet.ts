@@ -11,11 +11,10 @@ import { join } from 'node:path'
 import { FakeProvider } from '../../packages/clouds/test/fake-provider.ts'
 import { push, type Registry, startRegistry } from '../../packages/role-hypervisor/test/registry.ts'
 import { runSystem } from '../support/cleanup.ts'
+import { createLan, GATEWAY } from '../support/host-network.ts'
 import { Pebble } from '../support/pebble.ts'
 import { writeNginxImage } from './nginx-image.ts'
 
-export const BRIDGE = 'lan'
-export const GATEWAY = '10.0.0.254'
 const HOSTS = {
   registry: 'registry-1.docker.io', ca: 'acme-v02.api.letsencrypt.org', cloud: 'api.hetzner.cloud',
   webhook: 'hooks.example.org'
@@ -47,9 +46,7 @@ export class Internet {
   }
 
   async start (): Promise<void> {
-    const bridge = `link add ${BRIDGE} up address 02:00:00:00:00:fe type bridge`
-    for (const line of ['link set lo up', bridge, `address add ${GATEWAY}/24 dev ${BRIDGE}`])
-      runSystem('ip', ...line.split(' '))
+    createLan()
     this.#startNameServer()
     await Promise.all([this.#ca.start(80, `${GATEWAY}:53`), this.#cloud.listen()])
     const [key, cert] = [join(this.#directory, 'front.key'), join(this.#directory, 'front.crt')]

@@ -8,13 +8,27 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { runSystem } from '../support/cleanup.ts'
 import { until } from '../support/fleet.ts'
-import { BRIDGE, GATEWAY } from './internet.ts'
+import { BRIDGE, GATEWAY } from '../support/host-network.ts'
 import { Shell } from './shell.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 /** The last byte of their addresses. */
 const MACHINES: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4, laptop: 9 }
+
+/** The machines to which commands log in. */
+export const reachedBySsh = (code: string): string[] =>
+  Object.keys(MACHINES).filter(name => code.includes(`root@10.0.0.${MACHINES[name]}`))
+
+/** One key serves the reader and all hosts. */
+const START_SSHD = `[ -e ~/ssh.key ] || ssh-keygen -q -t ed25519 -N '' -f ~/ssh.key
+  echo "* $(cat ~/ssh.key.pub)" > ~/known_hosts
+  mkdir -p /run/sshd
+  [ -e /run/sshd.pid ] || /usr/sbin/sshd -f /dev/null -h ~/ssh.key -o AuthorizedKeysFile=$HOME/ssh.key.pub \\
+    -o StrictModes=no -o "SetEnv=HOME=$HOME NODE_COMPILE_CACHE=$NODE_COMPILE_CACHE"
+  until [ -e /run/sshd.pid ]; do sleep 0.1; done`
+/** ssh does not look for its files in `$HOME`. */
+const SSH = '#!/bin/sh\nexec /usr/bin/ssh -F none -i ~/ssh.key -o UserKnownHostsFile=$HOME/known_hosts "$@"\n'
 
 export interface Surroundings {
   /** For its files. All machines there have the same home, which spares the reader's copying between them. */
@@ -43,6 +57,7 @@ export class Machine {
     this.#install('/etc/hosts', `127.0.0.1 localhost\n127.0.1.1 ${name}\n`)
     this.#install('/etc/resolv.conf', `nameserver ${GATEWAY}\n`)
     this.#install(CERTIFICATES, trusted)
+    if (name === 'laptop') this.#install('/usr/local/bin/ssh', SSH)
     // The machines share a few cores with other tests.
     this.#install('/usr/local/bin/hivemind', `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' --timeout 60s "$@"\n`)
     const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc']
@@ -64,6 +79,8 @@ export class Machine {
     this.#shell ??= await this.#boot()
     return await this.#shell.type(code)
   }
+
+  async startSshd (): Promise<void> { await this.type(START_SSHD) }
 
   async #boot (): Promise<Shell> {
     await until(`${this.#name} to boot`, async () => this.#unshare.stdout.read() !== null)

@@ -7,7 +7,7 @@ export interface Commands {
 }
 
 export type Step =
-  | { readonly type: 'file', readonly path: string, readonly text: string }
+  | { readonly type: 'file', readonly machine: string, readonly path: string, readonly text: string }
   | Commands
   /** What the last block has printed, among other things. */
   | { readonly type: 'output', readonly lines: readonly string[] }
@@ -23,7 +23,7 @@ export function stepsOf (page: string): readonly Step[] {
     if (mark === 'output') return [{ type: 'output', lines: text.split('\n').filter(line => line !== '') }]
     const machines = mark === undefined ? ['a'] : /^on (.+)$/.exec(mark)?.[1]?.split(', ')
     if (machines === undefined) throw new Error(`unknown mark: ${mark}`)
-    if (path !== undefined) return [{ type: 'file', path, text }]
+    if (path !== undefined) return machines.map(machine => ({ type: 'file', machine, path, text }))
     return language === 'sh' ? machines.flatMap(machine => commandsOf(text, machine)) : []
   })
 }

@@ -12,7 +12,7 @@ import { appsUnavailable } from '../support/app-hosts.ts'
 import { unavailable } from '../support/cleanup.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
 import { Internet } from './internet.ts'
-import { Machine, type Surroundings } from './machine.ts'
+import { Machine, reachedBySsh, type Surroundings } from './machine.ts'
 import { patternOf, stepsOf } from './page.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -43,9 +43,10 @@ class Session {
     let printed = ''
     for (const step of stepsOf(textOf(page))) {
       if (step.type === 'file')
-        await this.#on('a').type(`cat > '${step.path}' <<'END OF FILE'\n${step.text}END OF FILE`)
+        await this.#on(step.machine).type(`cat > '${step.path}' <<'END OF FILE'\n${step.text}END OF FILE`)
       else if (step.type === 'output') for (const line of step.lines) t.match(printed, patternOf(line), line)
       else {
+        for (const name of reachedBySsh(step.code)) await this.#on(name).startSshd()
         printed = await this.#on(step.machine).type(step.code)
         t.pass(`${step.machine}: ${step.code.split('\n')[0]}`)
         if (process.env['SHOW'] === '1') t.comment(`${step.code}\n\n${printed}`)

@@ -12,7 +12,7 @@ export const SESSIONS = {
     installed('write-a-role', 'roles', 'tasks', 'processes')
   ],
   applications: [
-    ['docs/tutorial.md'],
+    ['docs/tutorial.md', 'docs/setup.md'],
     installed('applications', 'releases', 'README', 'restores')
   ],
   guests: [

@@ -29,6 +29,16 @@ export function enterOwnNetwork (): void {
   process.execve?.('/usr/bin/env', ['env', 'unshare', '--net', ...program], env)
 }
 
+export const BRIDGE = 'lan'
+export const GATEWAY = '10.0.0.254'
+
+/** The network of the manual's examples, with this process as its gateway. Call `enterOwnNetwork` first. */
+export function createLan (): void {
+  const bridge = `link add ${BRIDGE} up address 02:00:00:00:00:fe type bridge`
+  for (const line of ['link set lo up', bridge, `address add ${GATEWAY}/24 dev ${BRIDGE}`])
+    runSystem('ip', ...line.split(' '))
+}
+
 export class Network {
   readonly #hosts: readonly string[]
   readonly #prefix: string

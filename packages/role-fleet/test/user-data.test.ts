@@ -49,7 +49,7 @@ t.test('the default script is valid, installs the package and joins', async t =>
   const script = await scriptOf(machineOf(), context)
   execFileSync('sh', ['-n'], { input: script })
   t.match(script, 'for url in https://example.org/hivemind_0.1.1_amd64.deb; do')
-  t.match(script, "hivemind join 10.0.0.1:7400 [2001:db8::1]:7400 --name 'px-1' --token-file token")
+  t.match(script, "join_cluster 10.0.0.1:7400 [2001:db8::1]:7400 --name 'px-1' --token-file token")
   t.match(script, /^echo 'hmj_abc-_' > token$/m)
   t.notMatch(script, '{{')
   t.match(created, [{ ttlMs: 900_000, cause: 7, tags: { pool: 'px' } }])

@@ -25,7 +25,7 @@ import { Listeners } from './listeners/listeners.ts'
 import { proxyMetrics } from './metrics.ts'
 import { RouteMonitor } from './monitoring/route-monitor.ts'
 import { ConfigLoader } from './nginx/config-loader.ts'
-import { testConfig } from './nginx/config-test.ts'
+import { installedVersion, testConfig } from './nginx/config-test.ts'
 import { renderConfig, type Settings } from './nginx/config-text.ts'
 import { askGeneration } from './nginx/control-client.ts'
 import { prepareDirectory, removeOldLua } from './nginx/directory.ts'
@@ -79,11 +79,13 @@ export class WebProxy {
   /** The versions of routes with groups in the configuration that nginx has. */
   #loaded: View['grouped'] = []
   #hasStarted = false
+  #nginxVersion = ''
 
   async reconcile (view: View, context: ProxyContext): Promise<void> {
     const { config, self, serve } = context
     const program = context.process(PROGRAM)
-    const settings = prepareDirectory(context.config, context.self.name)
+    this.#nginxVersion ||= installedVersion()
+    const settings = prepareDirectory(config, self.name, this.#nginxVersion)
     if (!this.#hasStarted && existsSync(FILES.config)) await program.start().catch(error => {
       context.log('warn', `nginx does not start with its last configuration: ${(error as Error).message}`)
     })
@@ -218,7 +220,7 @@ export class WebProxy {
 
   /** @returns why nginx refuses a route, or null */
   async testRoute (route: Route, { config, self }: ProxyContext): Promise<string | null> {
-    const { text } = renderConfig([route], prepareDirectory(config, self.name))
+    const { text } = renderConfig([route], prepareDirectory(config, self.name, this.#nginxVersion))
     return await testConfig(text, `test-${randomUUID()}.conf`)
   }
 

@@ -5,6 +5,7 @@ import type { AnyCommand, Command, OptionTable } from '../framework/command.ts'
 const any = <Table extends OptionTable>(command: Command<Table>): AnyCommand => command as unknown as AnyCommand
 
 export const commands = {
+  'setup': () => import('./setup/setup.ts').then(({ setup }) => any(setup)),
   'init': () => import('./cluster/init.ts').then(({ init }) => any(init)),
   'join': () => import('./cluster/join.ts').then(({ join }) => any(join)),
   'leave': () => import('./cluster/leave.ts').then(({ leave }) => any(leave)),
@@ -128,6 +129,7 @@ export const commands = {
   'cp replace': () => import('./cp/replace.ts').then(({ cpReplace }) => any(cpReplace)),
   'cp transfer': () => import('./cp/transfer.ts').then(({ cpTransfer }) => any(cpTransfer)),
   'upgrade status': () => import('./upgrade/status.ts').then(({ upgradeStatus }) => any(upgradeStatus)),
+  'upgrade run': () => import('./upgrade/run.ts').then(({ upgradeRun }) => any(upgradeRun)),
   'upgrade finish': () => import('./upgrade/finish.ts').then(({ upgradeFinish }) => any(upgradeFinish)),
   'person add': () => import('./person/add.ts').then(({ personAdd }) => any(personAdd)),
   'person change': () => import('./person/change.ts').then(({ personChange }) => any(personChange)),

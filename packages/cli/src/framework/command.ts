@@ -71,7 +71,7 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly watches?: true
   /** Whether the command works on the data directory of this machine, and so not in a context. */
   readonly isLocal?: true
-  /** Whether it only reads files, and so also runs where no agent can say that a team has a command of its name. */
+  /** Whether it works without an agent, and so also runs where none can say that a team has a command of its name. */
   readonly needsNoAgent?: true
   readonly run: (given: Given<Table>, context: Context) => Promise<ExitCode>
 }

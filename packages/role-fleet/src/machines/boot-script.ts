@@ -1,8 +1,9 @@
 /** The user data of new machines, unless there is a secret `fleet-user-data`. `user-data.ts` fills in its words. */
+import { INSTALL_STEPS } from '@hivemind/installer/steps'
+
 export const BOOT_SCRIPT = String.raw`#!/bin/sh
-set -eu
-umask 077
-export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+${INSTALL_STEPS}
+retries=120
 cd "$(mktemp -d)"
 
 # cloud-init needs Python, so that is there while curl is not.
@@ -23,35 +24,6 @@ report() {
     printf '%s' "$1" | head -c 1000 | post "$server" 2> /dev/null && break
   done
   return 0
-}
-
-last_line() { tr '\r' '\n' < output | grep . | tail -n 1; }
-
-# step NAME ATTEMPTS COMMAND...
-step() {
-  name=$1 attempts=$2
-  shift 2
-  rm -f reported
-  for attempt in $(seq "$attempts"); do
-    while sleep 20 > /dev/null 2>&1; do report "$name: takes long: $(last_line)"; done &
-    watcher=$! status=0
-    "$@" < /dev/null > output 2>&1 || status=$?
-    kill "$watcher" || :
-    cat output
-    if [ "$status" = 0 ]; then
-      [ ! -e reported ] || report "$name: done"
-      return
-    fi
-    report "$name: attempt $attempt of $attempts has failed: $(last_line)"
-    sleep 5
-  done
-  return 1
-}
-
-# A new machine updates itself, and holds the locks of apt meanwhile. Its package lists may be empty or old.
-apt_install() {
-  [ "$attempt" = 1 ] || apt-get update
-  apt-get -o DPkg::Lock::Timeout=60 install --yes "$@"
 }
 
 download() {
@@ -82,22 +54,16 @@ if [ -n "$peer" ]; then
   listen="--listen $address:7400"
 fi
 command -v curl > /dev/null || step 'install curl' 120 apt_install curl ca-certificates
-if [ -n "$packages" ]; then
-  had_nginx=$(command -v nginx || :)
-  # An image may have these programs from elsewhere. If not, the roles say what they lack.
-  step 'install the packages of the roles' 30 apt_install --no-install-recommends --no-upgrade --no-remove $packages ||
-    report 'goes on without the packages of the roles'
-  # Debian starts an nginx of its own, which takes the port of the role.
-  [ "$had_nginx" = "$(command -v nginx || :)" ] || step 'stop the nginx of Debian' 3 systemctl disable --now nginx
-fi
+# An image may have these programs from elsewhere. If not, the roles say what they lack.
+[ -z "$packages" ] || install_role_packages 30 $packages || report 'goes on without the packages of the roles'
 step 'download hivemind' 120 download
-step 'install hivemind' 120 apt_install ./hivemind.deb
+install_hivemind
 if command -v ufw > /dev/null; then
-  for port in {{ports}}; do step "open port $port" 120 ufw allow "$port"; done
-  # The bridges of guests, which only a hypervisor has.
-  for rule in 'allow in' 'route allow in' 'route allow out'; do step 'let guests through' 120 ufw $rule on hn+; done
+  for port in {{ports}}; do open_port "$port"; done
+  admit_guests_to_ufw
 fi
+! command -v dockerd > /dev/null || admit_guests_beside_docker || report 'goes on although Docker may block guests'
 echo '{{token}}' > token
-step 'join the cluster' 1 hivemind join {{peers}} --name '{{name}}' --token-file token --wait 10m $listen
+join_cluster {{peers}} --name '{{name}}' --token-file token --wait 10m $listen
 rm token hivemind.deb
 `

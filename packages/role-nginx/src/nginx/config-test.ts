@@ -5,13 +5,9 @@ import { FILES, NGINX } from './files.ts'
 
 const TEST_MS = 60_000
 
-let version = ''
-
-/** What `nginx -v` prints; empty while nginx is not installed. It is asked once, since every reconcile needs it. */
-export function installedVersion (): string {
-  if (version === '' && existsSync(NGINX)) version = runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr
-  return version
-}
+/** What `nginx -v` prints; empty while nginx is not installed. */
+export const installedVersion = (): string =>
+  existsSync(NGINX) ? runSync(NGINX, ['-v'], { timeoutMs: TEST_MS }).stderr : ''
 
 /** The directive came with nginx 1.25.1. */
 export function hasHttp2Directive (versionText: string): boolean {

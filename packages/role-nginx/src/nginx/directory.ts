@@ -18,7 +18,7 @@ const LUA = fileURLToPath(new URL('../../lua/', import.meta.url))
 const WORKERS = 'www-data'
 
 /** @returns settings with which nginx can test routes on any node; `listeners/` chooses where it really listens */
-export function prepareDirectory (config: Config, node: string): Settings {
+export function prepareDirectory (config: Config, node: string, version = installedVersion()): Settings {
   const isRoot = process.getuid?.() === 0
   mkdirSync('temp', { recursive: true })
   // nginx lets every account write to its sockets.
@@ -28,7 +28,7 @@ export function prepareDirectory (config: Config, node: string): Settings {
   return {
     listen: [`127.0.0.1:${portOf(config)}`], grpcListen: [], user: isRoot ? WORKERS : null,
     lua: copyLua(), cacheMiB, trustedProxies, proxyProtocol, loopName: loopNameOf(node),
-    hasHttp2Directive: hasHttp2Directive(installedVersion())
+    hasHttp2Directive: hasHttp2Directive(version)
   }
 }
 

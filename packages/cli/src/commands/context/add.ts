@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
 import { changeContexts, readContexts, type SavedContext } from '../../agent/contexts.ts'
-import { defaultDataDir } from '../../agent/discovery.ts'
+import { defaultDataDir, type Environment } from '../../agent/discovery.ts'
 import { signIn } from '../../agent/sign-in.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { dial } from '../../framework/context.ts'
@@ -38,11 +38,8 @@ export const contextAdd = defineCommand({
     const person = login === '' ? null : await signIn(client, login)
     if (person === null) await client.call('livez')
     const token = person === null ? {} : { token: person.token }
-    // A machine with an agent of its own goes on with that.
-    const isUsed = before.current === null && !existsSync(join(defaultDataDir(env), 'agent.json'))
-    changeContexts(env, ({ current, contexts }) =>
-      ({ current: isUsed ? name : current, contexts: { ...contexts, [name]: { ...saved, ...token } } }))
-    const next = isUsed ? 'commands use it now' : `use it with --context ${name}, or: hivemind context use ${name}`
+    const isUsed = saveContext(env, name, { ...saved, ...token })
+    const next = contextUseText(name, isUsed)
     output.show({
       kind: 'ContextAdded',
       item: { name, addr, current: isUsed, person: person?.person ?? null, permission: person?.permission ?? null },
@@ -52,3 +49,13 @@ export const contextAdd = defineCommand({
     return EXIT.ok
   }
 })
+
+/** @returns whether commands use it by default. A machine with an agent of its own goes on with that. */
+export function saveContext (env: Environment, name: string, saved: SavedContext): boolean {
+  const current = readContexts(env).current ?? (existsSync(join(defaultDataDir(env), 'agent.json')) ? null : name)
+  changeContexts(env, ({ contexts }) => ({ current, contexts: { ...contexts, [name]: saved } }))
+  return current === name
+}
+
+export const contextUseText = (name: string, isUsed: boolean): string =>
+  isUsed ? 'commands use it now' : `use it with --context ${name}, or: hivemind context use ${name}`

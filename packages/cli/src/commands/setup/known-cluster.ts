@@ -1,0 +1,78 @@
+/**
+ * Which cluster `setup` and `upgrade run` mean, and what this computer remembers of it in `~/.hivemind/setups.json`.
+ */
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { HivemindError } from '@hivemind/base'
+import type { KnownCluster } from '@hivemind/installer'
+import { readContexts } from '../../agent/contexts.ts'
+import { credentialsFor } from '../../agent/credentials.ts'
+import { type AgentLocation, type Environment, findAgent, isLocal } from '../../agent/discovery.ts'
+import { readPrivate, writePrivate } from '../../agent/private-file.ts'
+import { type Context, dial } from '../../framework/context.ts'
+
+export interface SetupRecord {
+  /** Random. It is written before the cluster is created, so that a run after an interruption recognises that. */
+  readonly id: string
+  /** Whether the recovery key has yet to be shown. */
+  readonly owesKey: boolean
+  readonly cluster?: string
+  /** The address of the context that `setup` has added. A context with another one is not ours. */
+  readonly addr?: string
+  /** How ssh reaches each node, by its ID. */
+  readonly destinations: Readonly<Record<string, string>>
+}
+
+export interface Target {
+  readonly name: string
+  readonly record: SetupRecord
+  /** Null if there is no such cluster yet. */
+  readonly known: KnownCluster | null
+  readonly needsContext: boolean
+}
+
+const FILE = 'setups.json'
+const UNAUTHORIZED = 401
+
+const readRecords = (env: Environment): Readonly<Record<string, SetupRecord>> => readPrivate(env, FILE, {})
+
+const recordOf = (env: Environment, name: string): SetupRecord =>
+  new Map(Object.entries(readRecords(env))).get(name) ??
+    { id: randomBytes(6).toString('hex'), owesKey: false, destinations: {} }
+
+export const changeRecord = (env: Environment, name: string, change: Partial<SetupRecord>): void =>
+  writePrivate(env, FILE, { ...readRecords(env), [name]: { ...recordOf(env, name), ...change } })
+
+/** The cluster of that name, or without a name the one that other commands use. A lab does not count. */
+export async function findTarget (context: Context, given: string | undefined): Promise<Target> {
+  const { io: { env }, location } = context
+  const name = given ?? location.context?.name ?? 'hivemind'
+  const record = recordOf(env, name)
+  const hasAgent = location.from !== 'lab' && (!isLocal(location) || existsSync(join(location.dataDir, 'member.json')))
+  const agent = given === undefined && hasAgent
+    ? location
+    : Object.hasOwn(readContexts(env).contexts, name) ? locateContext(env, name) : null
+  if (agent === null) return { name, record, known: null, needsContext: true }
+  const { cluster, addr, destinations } = record
+  try {
+    return { name, record, known: { ...await askCluster(context, agent), destinations }, needsContext: false }
+  } catch (error) {
+    if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
+    // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
+    const needsContext = error.details.status === UNAUTHORIZED
+    return { name, record, known: { id: cluster, destinations, members: [] }, needsContext }
+  }
+}
+
+export const locateContext = (env: Environment, name: string): AgentLocation =>
+  findAgent({ 'data-dir': undefined, addr: undefined, context: name }, env)
+
+export async function askCluster (
+  { io: { env }, globals }: Context, agent: AgentLocation
+): Promise<Omit<KnownCluster, 'destinations'>> {
+  const client = await dial(agent.addr, globals.timeout, credentialsFor(agent, env))
+  try {
+    return { id: (await client.status()).cluster?.id ?? '', members: await client.members() }
+  } finally { client.close() }
+}

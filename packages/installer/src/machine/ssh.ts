@@ -1,0 +1,121 @@
+/**
+ * Runs scripts as root on other machines, through the user's own `ssh`, with their configuration, agent and known
+ * hosts. Scripts and their input travel on stdin, so nothing of them shows in a process list or in the log of sudo.
+ */
+import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
+import { run } from '@hivemind/system'
+import { failure, refusal } from '../errors.ts'
+
+export interface Reporter {
+  readonly step: (text: string) => void
+  readonly done: (text: string) => void
+  readonly hint: (text: string) => void
+}
+
+export interface ScriptOptions {
+  readonly input?: string | Buffer | Readable
+  /** Gets each line that the script writes to stderr. */
+  readonly onLine?: (line: string) => void
+}
+
+/** Words for a shell, which stay as they are. */
+export const quoted = (...words: readonly string[]): string =>
+  words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+
+/** The script is the first line of stdin, so one that has not arrived completely does not run at all. */
+const READ_SCRIPT = 'read -r script && eval "$(echo "$script" | base64 -d)"'
+/** The script gets `SSH_CONNECTION` as `$0`, because sudo drops variables. */
+const AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] || set sudo -n; exec "$@" sh -c "$0" "$SSH_CONNECTION"' '${READ_SCRIPT}'`
+/** Login scripts may print something before it. */
+const BEGIN = 'hivemind-output-begins'
+const PREAMBLE = `set -eu; cd /; echo ${BEGIN}
+export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8`
+const OPTIONS = [
+  'ConnectTimeout=20', 'ServerAliveInterval=10', 'ServerAliveCountMax=6', 'RemoteCommand=none',
+  // One connection for each machine: a password is typed once, and `ufw limit` allows only five in 30 seconds.
+  'ControlMaster=auto', 'ControlPersist=120'
+]
+const DESTINATION = /^(?:ssh:\/\/)?(\w[\w.@-]*@)?(?:\[([\da-f:.]+)\]|(\w[\w.-]*))(?::(\d{1,5}))?$/i
+/** The largest output is a package. */
+const OUTPUT_BYTES_MAX = 512 * 2 ** 20
+const COMPLAINTS_MAX = 40
+const EXIT_OF_SSH = 255
+
+/** The arguments of ssh for `[user@]host[:port]`. @throws {HivemindError} HIVE_INSTALL_REFUSED */
+export function destinationWords (destination: string): string[] {
+  const [, user = '', address, host = address, port] = DESTINATION.exec(destination) ?? []
+  if (host === undefined) throw refusal(`"${destination}" is no machine; expected [user@]host[:port]`)
+  return [...port === undefined ? [] : ['-p', port], '--', user + host]
+}
+
+/** Why a script has failed, from what it, sudo and ssh have written to stderr. */
+export function explainExit (code: number | null, lines: readonly string[]): string {
+  const [all, last] = [lines.join('\n'), lines.at(-1) ?? `exit code ${code}`]
+  if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
+    return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
+  if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'
+  if (/sudo: (a password is required|not found)/.test(last))
+    return `the account must be root, or have sudo without a password (${last})`
+  if (code !== EXIT_OF_SSH && code !== null) return last
+  return `the ssh connection has failed${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`
+}
+
+export class Ssh {
+  readonly signal: AbortSignal
+  readonly #sockets = mkdtempSync(join(tmpdir(), 'hm-'))
+  readonly #options: readonly string[]
+
+  /** @param canAsk - whether ssh may ask for passwords, and about unknown host keys */
+  constructor (signal: AbortSignal, canAsk: boolean) {
+    this.signal = signal
+    this.#options = [...OPTIONS, ...canAsk ? [] : ['BatchMode=yes']].flatMap(option => ['-o', option])
+  }
+
+  /** @returns the script's stdout @throws {HivemindError} HIVE_INSTALL_FAILED */
+  async run (destination: string, script: string, { input = '', onLine }: ScriptOptions = {}): Promise<Buffer> {
+    // The path of a socket may have only about 100 bytes, which is too few for the %C of ssh on macOS.
+    const socket = join(this.#sockets, hash('sha256', destination).slice(0, 12))
+    const words = ['-T', '-o', `ControlPath="${socket}"`, ...this.#options, ...destinationWords(destination), AS_ROOT]
+    const child = spawn('ssh', words, { signal: this.signal })
+    const [pieces, complaints]: [Buffer[], string[]] = [[], []]
+    let bytes = 0
+    child.stdout.on('data', (piece: Buffer) => {
+      bytes += piece.length
+      if (bytes > OUTPUT_BYTES_MAX) child.kill()
+      else pieces.push(piece)
+    })
+    createInterface(child.stderr).on('line', line => {
+      if (line !== '' && complaints.push(line) > COMPLAINTS_MAX) complaints.shift()
+      onLine?.(line)
+    })
+    child.stdin.on('error', () => {}) // The exit code says why it reads no more.
+    child.stdin.write(`${Buffer.from(`${PREAMBLE}\n${script}`).toString('base64')}\n`)
+    if (input instanceof Readable) input.pipe(child.stdin)
+    else child.stdin.end(input)
+    const code = await new Promise<number | null>((resolve, reject) => {
+      child.on('close', resolve).on('error', ({ message }) => reject(failure(`cannot run ssh: ${message}`)))
+    })
+    if (code !== 0) throw failure(`${destination}: ${explainExit(code, complaints)}`)
+    const output = Buffer.concat(pieces)
+    if (!output.includes(BEGIN)) throw failure(`${destination}: the account runs no commands`)
+    return output.subarray(output.indexOf(BEGIN) + BEGIN.length + 1)
+  }
+
+  /** The host behind a name of the user's configuration. */
+  async hostOf (destination: string): Promise<string> {
+    const { stdout } = await run('ssh', ['-G', ...destinationWords(destination)])
+    return /^hostname (.+)$/m.exec(stdout)?.[1] ?? destination
+  }
+
+  async close (): Promise<void> {
+    await Promise.allSettled(readdirSync(this.#sockets).map(async name =>
+      await run('ssh', ['-F', 'none', '-S', join(this.#sockets, name), '-O', 'exit', 'any'])))
+    rmSync(this.#sockets, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,16 @@
+/** The rules that a node needs in ufw; docs/ports.md explains the ports. Pure. */
+import { AGENT_PORT } from '../machine/reachability.ts'
+import { quoted } from '../machine/ssh.ts'
+
+export const API_PORT = 7443
+export const WEB_PORTS: readonly number[] = [80, 443]
+/** Those of agents, and between hypervisors: images, live migration, VXLAN and WireGuard. */
+export const MEMBER_PORTS = { tcp: `${AGENT_PORT},7456,49152:49215`, udp: '4789,7457' } as const
+
+/** Steps that open the cluster's ports to other members. ufw skips a rule that it has. */
+export const admitMembers = (addresses: readonly string[]): string[] => addresses.flatMap(address =>
+  Object.entries(MEMBER_PORTS).map(([protocol, ports]) =>
+    `open_port proto ${protocol} from ${quoted(address)} to any port ${ports} comment hivemind`))
+
+export const ADMIT_APPLICATIONS: readonly string[] =
+  [...WEB_PORTS.map(port => `open_port ${port}/tcp`), 'admit_guests_to_ufw']

@@ -1,0 +1,152 @@
+/** Performs the plan of a setup: firewalls, packages, the first node, the others, and last the context. */
+import { parseHostPort, withPort } from '@hivemind/base'
+import * as z from 'zod'
+import { isUp, listMembers } from '../cluster.ts'
+import { INSTALL_PACKAGE, receivePackage } from '../debian-package.ts'
+import { failure } from '../errors.ts'
+import { type Machine, onEach, type Tools } from '../machine/machine.ts'
+import { AGENT_PORT } from '../machine/reachability.ts'
+import { quoted } from '../machine/ssh.ts'
+import { DATA_DIR, STATE_DIR } from '../machine/survey.ts'
+import { ADMIT_APPLICATIONS, API_PORT, admitMembers } from './firewall.ts'
+import { linkRefusals, type NodePlan } from './plan.ts'
+import { TOKEN_DAYS } from './plan-text.ts'
+import { probeCluster, type Setup } from './prepare.ts'
+
+/** Takes what must stay on this computer, as soon as it exists. */
+export interface SetupKeeper {
+  readonly recoveryKey: (key: string, which: 'first' | 'new') => void
+  readonly nodes: (cluster: string, destinations: Readonly<Record<string, string>>) => void
+  readonly context: (context: { readonly addr: string, readonly certificate?: string, readonly token: string }) => void
+}
+
+const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ item: z.object(shape) })
+const withKey = itemOf({ recoveryKey: z.string() })
+const withToken = itemOf({ token: z.string() })
+const withCluster = itemOf({ cluster: z.object({ id: z.string() }) })
+const httpsPort = itemOf({
+  on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string()
+})
+const PEERS_MAX = 3
+
+/** @returns the ID of the cluster @throws {HivemindError} HIVE_INSTALL_FAILED */
+export async function performSetup (setup: Setup, keeper: SetupKeeper, tools: Tools): Promise<string> {
+  const { request, situation, plan: { nodes, promotions }, gateway } = setup
+  const { reporter } = tools
+  reporter.step('preparing the package')
+  const content = nodes.some(({ needsHivemind }) => needsHivemind) ? await situation.source?.load() : undefined
+  await openFirewalls(setup, tools)
+  await installAll(nodes, content, tools)
+  for (const node of nodes.filter(({ action }) => action === 'create')) {
+    reporter.step(`${node.name}: creating the cluster`)
+    const key = await createCluster(node, setup)
+    reporter.done(`${node.name}: created the cluster ${request.name}`)
+    keeper.recoveryKey(key, 'first')
+  }
+  if (setup.needsNewKey) {
+    const output = await gateway.change(['hivemind secret rotate >&3'])
+    keeper.recoveryKey(gateway.read(output, withKey).item.recoveryKey, 'new')
+  }
+  const cluster = situation.cluster?.id ?? (await gateway.ask(['status'], withCluster)).item.cluster.id
+  for (const name of promotions) {
+    await gateway.change([`hivemind cp add ${quoted(name)}`])
+    reporter.done(`${name}: became a voter`)
+  }
+  const peers = (await listMembers(gateway)).filter(isUp).flatMap(({ addresses }) => addresses).slice(0, PEERS_MAX)
+  for (const node of nodes.filter(({ action }) => action === 'join')) {
+    reporter.step(`${node.name}: joining`)
+    await joinCluster(node, gateway, [...peers, '--cluster', cluster])
+    reporter.done(`${node.name}: joined as a ${node.isVoter ? 'voter' : 'member'}`)
+  }
+  keeper.nodes(cluster, Object.fromEntries((await listMembers(gateway)).flatMap(({ id, name }) =>
+    nodes.filter(node => node.name === name).map(({ machine }) => [id, machine.destination]))))
+  if (request.needsContext) await addContext(setup, keeper, tools)
+  return cluster
+}
+
+async function openFirewalls ({ situation, plan: { firewalls, nodes } }: Setup, { reporter }: Tools): Promise<void> {
+  if (firewalls.length === 0) return
+  reporter.step('opening ports in ufw')
+  await onEach(firewalls, async ({ machine, peers }) => {
+    const steps = [...admitMembers(peers), ...situation.named.includes(machine) ? ADMIT_APPLICATIONS : []]
+    if (steps.length > 0) await machine.change(steps)
+  })
+  // Until now, ufw has hidden whether something else is in the way.
+  const links = await probeCluster(situation.named, situation.cluster)
+  const closed = linkRefusals(nodes, { ...situation, links }, false)
+  if (closed.length > 0) throw failure(`rules were added to ufw, and nothing was installed: ${closed.join('; ')}`)
+  reporter.done('opened the ports in ufw')
+}
+
+async function installAll (
+  nodes: ReadonlyArray<NodePlan<Machine>>, content: Buffer | undefined, { reporter }: Tools
+): Promise<void> {
+  const busy = new Set<string>()
+  const showBusy = (): void => { if (busy.size > 0) reporter.step(`installing on ${[...busy].join(', ')}`) }
+  await onEach(nodes, async ({ machine, name, packages, needsHivemind }) => {
+    const input = needsHivemind ? content : undefined
+    const steps = [
+      ...input === undefined ? [] : [receivePackage(input)],
+      ...packages.length === 0 ? [] : [`install_role_packages "$retries" ${quoted(...packages)}`],
+      ...input === undefined ? [] : [INSTALL_PACKAGE],
+      ...machine.survey.hasDocker ? ['admit_guests_beside_docker'] : []
+    ]
+    if (steps.length === 0) return
+    busy.add(name)
+    showBusy()
+    await machine.change(steps, input).finally(() => busy.delete(name))
+    reporter.done(`${name}: installed`)
+    showBusy()
+  })
+}
+
+const nodeOptions = ({ name, address }: NodePlan): string =>
+  quoted('--name', name, '--listen', withPort(address, AGENT_PORT), '--wait', '5m')
+
+/** @returns the recovery key, which is never on the machine's disk */
+async function createCluster (node: NodePlan<Machine>, { request: { id, name } }: Setup): Promise<string> {
+  const output = await node.machine.change([
+    `[ ! -e ${DATA_DIR}/agent.json ] || { report 'it has got a cluster meanwhile'; exit 1; }`,
+    `mkdir -p ${STATE_DIR}; echo ${quoted(id)} > ${STATE_DIR}/founded-by; sync ${STATE_DIR}/founded-by`,
+    `created=$(hivemind init --cluster ${quoted(name)} ${nodeOptions(node)} 2> output) || { last_line >&2; exit 1; }`,
+    'printf %s "$created" >&3'
+  ])
+  return node.machine.read(output, withKey).item.recoveryKey
+}
+
+async function joinCluster (node: NodePlan<Machine>, gateway: Machine, where: readonly string[]): Promise<void> {
+  const voter = node.isVoter ? ['--voter'] : []
+  const create = ['join-token', 'create', '--ttl', '10m', '--reason', `setup of ${node.name}`, ...voter]
+  const { item: { token } } = await gateway.ask(create, withToken)
+  // An agent that an earlier run has left joining may have a token that has expired.
+  const giveUpEarlierJoin = [
+    `[ ! -e ${DATA_DIR}/member.json ] || exit 0`,
+    'hivemind agent stop 2>&1 || :',
+    `[ ! -e ${DATA_DIR}/member.json ] || { hivemind agent start; exit; }`,
+    `rm -f ${DATA_DIR}/agent.json`
+  ]
+  await node.machine.change([
+    'cat > token',
+    ...node.machine.survey.agent === null ? [] : giveUpEarlierJoin,
+    `join_cluster ${quoted(...where, ...voter)} ${nodeOptions(node)} --token-file token`
+  ], token)
+}
+
+async function addContext ({ gateway, request }: Setup, keeper: SetupKeeper, { ssh, reporter }: Tools): Promise<void> {
+  reporter.step('adding the context')
+  const { item: before } = await gateway.ask(['agent', 'https'], httpsPort)
+  // This computer is known to reach the address of ssh, while that of the cluster may be private.
+  const turnOn = ['agent', 'https', 'on', '--listen', withPort(gateway.survey.sshAddress, API_PORT)]
+  const { listen, url, certificate, pin, problem } = before.on ? before : (await gateway.ask(turnOn, httpsPort)).item
+  if (problem !== '') throw failure(`${gateway.destination}: its HTTPS port is closed: ${problem}`)
+  const { port } = parseHostPort(listen)
+  const name = quoted(`setup-${request.id}`)
+  const { item: { token } } = gateway.read(await gateway.change([
+    ...gateway.survey.hasUfw ? [`open_port ${port}/tcp`] : [],
+    `hivemind access-token revoke ${name} > /dev/null 2>&1 || :`, // An interrupted run may have left it.
+    `hivemind access-token create ${name} --permission admin --ttl ${TOKEN_DAYS}d >&3`
+  ]), withToken)
+  const addr = `https://${withPort(await ssh.hostOf(gateway.destination), port)}`
+  // Without a pin, the certificate is that of an authority, and is valid only for the agent's own URL.
+  keeper.context(pin === '' ? { addr: url, token } : { addr, certificate, token })
+}

@@ -1,0 +1,42 @@
+/** The plan of a setup, as the user reads it before agreeing. Pure. */
+import { formatSize } from '@hivemind/base'
+import { isPrivate } from '../machine/survey.ts'
+import { API_PORT, MEMBER_PORTS, WEB_PORTS } from './firewall.ts'
+import type { NodePlan } from './plan.ts'
+import type { Setup } from './prepare.ts'
+
+export const TOKEN_DAYS = 90
+
+export function setupPlanText (setup: Setup): string {
+  const { request: { name, needsContext }, situation: { cluster }, plan, gateway, needsNewKey } = setup
+  const firewalls = plan.firewalls.map(({ machine }) => machine.destination).join(', ')
+  return [
+    cluster === null ? `Create the cluster ${name}:` : `Set up the cluster ${name} (${cluster.id}):`,
+    ...plan.nodes.flatMap(node => ['', ...nodeLines(node, setup)]),
+    '',
+    ...plan.promotions.map(node => `Make ${node} a voter, so that the number of voters is odd.`),
+    firewalls !== '' && `In ufw on ${firewalls}, open TCP ${MEMBER_PORTS.tcp} and UDP ${MEMBER_PORTS.udp} to members only.`,
+    needsNewKey && 'Make a new recovery key, because an interrupted run may not have shown the first one.',
+    needsContext && `Add the context ${name} here. This opens port ${API_PORT} (HTTPS) of ${gateway.destination} to ` +
+      `everybody, and stores an admin's token, valid for ${TOKEN_DAYS} days, in ~/.hivemind/contexts.json.`,
+    ...plan.notes.map(note => `note: ${note}`),
+    ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`)
+  ].filter(line => line !== false).join('\n')
+}
+
+function nodeLines (node: NodePlan, { situation: { source } }: Setup): string[] {
+  const { machine: { destination, survey }, action, name, address, isVoter, needsHivemind, packages } = node
+  const verb = { create: 'create the cluster as', join: 'join as', keep: 'stay' }[action]
+  const steps = [
+    packages.length > 0 && `install ${packages.join(' ')}`,
+    needsHivemind && `install hivemind ${source?.version} (${source?.origin})`,
+    survey.hasUfw && `in ufw, open ports ${WEB_PORTS.join(' and ')} to everybody, and let guests through`,
+    survey.hasDocker && 'let guests through after the firewall rules of Docker, also whenever Docker starts',
+    `${verb} ${isVoter ? 'voter' : 'member'} ${name}, at ${address}${action === 'keep' || isPrivate(address) ? '' : ' (public)'}`
+  ]
+  return [
+    `${destination}: ${survey.system}, ${survey.architecture}, ${survey.cores} ${survey.cores === 1 ? 'core' : 'cores'}, ` +
+      `${formatSize(survey.memoryBytes)} of memory, ${formatSize(survey.freeDiskBytes)} of free disk`,
+    ...steps.filter(step => step !== false).map(step => `  ${step}`)
+  ]
+}

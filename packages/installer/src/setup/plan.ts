@@ -1,0 +1,222 @@
+/**
+ * Decides from the surveys what `setup` does on each machine, or why it does nothing. A run that was interrupted needs
+ * no case of its own: the machines that it has finished are members, and the others get the same plan again. Pure.
+ */
+import { isIP } from 'node:net'
+import { formatSize, isOlder } from '@hivemind/base'
+import { hostsOf, isUp, type Member, machineOf } from '../cluster.ts'
+import type { PackageFacts } from '../debian-package.ts'
+import type { Surveyed } from '../machine/machine.ts'
+import { AGENT_PORT, type Link } from '../machine/reachability.ts'
+import { API_PORT, WEB_PORTS } from './firewall.ts'
+
+/** What containers, their networks and volumes, backups and load balancers need. */
+export const APPLICATION_PACKAGES: readonly string[] = [
+  'runc', 'conmon', 'tini', 'e2fsprogs', 'btrfs-progs', 'restic', 'iproute2', 'nftables', 'dnsmasq-base',
+  'wireguard-tools', 'wireguard-go', 'nginx', 'libnginx-mod-http-lua', 'libnginx-mod-stream', 'lua-cjson', 'openssl',
+  'ca-certificates', 'curl'
+]
+const SYSTEMS = ['debian 12', 'debian 13']
+/** What is left of 512 MiB beside the kernel. */
+const MEMORY_BYTES_MIN = 400 * 2 ** 20
+export const DISK_BYTES_MIN: number = 2 ** 30
+/** Tokens and certificates expire by the clock. */
+const CLOCK_OFFSET_MS_MAX = 30_000
+/** A DNS label has 63 characters, and a name may need a number at its end. */
+const NAME_LENGTH_MAX = 58
+
+export interface Situation<One extends Surveyed = Surveyed> {
+  /** The machines of the command line, in its order. */
+  readonly named: readonly One[]
+  readonly cluster: {
+    readonly id: string
+    readonly members: readonly Member[]
+    readonly machines: readonly One[]
+  } | null
+  readonly links: readonly Link[]
+  readonly source: PackageFacts | null
+  /** Packages of other roles than those of applications. */
+  readonly packages: readonly string[]
+  readonly needsContext: boolean
+}
+
+export interface NodePlan<One extends Surveyed = Surveyed> {
+  readonly machine: One
+  readonly action: 'create' | 'join' | 'keep'
+  readonly name: string
+  readonly address: string
+  readonly isVoter: boolean
+  readonly needsHivemind: boolean
+  readonly packages: readonly string[]
+}
+
+export interface SetupPlan<One extends Surveyed = Surveyed> {
+  /** If there is one, nothing may be done. */
+  readonly refusals: readonly string[]
+  readonly notes: readonly string[]
+  readonly nodes: ReadonlyArray<NodePlan<One>>
+  /** Names of members that become voters. */
+  readonly promotions: readonly string[]
+  /** The machines with ufw, and the addresses of the members that each must admit. */
+  readonly firewalls: ReadonlyArray<{ readonly machine: One, readonly peers: readonly string[] }>
+}
+
+export function planSetup<One extends Surveyed> (situation: Situation<One>): SetupPlan<One> {
+  const { named, cluster, links, source } = situation
+  const members = cluster?.members ?? []
+  const newcomers = named.filter(machine => memberOn(machine, situation) === undefined)
+  const seats = newcomers.length === 0 ? 0 : openSeats(members, newcomers.length)
+  const names = new Set(members.map(({ name }) => name))
+  const packages = [...new Set([...APPLICATION_PACKAGES, ...situation.packages])]
+  const nodes = named.map((machine, at): NodePlan<One> => {
+    const [member, { survey }] = [memberOn(machine, situation), machine]
+    const name = member?.name ?? freeName(survey.hostName, names)
+    names.add(name)
+    return {
+      machine,
+      name,
+      action: member !== undefined ? 'keep' : cluster === null && at === 0 ? 'create' : 'join',
+      address: (member === undefined ? chooseAddress(machine, links) : hostsOf(member)[0]) ?? '',
+      isVoter: member === undefined ? newcomers.indexOf(machine) < seats : member.wanted === 'voter',
+      needsHivemind:
+        member === undefined && (survey.version === '' || (source !== null && survey.version !== source.version)),
+      packages: packages.filter(one => !survey.packages.has(one))
+    }
+  })
+  const promotions = members
+    .filter(one => one.wanted !== 'voter' && isUp(one) && machineOf(one, cluster?.machines ?? []))
+    .slice(0, Math.max(0, seats - newcomers.length))
+    .map(({ name }) => name)
+  // Two voters are worse than one, so either all seats are filled or none.
+  const isFilled = newcomers.length + promotions.length >= seats
+  const addresses = [...new Set([...members.flatMap(hostsOf), ...nodes.map(({ address }) => address)])].filter(isIP)
+  return {
+    refusals: [
+      ...nodes.flatMap(node => refusalsOf(node, situation).map(reason => `${node.machine.destination}: ${reason}`)),
+      ...linkRefusals(nodes, situation, true),
+      ...releaseRefusals(nodes, situation)
+    ],
+    notes: nodes.filter(({ action }) => action !== 'keep').flatMap(notesOf),
+    nodes: isFilled ? nodes : nodes.map(node => node.action === 'join' ? { ...node, isVoter: false } : node),
+    promotions,
+    firewalls: [...new Set([...named, ...cluster?.machines ?? []])].filter(({ survey }) => survey.hasUfw)
+      .map(machine => ({ machine, peers: addresses.filter(address => !machine.survey.addresses.includes(address)) }))
+  }
+}
+
+const memberOn = ({ survey }: Surveyed, { cluster }: Situation): Member | undefined =>
+  cluster?.members.find(({ id }) => id === survey.agent?.node)
+
+/** How many voters to add: up to three as soon as there are three nodes, and beyond that only to an odd number. */
+function openSeats (members: readonly Member[], newcomers: number): number {
+  const voters = members.filter(({ wanted }) => wanted === 'voter').length
+  return Math.max(members.length + newcomers >= 3 ? 3 : 1, voters % 2 === 0 ? voters + 1 : voters) - voters
+}
+
+function freeName (hostName: string, taken: ReadonlySet<string>): string {
+  const label = hostName.toLowerCase().replace(/\..*/, '').replace(/[^a-z0-9]/g, '-').slice(0, NAME_LENGTH_MAX)
+    .replace(/^-+|-+$/g, '') || 'node'
+  let name = label
+  for (let count = 2; taken.has(name); count++) name = `${label}-${count}`
+  return name
+}
+
+/**
+ * The best address at which all other machines find this one. A closed port on a private network is no reason to use
+ * the public one, so an answer to a ping is enough here.
+ */
+function chooseAddress (
+  { destination, survey: { addresses, sshAddress } }: Surveyed,
+  links: readonly Link[]
+): string | undefined {
+  const isFound = (address: string): boolean =>
+    !links.some(link => link.to === destination && link.address === address && link.state === 'silent')
+  return addresses.find(isFound) ?? addresses.find(address => address === sshAddress) ?? addresses[0]
+}
+
+/** @param excusesUfw - whether a port that ufw may have closed passes, because the plan opens it */
+export function linkRefusals (
+  nodes: readonly NodePlan[],
+  { cluster, links }: Situation,
+  excusesUfw: boolean
+): string[] {
+  const targets = [
+    ...nodes.filter(({ action }) => action !== 'keep').map(({ machine, address }) => ({
+      machine, label: machine.destination, where: `port ${AGENT_PORT} at ${address}`,
+      tried: links.filter(link => link.to === machine.destination && link.address === address)
+    })),
+    ...(cluster?.members ?? []).map(member => ({
+      machine: machineOf(member, cluster?.machines ?? []),
+      label: `node ${member.name}`,
+      where: member.addresses.join(', '),
+      tried: links.filter(({ to }) => to === member.id)
+    }))
+  ]
+  return targets.flatMap(({ machine, label, where, tried }) => {
+    const cutOff = [...Map.groupBy(tried, ({ from }) => from)]
+      .filter(([, attempts]) => attempts.every(({ state }) => state !== 'open')).map(([from]) => from)
+    if (cutOff.length === 0 || (excusesUfw && machine?.survey.hasUfw === true)) return []
+    return `${label}: ${where} cannot be reached from ${cutOff.join(', ')}; open it in the firewall of the machine or ` +
+      'of its provider'
+  })
+}
+
+function refusalsOf (node: NodePlan, situation: Situation): string[] {
+  const { machine, machine: { survey: { agent, identity } } } = node
+  const twin = situation.named.find(({ survey }) => survey.identity === identity)
+  if (twin !== machine) return [`it is the same machine as ${twin?.destination}`]
+  const member = memberOn(machine, situation)
+  if (member !== undefined)
+    return isUp(member) ? [] : [`its node ${member.name} is down; see why there with systemctl status hivemind`]
+  if (agent !== null && agent.cluster !== situation.cluster?.id) {
+    return [
+      `it belongs to another cluster${agent.cluster && `, ${agent.cluster}`}; use a context of that cluster, or ` +
+        'free the machine with hivemind leave and hivemind agent reset'
+    ]
+  }
+  if (agent !== null && agent.node !== '') return ['its node was removed from the cluster; run hivemind agent reset there']
+  return [...machineRefusals(node, situation), ...node.needsHivemind ? packageRefusals(machine, situation.source) : []]
+}
+
+function machineRefusals ({ machine: { survey }, action, address }: NodePlan, { needsContext }: Situation): string[] {
+  const { architecture, system, memoryBytes, freeDiskBytes, clockOffsetMs, listeners, agent } = survey
+  if (architecture === '') return [`it runs ${system || 'an unknown system'}, expected ${SYSTEMS.join(' or ')}`]
+  const ports = [...agent === null ? [AGENT_PORT] : [], ...action === 'create' && needsContext ? [API_PORT] : []]
+  const offset = `${Math.round(Math.abs(clockOffsetMs) / 1_000)} s ${clockOffsetMs > 0 ? 'ahead of' : 'behind'}`
+  return [
+    memoryBytes < MEMORY_BYTES_MIN && `it has ${formatSize(memoryBytes)} of memory, expected 512 MiB or more`,
+    freeDiskBytes < DISK_BYTES_MIN && lacksDisk(freeDiskBytes),
+    Math.abs(clockOffsetMs) > CLOCK_OFFSET_MS_MAX && `its clock is ${offset} this computer's; turn on NTP on both`,
+    address === '' && 'it has no IPv4 address, or lacks the package iproute2 that would show it',
+    ...ports.map(port => listeners.has(port) && `port ${port} is in use by ${listeners.get(port)}`)
+  ].filter(reason => reason !== false)
+}
+
+export const lacksDisk = (freeBytes: number): string =>
+  `it has ${formatSize(freeBytes)} free in /var/lib, expected ${formatSize(DISK_BYTES_MIN)} or more`
+
+export function packageRefusals (
+  { survey: { architecture, hasSystemd } }: Surveyed,
+  source: PackageFacts | null
+): string[] {
+  if (architecture === '') return []
+  if (!hasSystemd) return ['it has not booted with systemd, which the package needs']
+  if (source === null) return [`there is no package for it; add --package hivemind_VERSION_${architecture}.deb`]
+  if (source.architecture === architecture) return []
+  return [`its processor is ${architecture}, but the package ${source.origin} is for ${source.architecture}`]
+}
+
+/** Adding a node must not begin an upgrade by accident. */
+function releaseRefusals (nodes: readonly NodePlan[], { cluster, source }: Situation): string[] {
+  if (cluster === null || source === null || nodes.every(({ action }) => action === 'keep')) return []
+  const running = [...new Set(cluster.members.map(({ version }) => version))]
+  if (running.some(version => !isOlder(version, source.version) && !isOlder(source.version, version))) return []
+  return [`the package ${source.origin} has release ${source.version}, but the cluster runs ${running.join(' and ')}; ` +
+    'use a package of that release, or upgrade the cluster first']
+}
+
+const notesOf = ({ name, machine: { survey: { system, listeners } } }: NodePlan): string[] => [
+  ...SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`],
+  ...WEB_PORTS.filter(port => listeners.has(port))
+    .map(port => `${listeners.get(port)} uses port ${port} of ${name}, so routes cannot be served there until it stops`)
+]

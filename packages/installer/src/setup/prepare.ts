@@ -1,0 +1,77 @@
+/** Looks at the machines, their cluster and the package, and makes the plan. It changes nothing. */
+import { type Cluster, findCluster, isUp, type KnownCluster } from '../cluster.ts'
+import {
+  type Checkout,
+  checkoutPackage,
+  givenPackage,
+  installedPackage,
+  type PackageSource
+} from '../debian-package.ts'
+import { refusal } from '../errors.ts'
+import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
+import { type Link, probeLinks } from '../machine/reachability.ts'
+import { planSetup, type SetupPlan, type Situation } from './plan.ts'
+
+export interface SetupRequest {
+  /** Random, and the same for all runs on this computer. The first node keeps it, so a later run knows its cluster. */
+  readonly id: string
+  /** Of the cluster and its context. */
+  readonly name: string
+  readonly destinations: readonly string[]
+  /** The cluster to which the machines are added; null for a new one. */
+  readonly known: KnownCluster | null
+  readonly packageFile: string | undefined
+  readonly checkout: Checkout | null
+  /** Packages of other roles than those of applications. */
+  readonly packages: readonly string[]
+  readonly needsContext: boolean
+  /** Whether a run has begun to create the cluster, and has not shown its recovery key. */
+  readonly owesKey: boolean
+}
+
+export interface Setup {
+  readonly request: SetupRequest
+  readonly situation: Omit<Situation<Machine>, 'cluster' | 'source'> &
+    { readonly cluster: Cluster | null, readonly source: PackageSource | null }
+  readonly plan: SetupPlan<Machine>
+  /** The machine to which the context leads. */
+  readonly gateway: Machine
+  readonly needsNewKey: boolean
+}
+
+/** @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
+export async function prepareSetup (request: SetupRequest, tools: Tools): Promise<Setup> {
+  const { destinations, packageFile, packages, needsContext } = request
+  const { machines: named, machines: [first], failures } = await surveyMachines(destinations, tools)
+  if (first === undefined || failures.length > 0) throw refusal(...failures)
+  const founded = named.find(({ survey }) => survey.foundedBy === request.id)?.survey.agent?.cluster
+  const known = request.known ?? (founded ? { id: founded, destinations: {}, members: [] } : null)
+  const cluster = known === null ? null : await findCluster(known, named, tools)
+  const source = packageFile === undefined
+    ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
+    : await givenPackage(packageFile, first)
+  tools.reporter.step('testing whether the machines reach each other')
+  const situation = { named, cluster, source, packages, needsContext, links: await probeCluster(named, cluster) }
+  const plan = planSetup<Machine>(situation)
+  if (plan.refusals.length > 0) throw refusal(...plan.refusals)
+  const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
+  return { request, situation, plan, gateway: cluster?.seed ?? first, needsNewKey }
+}
+
+export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {
+  const empty = named.filter(({ survey }) => survey.agent === null)
+  return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isUp) ?? [])
+}
+
+/** The cluster's package, or else the checkout's, or else one that a new machine has already. */
+function findPackage (
+  named: readonly Machine[],
+  cluster: Cluster | null,
+  built: PackageSource | null
+): PackageSource | null {
+  const installedOn = (machines: readonly Machine[]): PackageSource[] =>
+    machines.filter(({ survey }) => survey.packages.has('hivemind') && !survey.isUpgrading).map(installedPackage)
+  const empty = named.filter(({ survey }) => survey.agent === null)
+  const sources = [...installedOn(cluster?.machines ?? []), ...built === null ? [] : [built], ...installedOn(empty)]
+  return sources.find(({ architecture }) => architecture === empty[0]?.survey.architecture) ?? sources[0] ?? null
+}

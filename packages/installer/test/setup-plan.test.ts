@@ -1,0 +1,89 @@
+import t from 'tap'
+import type { Link } from '../src/machine/reachability.ts'
+import type { Survey } from '../src/machine/survey.ts'
+import { linkRefusals, planSetup, type Situation } from '../src/setup/plan.ts'
+import { empty, installed, member, SOURCE } from './machines.ts'
+
+const USUAL: Situation = { named: [], cluster: null, links: [], source: SOURCE, packages: [], needsContext: true }
+const plan = (change: Partial<Situation>) => planSetup({ ...USUAL, ...change })
+
+/** Capital letters are voters. */
+const clusterOf = (letters: string, change: Partial<Survey> = {}): NonNullable<Situation['cluster']> => ({
+  id: 'ours',
+  members: [...letters].map(one => member(one.toLowerCase(), { wanted: one < 'a' ? 'voter' : 'member' })),
+  machines: [...letters.toLowerCase()].map(name => installed(name, change))
+})
+
+t.test('the number of voters ends odd, wherever an earlier run has stopped', async t => {
+  for (const [before, added, voters] of [
+    ['', 'a', 'a'], ['', 'ab', 'a'], ['', 'abc', 'abc'], ['', 'abcde', 'abc'], ['A', 'bcd', 'bc'], ['AB', 'cd', 'c'],
+    ['ABC', 'd', ''], ['Ab', 'c', 'bc'], ['ABCD', 'ef', 'e'], ['Abc', '', '']
+  ] as const) {
+    const { nodes, promotions } = plan({
+      named: [...added].map(name => empty(name)),
+      cluster: before ? clusterOf(before) : null
+    })
+    t.equal(
+      [...promotions, ...nodes.filter(node => node.isVoter).map(node => node.name)].join(''),
+      voters,
+      before + added
+    )
+  }
+  t.match(plan({ named: [empty('c')], cluster: { ...clusterOf('Ab'), machines: [installed('a')] } }).nodes, [
+    { isVoter: false }
+  ])
+})
+
+t.test('a machine that is not fit is named with its reason', async t => {
+  const cases: ReadonlyArray<readonly [Partial<Survey>, RegExp]> = [
+    [{ architecture: '', system: 'fedora 42' }, /^b: it runs fedora 42/],
+    [{ architecture: 'arm64' }, /^b: its processor is arm64/],
+    [{ hasSystemd: false }, /systemd/],
+    [{ memoryBytes: 2 ** 28 }, /256.* of memory/],
+    [{ freeDiskBytes: 2 ** 28 }, /256.* free/],
+    [{ clockOffsetMs: -90_000 }, /90 s behind/],
+    [{ addresses: [] }, /no IPv4 address/],
+    [{ listeners: new Map([[7400, 'frps']]) }, /port 7400 is in use by frps/],
+    [{ identity: 'a' }, /same machine as a/],
+    [{ agent: { cluster: 'theirs', node: 'b' } }, /another cluster, theirs/],
+    [{ agent: { cluster: '', node: '' } }, /another cluster;/],
+    [{ agent: { cluster: 'ours', node: 'b' } }, /was removed/],
+    [{ agent: { cluster: 'ours', node: '' }, listeners: new Map([[7400, 'node']]) }, /^$/],
+    [{ system: 'ubuntu 24.04', listeners: new Map([[80, 'apache2']]) }, /^$/]
+  ]
+  for (const [change, reason] of cases)
+    t.match(plan({ named: [installed('a'), empty('b', change)], cluster: clusterOf('A') }).refusals.join(), reason)
+})
+
+t.test('a new node needs a package of the release that its cluster runs', async t => {
+  const situation = { named: [empty('b')], cluster: clusterOf('A') }
+  t.match(plan({ ...situation, source: null }).refusals, [/add --package/])
+  t.match(plan({ ...situation, source: { ...SOURCE, version: '0.1.4' } }).refusals, [/the cluster runs 0.1.3/])
+})
+
+t.test('hosts of one name become nodes with different ones', async t => {
+  const named = ['Web_1.example.com', 'web-1', 'a', '_'].map((hostName, at) => empty('bcde'.charAt(at), { hostName }))
+  t.same(plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name), ['web-1', 'web-1-2', 'a-2', 'node'])
+})
+
+t.test('a public address is used only if the private one leads nowhere', async t => {
+  const withPrivate = (state: Link['state']) =>
+    plan({
+      named: [empty('a', { addresses: ['10.0.0.1', '192.0.2.1'] }), empty('b')],
+      links: [
+        { from: 'b', to: 'a', address: '10.0.0.1', state },
+        { from: 'b', to: 'a', address: '192.0.2.1', state: 'open' }
+      ]
+    })
+  t.equal(withPrivate('open').nodes[0]?.address, '10.0.0.1')
+  t.equal(withPrivate('silent').nodes[0]?.address, '192.0.2.1')
+  t.match(withPrivate('filtered').refusals, [/^a: port 7400 at 10.0.0.1 cannot be reached from b/])
+})
+
+t.test('a member with ufw admits the new node, and its port must be open afterwards', async t => {
+  const links = [{ from: 'b', to: 'a', address: '10.0.0.1', state: 'filtered' } as const]
+  const situation = { ...USUAL, named: [empty('b')], cluster: clusterOf('A', { hasUfw: true }), links }
+  const { refusals, firewalls, nodes } = planSetup(situation)
+  t.same([refusals, firewalls.map(({ peers }) => peers)], [[], [['10.0.0.2']]])
+  t.match(linkRefusals(nodes, situation, false), [/^node a: 10.0.0.1:7400 cannot be reached from b/])
+})
