@@ -1,6 +1,6 @@
 /** Accounts at the providers of the list: their settings, their tokens, and what roles do with them. */
 import * as z from 'zod'
-import type { Cloud, Provider } from './cloud.ts'
+import type { Cloud, Power, Provider } from './cloud.ts'
 import { HttpClient } from './http-client.ts'
 import * as list from './providers/index.ts'
 
@@ -14,6 +14,9 @@ export const publicUrl = (name: CloudName): string => clouds[name].url
 /** Tokens are secrets: settings are in the log, where everybody reads them. */
 const tokenSecret = (name: CloudName): string => `${name}-token`
 export const TOKEN_SECRETS: readonly string[] = CLOUD_NAMES.map(tokenSecret)
+/** The token that powers servers off. The cluster gives a secret with such a name only to voters. */
+const powerSecret = (name: CloudName): string => `hivemind-voters-${name}-token`
+export const POWER_SECRETS: readonly string[] = CLOUD_NAMES.map(powerSecret)
 
 function isSafe (text: string): boolean {
   const url = URL.parse(text)
@@ -24,14 +27,18 @@ function isSafe (text: string): boolean {
   )
 }
 
-const settingOf = (name: CloudName) => z.strictObject({
+const settingOf = (name: CloudName, secret: string) => z.strictObject({
   url: z.url().refine(isSafe, { error: 'expected https://, or http:// on this machine, without user or query' })
     .describe(`Base URL of the API: ${publicUrl(name)}. The token is sent nowhere else.`)
-}).optional().describe(`Account at ${clouds[name].title}. Its token is the secret ${tokenSecret(name)}.`)
+}).optional().describe(`Account at ${clouds[name].title}. Its token is the secret ${secret}.`)
+
+const settingsWith = (secretOf: (name: CloudName) => string) =>
+  Object.fromEntries(CLOUD_NAMES.map(name => [name, settingOf(name, secretOf(name))])) as
+    Record<CloudName, ReturnType<typeof settingOf>>
 
 /** Fields of the setting `providers` of a role. */
-export const accountSettings = Object.fromEntries(CLOUD_NAMES.map(name => [name, settingOf(name)])) as
-  Record<CloudName, ReturnType<typeof settingOf>>
+export const accountSettings = settingsWith(tokenSecret)
+export const powerSettings = settingsWith(powerSecret)
 
 /** The part of a role's context that leads to its accounts. */
 export interface AccountContext {
@@ -41,22 +48,26 @@ export interface AccountContext {
 }
 
 const SERVER_TIMEOUT_MS = 30_000
-/** Clients wait while an address is assigned, so a request without an answer is repeated sooner. */
-const ADDRESS_TIMEOUT_MS = 10_000
+/** Clients wait while an address is assigned or a server is powered off, so such a request is repeated sooner. */
+const FAILOVER_TIMEOUT_MS = 10_000
 
 async function connect (
-  name: CloudName, { config, secret, signal }: AccountContext, timeoutMs: number
+  name: CloudName, { config, secret, signal }: AccountContext, timeoutMs: number, secretName = tokenSecret(name)
 ): Promise<HttpClient> {
   const url = config.providers[name]?.url
   if (url === undefined) throw new Error(`the settings of the role have no provider "${name}"`)
-  const token = (await secret(tokenSecret(name))).trim()
-  return new HttpClient({ url, token, secret: tokenSecret(name), signal, timeoutMs })
+  const token = (await secret(secretName)).trim()
+  return new HttpClient({ url, token, secret: secretName, signal, timeoutMs })
 }
 
 /** The servers and prices of an account. @throws when its setting or its token is missing */
 export const openServers = async (
   name: CloudName, context: AccountContext, timeoutMs = SERVER_TIMEOUT_MS
 ): Promise<Provider> => clouds[name].servers(await connect(name, context, timeoutMs))
+
+/** @throws when the setting or the token of the account is missing */
+export const openPower = async (name: CloudName, context: AccountContext): Promise<Power> =>
+  clouds[name].power(await connect(name, context, FAILOVER_TIMEOUT_MS, powerSecret(name)))
 
 /**
  * Send the traffic of a reserved address to the server with that name, unless that is so already.
@@ -66,7 +77,7 @@ export const openServers = async (
 export async function assignAddress (
   name: CloudName, context: AccountContext, ip: string, server: string, confirm: () => void
 ): Promise<void> {
-  const addresses = clouds[name].addresses(await connect(name, context, ADDRESS_TIMEOUT_MS))
+  const addresses = clouds[name].addresses(await connect(name, context, FAILOVER_TIMEOUT_MS))
   const assignment = await addresses.find(ip, server)
   if (assignment.present === assignment.wanted) return
   confirm()

@@ -8,6 +8,24 @@ export interface Cloud {
   readonly url: string
   readonly servers: (http: HttpClient) => Provider
   readonly addresses: (http: HttpClient) => Addresses
+  readonly power: (http: HttpClient) => Power
+}
+
+export interface ServerState {
+  /** False while it is on its way there. */
+  readonly isOff: boolean
+  /** Its public and private IPv4 addresses. */
+  readonly addresses: readonly string[]
+  /** The `machine` resource on its label; null if it lacks the label of the cluster. */
+  readonly machine: string | null
+}
+
+/** The power switches of the servers of an account. */
+export interface Power {
+  /** @throws {ProviderError} also for an unknown server, which may well run in another account */
+  readonly read: (id: string, cluster: string) => Promise<ServerState>
+  /** Cut the power without a shutdown. It resolves when the request is accepted, so only `read` tells the result. */
+  readonly cut: (id: string) => Promise<void>
 }
 
 /** An address, and the ids of the server that it is sent to now and of the one that is to get it. */

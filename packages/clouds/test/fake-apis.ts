@@ -18,6 +18,9 @@ export interface Api {
   readonly created: (machine: Machine) => Reply
   readonly page: (machines: readonly Machine[], query: URLSearchParams, self: string) => unknown
   readonly deleted: Reply
+  readonly show: (machine: Machine, isOff: boolean) => unknown
+  /** The request that cuts the power, below the path of a machine. */
+  readonly powerOff: { readonly path: string, readonly body: string, readonly reply: Reply }
   /** Answers by path. In `ams3`, `small` costs 4.51 a month with all that is billed, and `large` 9.00. */
   readonly catalogue: (query: URLSearchParams) => Readonly<Record<string, unknown>>
   readonly soldOut: Reply
@@ -75,6 +78,14 @@ export const APIS: Readonly<Record<FakedName, Api>> = {
       return { droplets, links, meta: { total: machines.length } }
     },
     deleted: { status: 204 },
+    show: ({ id, body, address }, isOff) => ({ droplet: {
+      ...body, id: Number(id), status: isOff ? 'off' : 'active',
+      networks: { v4: address === undefined ? [] : [{ type: 'public', ip_address: address }] }
+    } }),
+    powerOff: {
+      path: '/actions', body: '{"type":"power_off"}',
+      reply: { status: 201, body: { action: { id: 3, status: 'in-progress' } } }
+    },
     catalogue: query => ({
       '/sizes': query.get('page') === '2'
         ? { sizes: [{ slug: 'small', price_monthly: 4.51, regions: ['ams3', 'fsn1'] }], links: {} }
@@ -110,6 +121,13 @@ export const APIS: Readonly<Record<FakedName, Api>> = {
       return { servers, meta: { pagination: { next_page: next } } }
     },
     deleted: { status: 200, body: { action: { id: 2, status: 'running' } } },
+    show: ({ id, body, address: ip }, isOff) => ({ server: {
+      ...body, id: Number(id), status: isOff ? 'off' : 'running', private_net: [],
+      public_net: { ipv4: ip === undefined ? null : { ip } }
+    } }),
+    powerOff: {
+      path: '/actions/poweroff', body: '', reply: { status: 201, body: { action: { id: 3, status: 'running' } } }
+    },
     catalogue: query => ({
       '/pricing': { pricing: {
         server_types: [
@@ -142,6 +160,11 @@ export const APIS: Readonly<Record<FakedName, Api>> = {
       }
     },
     deleted: { status: 204 },
+    show: ({ id, body, address }, isOff) => ({ instance: {
+      ...body, id, status: 'active', power_status: isOff ? 'stopped' : 'running', main_ip: address ?? '0.0.0.0',
+      internal_ip: ''
+    } }),
+    powerOff: { path: '/halt', body: '', reply: { status: 204 } },
     catalogue: () => ({
       '/plans': { plans: [
         { id: 'small', monthly_cost: 3, locations: ['ams3', 'fsn1'], location_cost: { ams3: { monthly_cost: 4.51 } } },

@@ -30,6 +30,10 @@ export class FakeProvider implements AsyncDisposable {
   interrupt: (step: string) => Promise<void> = async () => {}
   /** Called when a machine was created or deleted. */
   changed: (machine: Machine, exists: boolean) => void = () => {}
+  /** IDs of the machines that are off. */
+  readonly off = new Set<string>()
+  /** Called for a request to cut the power, which is answered at once. The machine is off when this resolves. */
+  powerOff: (machine: Machine) => Promise<void> = async () => {}
   readonly #api: Api
   readonly #server = createServer((request, response) => void this.#serve(request, response))
   #ids = 100
@@ -39,6 +43,13 @@ export class FakeProvider implements AsyncDisposable {
   async listen (): Promise<this> {
     await new Promise<void>(resolve => this.#server.listen(0, '127.0.0.1', resolve))
     return this
+  }
+
+  /** Add a machine without labels, as an admin would by hand. @returns its ID */
+  add (address?: string): string {
+    const id = String(this.#ids++)
+    this.machines.set(id, { id, body: { labels: {}, tags: [] }, address })
+    return id
   }
 
   get url (): string { return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/v1` }
@@ -67,7 +78,8 @@ export class FakeProvider implements AsyncDisposable {
     const { path, order, page, created, deleted, catalogue, soldOut, refusal } = this.#api
     const listed = { ...catalogue(searchParams), ...this.catalogue }[pathname.slice('/v1'.length)]
     if (method === 'GET' && listed !== undefined) return { status: 200, body: listed }
-    const other = this.#answerOther(`${method} ${pathname.slice('/v1'.length)}`, text)
+    const call = `${method} ${pathname.slice('/v1'.length)}`
+    const other = this.#answerPower(call, text) ?? this.#answerOther(call, text)
     if (other !== null) return other
     const id = pathname.slice(`/v1${path}/`.length)
     if (method === 'DELETE') {
@@ -87,6 +99,16 @@ export class FakeProvider implements AsyncDisposable {
     this.machines.set(machine.id, machine)
     this.changed(machine, true)
     return created(machine)
+  }
+
+  #answerPower (call: string, text: string): Reply | null {
+    const { path, show, powerOff } = this.#api
+    const machine = this.machines.get(call.split('/')[2] ?? '')
+    if (machine === undefined) return null
+    if (call === `GET ${path}/${machine.id}`) return { status: 200, body: show(machine, this.off.has(machine.id)) }
+    if (call !== `POST ${path}/${machine.id}${powerOff.path}` || text !== powerOff.body) return null
+    void this.powerOff(machine).then(() => this.off.add(machine.id))
+    return powerOff.reply
   }
 
   /** Actions of Hetzner, which have the id of their server, and tags of DigitalOcean. */

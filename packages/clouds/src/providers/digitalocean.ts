@@ -2,8 +2,8 @@
 
 import * as z from 'zod'
 import {
-  type Addresses,
-  type Attachment, type Cloud, centsOf, type Instance, machineOnTags, type Named, only, type Provider, type Size, tagsOf
+  type Addresses, type Attachment, type Cloud, centsOf, type Instance, machineOnTags, type Named, only, type Power,
+  type Provider, type Size, tagsOf
 } from '../cloud.ts'
 import { type HttpClient, ProviderError, pageOf, readPages } from '../http-client.ts'
 
@@ -19,6 +19,7 @@ const action = z.object({ action: z.object({ id: z.int(), status: z.string() }) 
   .transform(({ action: { id, status } }) =>
     ({ id, isRunning: status === 'in-progress', error: status === 'completed' ? null : status }))
 const created = z.object({ droplet })
+const shown = z.object({ droplet: droplet.extend({ status: z.string() }) })
 const named = z.object({ droplets: z.array(z.object({ id: z.int(), name: z.string() })) })
 const reserved = z.object({ reserved_ip: z.object({ droplet: z.object({ id: z.int() }).nullable() }) })
 const firewall = z.object({ firewall: z.object({ tags }) })
@@ -29,7 +30,8 @@ const ATTACHMENTS = {
   'ssh key': ['/account/keys', 'ssh_keys'], firewall: ['/firewalls', 'firewalls'], network: ['/vpcs', 'vpcs']
 } as const
 
-export const digitalocean: Cloud = { title: 'DigitalOcean', url: 'https://api.digitalocean.com/v2', servers, addresses }
+export const digitalocean: Cloud =
+  { title: 'DigitalOcean', url: 'https://api.digitalocean.com/v2', servers, addresses, power }
 
 function servers (http: HttpClient): Provider {
   return {
@@ -101,5 +103,18 @@ function addresses (http: HttpClient): Addresses {
     },
     assign: async ({ id, wanted }) =>
       await http.perform(`/reserved_ips/${id}/actions`, { type: 'assign', droplet_id: Number(wanted) }, action)
+  }
+}
+
+function power (http: HttpClient): Power {
+  return {
+    async read (id, cluster) {
+      const { droplet } = await http.request('GET', `/droplets/${encodeURIComponent(id)}`, shown)
+      return {
+        isOff: droplet.status === 'off', machine: machineOnTags(droplet.tags ?? [], cluster),
+        addresses: droplet.networks?.v4?.map(({ ip_address }) => ip_address) ?? []
+      }
+    },
+    cut: async id => await http.post(`/droplets/${encodeURIComponent(id)}/actions`, { type: 'power_off' })
   }
 }

@@ -12,6 +12,7 @@ import {
   type Named,
   type Order,
   only,
+  type Power,
   type Provider,
   type Size
 } from '../cloud.ts'
@@ -35,6 +36,9 @@ const action = z.object({
 }).transform(({ action: { id, status, error } }) =>
   ({ id, isRunning: status === 'running', error: status === 'success' ? null : error?.message ?? status }))
 const created = z.object({ server, action: z.object({ id: z.int() }) })
+const shown = z.object({
+  server: server.extend({ status: z.string(), private_net: z.array(z.object({ ip: z.string().nullish() })).nullish() })
+})
 const attachment = z.object({ id: z.int().transform(String), name: z.string() })
 const named = z.object({ servers: z.array(z.object({ id: z.int() })) })
 const floating = z.object({
@@ -47,7 +51,7 @@ const ATTACHMENTS = { 'ssh key': 'ssh_keys', firewall: 'firewalls', network: 'ne
 /** Budgets take an hour to cost this part of a month. Hetzner reaches its monthly price in fewer hours. */
 const HOURS = 672
 
-export const hetzner: Cloud = { title: 'Hetzner Cloud', url: 'https://api.hetzner.cloud/v1', servers, addresses }
+export const hetzner: Cloud = { title: 'Hetzner Cloud', url: 'https://api.hetzner.cloud/v1', servers, addresses, power }
 
 function servers (http: HttpClient): Provider {
   return {
@@ -127,5 +131,19 @@ function addresses (http: HttpClient): Addresses {
     },
     assign: async ({ id, wanted }) =>
       await http.perform(`/floating_ips/${id}/actions/assign`, { server: Number(wanted) }, action)
+  }
+}
+
+function power (http: HttpClient): Power {
+  return {
+    async read (id, cluster) {
+      const { server } = await http.request('GET', `/servers/${encodeURIComponent(id)}`, shown)
+      return {
+        isOff: server.status === 'off',
+        machine: server.labels[CLUSTER_LABEL] === cluster ? server.labels[MACHINE_LABEL] ?? null : null,
+        addresses: [server.public_net?.ipv4, ...server.private_net ?? []].flatMap(net => net?.ip ?? [])
+      }
+    },
+    cut: async id => await http.post(`/servers/${encodeURIComponent(id)}/actions/poweroff`)
   }
 }

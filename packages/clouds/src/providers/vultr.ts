@@ -1,7 +1,16 @@
 /** Vultr instances and reserved IPs. Tags identify instances. The user data is sent in base64. */
 
 import * as z from 'zod'
-import { type Addresses, type Cloud, centsOf, machineOnTags, only, type Provider, tagsOf } from '../cloud.ts'
+import {
+  type Addresses,
+  type Cloud,
+  centsOf,
+  machineOnTags,
+  only,
+  type Power,
+  type Provider,
+  tagsOf
+} from '../cloud.ts'
 import { type HttpClient, pageOf, readPages } from '../http-client.ts'
 
 const instance = z.object({ id: z.string(), tags: z.array(z.string()).nullish(), main_ip: z.string().nullish() })
@@ -12,6 +21,7 @@ const plan = z.object({
   location_cost: z.record(z.string(), z.object({ monthly_cost: cost.optional() })).nullish()
 })
 const created = z.object({ instance })
+const shown = z.object({ instance: instance.extend({ power_status: z.string(), internal_ip: z.string().nullish() }) })
 const labelled = z.object({ instances: z.array(z.object({ id: z.string(), label: z.string() })) })
 const reserved = z.object({ id: z.string(), subnet: z.string(), instance_id: z.string() })
 const attachment = z.object({ id: z.string(), name: z.string().optional(), description: z.string().optional() })
@@ -24,7 +34,7 @@ const ATTACHMENTS = {
 /** The address of an instance that has none yet. */
 const NO_ADDRESS = '0.0.0.0'
 
-export const vultr: Cloud = { title: 'Vultr', url: 'https://api.vultr.com/v2', servers, addresses }
+export const vultr: Cloud = { title: 'Vultr', url: 'https://api.vultr.com/v2', servers, addresses, power }
 
 /** All pages of a list, whose rows are in the field `key`. */
 async function readAll<Row> (
@@ -83,5 +93,18 @@ function addresses (http: HttpClient): Addresses {
       if (present !== null) await http.post(`/reserved-ips/${id}/detach`)
       await http.post(`/reserved-ips/${id}/attach`, { instance_id: wanted })
     }
+  }
+}
+
+function power (http: HttpClient): Power {
+  return {
+    async read (id, cluster) {
+      const { instance } = await http.request('GET', `/instances/${encodeURIComponent(id)}`, shown)
+      return {
+        isOff: instance.power_status === 'stopped', machine: machineOnTags(instance.tags ?? [], cluster),
+        addresses: [instance.main_ip, instance.internal_ip].flatMap(ip => ip && ip !== NO_ADDRESS ? [ip] : [])
+      }
+    },
+    cut: async id => await http.post(`/instances/${encodeURIComponent(id)}/halt`)
   }
 }
