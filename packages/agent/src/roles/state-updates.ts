@@ -5,8 +5,8 @@
  * journal of changed resources tells which ones to compare, so a write costs the same with any number of them.
  */
 import {
-  type Control, fenceOf, hasData, isUnreachable, type JournalPosition, type Member, type Resource, type Role,
-  resourcesSince
+  type Control, type Failure, fenceOf, hasData, isUnreachable, type JournalPosition, type Member, type Resource,
+  type Role, resourcesSince
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
 import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
@@ -31,7 +31,8 @@ const isEmpty = ({ put, drop }: Changes<unknown, unknown>): boolean => put.lengt
 
 interface SentMember {
   readonly member: Member
-  readonly reachable: boolean
+  /** Undefined while it is reachable. */
+  readonly failure: Failure | undefined
   readonly publishes: readonly string[]
   readonly isOccupied: boolean
 }
@@ -70,19 +71,20 @@ export class StateUpdates {
     for (const member of control.members.values()) {
       if (isFull(changes)) return changes
       const reachable = !isUnreachable(control, member.id)
+      const failure = reachable ? undefined : control.failures.get(member.id)
       const before = sent.get(member.id)
       const publishes = topics.filter((_, at) =>
         publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true)
       const isOccupied = hasData(control, member.id)
-      const isSame = before?.member === member && before.reachable === reachable && before.isOccupied === isOccupied
+      const isSame = before?.member === member && before.failure === failure && before.isOccupied === isOccupied
       if (isSame && before.publishes.join() === publishes.join()) continue
-      sent.set(member.id, { member, reachable, publishes, isOccupied })
+      sent.set(member.id, { member, failure, publishes, isOccupied })
       const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
       changes.put.push({
         id, name, addresses: [...addresses], reachable, publishes, joinedIndex, isVoter: wanted === 'voter',
-        ...drainedIndex && { drainedIndex }, ...!reachable && { failedIndex: control.failures.get(id)?.index },
+        ...drainedIndex && { drainedIndex }, ...failure && { failedIndex: failure.index, failedAt: failure.at },
         isDraining: drainedIndex !== undefined, ...tags === undefined ? {} : { tags: { ...tags } },
-        ...isOccupied ? { hasData: true } : {}
+        ...isOccupied ? { hasData: true } : {}, ...failure?.stopped && { isStopped: true }
       })
     }
     if (sent.size > control.members.size) takeRemoved(sent, control.members, changes.drop)

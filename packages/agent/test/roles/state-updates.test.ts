@@ -1,5 +1,5 @@
 /** State updates: a role gets all rows that it watches, then only those that changed, whatever else is written. */
-import { epoch, type Index, wallMs } from '@hivemind/base'
+import { epoch, type Index, nodeId, wallMs } from '@hivemind/base'
 import { type Control, type Resource, type Role, recordChange, start } from '@hivemind/control'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import fc from 'fast-check'
@@ -87,4 +87,16 @@ t.test('a role learns of a capability once, when the update that brings it is co
   t.equal(next({ ...old, update: { to: updated } }), undefined)
   t.same(next(updated), updated.performs)
   t.same(next({ performs: [] }), [])
+})
+
+t.test('a role learns of each failure of a member, also if it has missed the return between two', async t => {
+  const [control, updates, id] = [start(), new StateUpdates(), nodeId('12D3KooWb')]
+  control.members.set(id, { id, name: 'b', addresses: [] } as never)
+  const rowAfter = (failure: object): unknown => {
+    control.failures.set(id, { id, returned: null, ...failure } as never)
+    return updates.next(control, () => new Map(), { members: true, resources: [] })?.members.put[0]
+  }
+  t.match(rowAfter({ index: 5, at: 50, stopped: true }), { failedIndex: 5, failedAt: 50, isStopped: true })
+  t.match(rowAfter({ index: 9, at: 90 }), { failedIndex: 9, failedAt: 90, isStopped: undefined })
+  t.match(rowAfter({ stopped: true, returned: {} }), { reachable: true, failedAt: undefined, isStopped: undefined })
 })

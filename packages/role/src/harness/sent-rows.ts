@@ -13,7 +13,7 @@ export class SentRows {
   /** @param whole - send all rows each time, so that `select` gets them in the order of the test */
   constructor (whole: boolean) { this.#whole = whole }
 
-  changesTo ({ members, resources, feeds, capabilities = [] }: RoleState): StateChanges {
+  changesTo ({ members, resources, feeds, lineage, capabilities = [] }: RoleState): StateChanges {
     const areNew = capabilities.join() !== this.#capabilities
     this.#capabilities = capabilities.join()
     const feedKey = ({ topic, origin }: Pick<FeedRow, 'topic' | 'origin'>): string => `${topic}/${origin}`
@@ -22,7 +22,7 @@ export class SentRows {
       topic: key.slice(0, key.indexOf('/')), origin: key.slice(key.indexOf('/') + 1)
     }))
     return {
-      ...areNew && { capabilities },
+      ...areNew && { capabilities }, ...lineage !== undefined && { lineage },
       members: this.#changes(this.#tables.members, members, ({ id }) => id),
       resources: this.#changes(this.#tables.resources, resources, ({ id }) => id),
       feeds: { put: changedFeeds.put, drop }

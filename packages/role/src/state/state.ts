@@ -20,6 +20,10 @@ export interface MemberRow {
   /** While it is drained, or unreachable: the entry that says so, as the `cause` of what follows from that. */
   readonly drainedIndex?: number | undefined
   readonly failedIndex?: number | undefined
+  /** While it is unreachable: since when, in milliseconds since 1970 by the clock of the leader. */
+  readonly failedAt?: number | undefined
+  /** Whether it is unreachable because its agent stopped in order, so that its programs may well be running. */
+  readonly isStopped?: boolean | undefined
   /** Whether it is the parent of resources that a role protects as `data`, such as guests. Absent if it is not. */
   readonly hasData?: boolean | undefined
   readonly tags?: Readonly<Record<string, string>> | undefined
