@@ -68,7 +68,7 @@ export {
   writtenEntry
 } from './roles/roles.ts'
 export { archivesOf, copySource, neededArchives, type RoleSource } from './roles/source.ts'
-export { placingFields, readableBy, type SecretAccess } from './secrets/readers.ts'
+export { isForVoters, placingFields, readableBy, type SecretAccess } from './secrets/readers.ts'
 export { presentSecretKey, rotationClaim, type Secret, type SecretKey, unseenKeyClaim } from './secrets/secrets.ts'
 export { previousAnswer } from './sessions/sessions.ts'
 export { type ControlSnapshot, exportState, importState } from './snapshot/snapshot.ts'

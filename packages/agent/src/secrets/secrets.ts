@@ -6,7 +6,7 @@
 import { encodeRecoveryKey } from '@hivemind/api'
 import { HivemindError, invariant, type NodeId } from '@hivemind/base'
 import {
-  type Control, errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, placingFields, precheck,
+  type Control, errorFromCode as controlErrorFrom, type EntryBodies, fenceOf, isForVoters, placingFields, precheck,
   presentSecretKey, readableBy, rotationClaim, type Secret, unseenKeyClaim
 } from '@hivemind/control'
 import type { ProposeResult, } from '@hivemind/kernel'
@@ -156,6 +156,8 @@ export class Secrets implements VoterRequests {
     const secret = state.secrets.get(name)
     if (secret === undefined) throw unknown(name)
     if (!readableBy(state, { role, node: from })(name)) {
+      if (isForVoters(name) && !state.voters.includes(from))
+        throw denied(`${name} is only for voters, and role ${role} runs on ${from}, which does not vote`)
       throw denied(placingFields(state, name).length > 0
         ? `${name} is only for the nodes of the resources that name it, and ${from} has none`
         : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`)

@@ -9,6 +9,7 @@ import { applied } from '../http/fixtures/applied.ts'
 
 const [a, b] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
 const key = randomBytes(32)
+const FOR_VOTERS = 'hivemind-voters-token'
 const DENIED = { code: 'HIVE_SECRET_DENIED' }
 
 /** Both nodes hold the roles `host`, which observes guests, and `other`. The guest on `node` names a secret. */
@@ -21,11 +22,12 @@ function stateWith (node: NodeId, named = 'apps.one') {
   }
   return {
     ...state,
+    voters: [a],
     roles: new Map(Object.entries(roles).map(([id, own]) => [id, { ...lead, id, holders: 0, members: [], ...own }])),
     grants: new Map(['host', 'other'].flatMap(role => [a, b].map(member =>
       [`${role}/${member}`, { ...grant, id: `${role}/${member}`, role, member }]))),
-    secrets: new Map(['apps.one', 'apps.two', 'fleet.token'].map(id => [id, {
-      id, version: 1, roles: [], key: keyId(key), changedIndex: 0,
+    secrets: new Map(['apps.one', 'apps.two', 'fleet.token', FOR_VOTERS].map(id => [id, {
+      id, version: 1, roles: id === FOR_VOTERS ? ['host'] : [], key: keyId(key), changedIndex: 0,
       sealed: seal(key, Buffer.from('value'), { name: id, version: 1 })
     }])),
     resources: new Map([['R1', { kind: 'vm', definition: { secret: named } }]]),
@@ -55,6 +57,12 @@ t.test('a voter gives it to the node of the guest, and to no other node or role'
 t.test('a guest that names the secret of another role gets nothing', async t => {
   state = stateWith(a, 'fleet.token')
   await t.rejects(read('fleet.token', a), DENIED)
+})
+
+t.test('a secret for voters reaches no other node, although that holds its role', async t => {
+  state = stateWith(b, FOR_VOTERS)
+  t.equal((await read(FOR_VOTERS, a)).value, btoa('value'))
+  await t.rejects(read(FOR_VOTERS, b), { ...DENIED, message: /only for voters/ })
 })
 
 t.test('an agent remembers it while the guest is on its node, and no longer', async t => {

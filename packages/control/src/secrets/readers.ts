@@ -8,7 +8,10 @@
 import { valuesIn } from '../access/protected-kinds.ts'
 import type { Control } from '../state.ts'
 
-export type SecretAccess = Pick<Control, 'secrets' | 'roles' | 'resources' | 'children'>
+export type SecretAccess = Pick<Control, 'secrets' | 'roles' | 'resources' | 'children' | 'voters'>
+
+/** A secret whose name begins so stays on voters, wherever its roles run. */
+export const isForVoters = (name: string): boolean => name.startsWith('hivemind-voters-')
 
 export interface Reader { readonly role: string, readonly node: string }
 
@@ -26,7 +29,7 @@ export function readableBy (control: SecretAccess, { role, node }: Reader): (nam
   }
   return name => {
     const secret = control.secrets.get(name)
-    if (secret === undefined) return false
+    if (secret === undefined || (isForVoters(name) && !control.voters.some(id => id === node))) return false
     if (secret.roles.includes(role)) return true
     const fields = placingFields(control, name)
     if (fields.length > 0 && !named.has(fields)) named.set(fields, namedIn(fields))
