@@ -1,8 +1,15 @@
 /** Settings of the role `placement`. */
 import { isAbsolute } from 'node:path'
+import { CLOUD_NAMES, type CloudName, powerSettings } from '@hivemind/clouds'
 import * as z from 'zod'
 
 const path = z.string().refine(isAbsolute, 'expected an absolute path')
+const machine = z.string().regex(
+  new RegExp(`^(${CLOUD_NAMES.join('|')}):[A-Za-z0-9-]{1,64}$`),
+  `expected PROVIDER:ID, where the provider is one of ${CLOUD_NAMES.join(', ')}`
+)
+/** An Ed25519 key as a peer ID. A name would pass to the node that replaces this one, on another machine. */
+const NODE_ID = /^12D3KooW\w+$/
 
 export const config = z.strictObject({
   scorer: path.or(z.literal('')).default('')
@@ -21,10 +28,41 @@ export const config = z.strictObject({
         .min(10)
         .max(86_400)
         .default(60)
-        .describe('How long a node is unreachable before the command runs.'),
-      timeoutSeconds: z.int().min(1).max(600).default(30).describe('Time after which the command is killed.')
+        .describe('How long a node is unreachable before it is switched off.'),
+      timeoutSeconds: z.int().min(1).max(600).default(30)
+        .describe('How long the command or the provider may take, before it is tried again.'),
+      // These have no defaults, which would reach the log: release 0.1.2 refuses settings that it does not know.
+      promote: z.boolean().optional()
+        .describe('Whether a lost node is switched off so that the standbys of its volumes are promoted.'),
+      providers: z.strictObject(powerSettings).optional().describe('Providers that switch machines off.'),
+      machines: z.record(z.string(), machine).optional()
+        .describe('The machine of each node as PROVIDER:ID, by the ID of the node. Those of pools are known.'),
+      lineage: z.int().min(0).optional()
+        .describe('Lets a restored or recovered cluster fence again. The problem `fence-unconfirmed` has the value.')
     })
     .prefault({})
-    .describe('How unreachable nodes are switched off, so that guests with `--when-lost restart` start elsewhere.')
+    .describe('How unreachable nodes are switched off, so that their guests can start elsewhere.')
 })
 export type Config = z.output<typeof config>
+export type FenceSettings = Config['fence']
+
+/** @param text - a value of `fence.machines` */
+export function parseMachine (text: string): { readonly provider: CloudName, readonly id: string } {
+  const [provider, id] = text.split(':') as [CloudName, string]
+  return { provider, id }
+}
+
+export function checkConfig ({ fence: { command, promote, providers = {}, machines = {} } }: Config): string | null {
+  if (promote === true && command.length === 0 && Object.keys(providers).length === 0)
+    return 'fence.promote needs a way to switch nodes off: set fence.providers or fence.command'
+  const seen = new Set<string>()
+  for (const [node, text] of Object.entries(machines)) {
+    const { provider } = parseMachine(text)
+    if (!NODE_ID.test(node))
+      return `fence.machines has "${node}", expected the ID of a node: hivemind node show ${node}`
+    if (providers[provider] === undefined) return `the machine ${text} needs fence.providers.${provider}.url`
+    if (seen.has(text)) return `fence.machines gives the machine ${text} to two nodes`
+    seen.add(text)
+  }
+  return null
+}

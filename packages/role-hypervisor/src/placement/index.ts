@@ -3,6 +3,7 @@
  * resources, except that the deployer creates and removes its replicas. See docs/vms.md.
  */
 
+import { POWER_SECRETS } from '@hivemind/clouds'
 import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
@@ -37,7 +38,7 @@ import { orderAsks, orderCommands } from './commands/orders.ts'
 import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { ADMIN_FIELDS } from './commands/run-options.ts'
-import { config } from './config.ts'
+import { checkConfig, config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
@@ -62,6 +63,7 @@ export const role = defineRole({
     feeds: [GUESTS, HYPERVISORS]
   },
   proposes: { resources: KINDS },
+  secrets: [...POWER_SECRETS],
   protects: {
     reserved: ['network', 'network-address'],
     privileged: ['vm', 'fence'],
@@ -76,6 +78,7 @@ export const role = defineRole({
       'network.sealed'
     ],
     admin: [
+      'fence.verified',
       'vm.command', 'vm.environment', 'vm.userData', 'image.sha256', 'image.format', 'image.parameters',
       'vm.imported', 'vm.restored', 'vm.replaced', ...ADMIN_FIELDS.map(name => `vm.${name}`)
     ]
@@ -85,11 +88,13 @@ export const role = defineRole({
     [IMAGE_KIND]: imageSchema, [FENCE_KIND]: fenceSchema
   },
   config,
+  checkConfig,
   track: trackPlacement,
   checkResource: (row, view) => resourceProblem(row, view) ?? applicationProblem(row, view),
   reconcile: async (view, context) => await placement.reconcile(view, context),
-  problems: ({ view }) => placementProblems(view, Date.now()),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
+  problems: context => [...placementProblems(context.view, Date.now()), ...placement.fencing.problems(context)],
+  every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
   actions,
   asks: {
     ...programAsks, ...hypervisorAsks,

@@ -8,7 +8,7 @@ import { AddressAssigner, type Assignment, type Card } from './addresses.ts'
 import { adoptions } from './adoption.ts'
 import type { Config } from './config.ts'
 import { FailedMoves } from './failed-moves.ts'
-import { Fencing } from './fencing.ts'
+import { Fencing } from './fencing/fencing.ts'
 import { groundsOf } from './orders/causes.ts'
 import { awaitsSwitch, setsIn } from './replacements/sets.ts'
 import { stepReplacements } from './replacements/step.ts'
@@ -33,8 +33,8 @@ const SWITCH_LOOK_MS = 1_000
 
 export class Placement {
   readonly #addresses = new AddressAssigner()
-  readonly #fencing = new Fencing()
   readonly #standbys = new StandbyUpkeep()
+  readonly fencing = new Fencing()
   readonly #failedMoves = new FailedMoves()
   readonly #transferSecret = new TransferSecret()
 
@@ -45,7 +45,7 @@ export class Placement {
     const assigned = this.#addresses.assign(view)
     await writeNodeAddresses(assigned, context)
     await adopt(view, context)
-    this.#fencing.update(view, context)
+    await this.fencing.update(context)
     await replace(view, context)
     await writeStep(this.#standbys.step(view, Date.now(), context.again), context)
     const capacity = new ClusterCapacity(view, scorers.present)

@@ -13,6 +13,8 @@ export const FENCE_KIND = 'fence'
 const fields = z.object({
   node: z.string().min(1).describe('Id of the node.'),
   isOff: z.boolean().default(false).describe('Whether the node is certainly off.'),
+  verified: z.int().optional().catch(undefined)
+    .describe('Log index of the failure during which a provider or the fence command has confirmed that it is off.'),
   reason: z.string().max(500).default('').describe('Why it is switched off, or how somebody knows that it is.')
 })
 

@@ -2,7 +2,7 @@
 
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { confirmFence, orderFence } from '../fencing.ts'
+import { confirmFence, orderFence } from '../fencing/fencing.ts'
 import { type Asks, type Commands, WRITE } from './asks.ts'
 
 export const fenceAsks: Asks = {
@@ -27,7 +27,7 @@ export const fenceCommands: Commands = {
   'vm fence': {
     about: 'Say that an unreachable node is off, so that its guests start elsewhere.',
     details: 'If it still runs, two nodes write to the same disks and destroy them. Switch it off first. It ends when ' +
-      'the node is back.',
+      'the node is back. It promotes no standby: hivemind volume promote does that.',
     arguments: ['node'], columns: ['node', 'state', 'note'],
     examples: ['hivemind vm fence px-09 --reason "its power supply is unplugged"']
   }

@@ -1,0 +1,187 @@
+/** Carries out what `policy.ts` decides: switches lost nodes off, promotes their standbys, and reports what fails. */
+
+import type { Context, Problem, ResourceRow } from '@hivemind/role'
+import { FENCE_KIND, type Fence } from '../../shared/fence.ts'
+import type { Config } from '../config.ts'
+import { promotionOrder } from '../standbys/promotion.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { guardedHosts, judgeLoss, needsConfirmation, type Verdict } from './policy.ts'
+import { findSwitch } from './power-switch.ts'
+
+type PlacementContext = Context<Config, PlacementView>
+
+/** An attempt that fails is repeated after this time. */
+const RETRY_MS = 30_000
+const LOOK_MS = 1_000
+/** How long the result of a check holds. Providers limit the rate of requests. */
+const CHECK_MS = { passed: 600_000, failed: 60_000 } as const
+
+/** One failure of a node. */
+interface Loss {
+  readonly failedIndex: number | undefined
+  /** When to switch it off, or to try again, in milliseconds since 1970. */
+  dueMs: number
+  error: string | null
+}
+
+interface Check { readonly untilMs: number, readonly error: string | null }
+
+const verdictOn = ({ id }: Host, { view, config }: PlacementContext): Verdict =>
+  judgeLoss(id, view, config.fence, Date.now())
+
+export class Fencing {
+  /** Both are by the ID of the node. */
+  readonly #losses = new Map<string, Loss>()
+  readonly #checks = new Map<string, Check>()
+  #isSwitching = false
+
+  /** It does not wait for a power-off, which can take long. */
+  async update (context: PlacementContext): Promise<void> {
+    const { view, config: { fence: settings } } = context
+    for (const fence of view.fences) if (isBack(fence, view)) void lift(fence, context)
+    const lost = guardedHosts(view, settings).filter(({ reachable }) => !reachable)
+    for (const id of this.#losses.keys()) if (!lost.some(host => host.id === id)) this.#losses.delete(id)
+    const [next] = lost.map(host => ({ host, loss: this.#lossOf(host, context) }))
+      .filter(({ host }) => verdictOn(host, context).switchesOff)
+      .sort((one, other) => one.loss.dueMs - other.loss.dueMs)
+    if (next !== undefined) {
+      if (Date.now() >= next.loss.dueMs && !this.#isSwitching) void this.#attempt(next.host, next.loss, context)
+      else context.again(Math.max(next.loss.dueMs, Date.now() + LOOK_MS))
+    }
+    for (const host of lost) await promote(host, context)
+  }
+
+  /** A new holder waits the whole time again, so that slow nodes can boot after a power cut of the whole cluster. */
+  #lossOf ({ id }: Host, { view, config }: PlacementContext): Loss {
+    const failedIndex = view.members.get(id)?.failedIndex
+    const known = this.#losses.get(id)
+    if (known !== undefined && known.failedIndex === failedIndex) return known
+    const loss = { failedIndex, dueMs: Date.now() + config.fence.seconds * 1_000, error: null }
+    this.#losses.set(id, loss)
+    return loss
+  }
+
+  async #attempt (host: Host, loss: Loss, context: PlacementContext): Promise<void> {
+    this.#isSwitching = true
+    loss.dueMs = Date.now() + RETRY_MS
+    try {
+      await switchOff(host, loss, context)
+    } catch (error) {
+      loss.error = (error as Error).message
+      context.log('error', `${host.name} is not fenced: ${loss.error}`)
+    }
+    this.#isSwitching = false
+    if (!context.signal.aborted) context.again(Date.now())
+  }
+
+  /** Look for the switch of each node while it works, so that a wrong ID or token shows before it is needed. */
+  async check (context: PlacementContext): Promise<void> {
+    const hosts = guardedHosts(context.view, context.config.fence).filter(({ reachable }) => reachable)
+    for (const id of this.#checks.keys()) if (!hosts.some(host => host.id === id)) this.#checks.delete(id)
+    for (const host of hosts.filter(({ id }) => Date.now() >= (this.#checks.get(id)?.untilMs ?? 0))) {
+      const error = await findSwitch(host, context).then(
+        ({ wasOff }) => wasOff ? 'its machine is off while the node runs, so the ID of the machine is wrong' : null,
+        ({ message }: Error) => message
+      )
+      if (context.signal.aborted) return
+      this.#checks.set(host.id, { error, untilMs: Date.now() + CHECK_MS[error === null ? 'passed' : 'failed'] })
+    }
+  }
+
+  problems (context: PlacementContext): readonly Problem[] {
+    const { view, config: { fence: settings } } = context
+    if (needsConfirmation(settings, view)) return [unconfirmed(view)]
+    return guardedHosts(view, settings).flatMap(host => {
+      const { switchesOff, obstacles } = verdictOn(host, context)
+      const error = (host.reachable ? this.#checks : this.#losses).get(host.id)?.error ?? null
+      return [
+        ...error !== null && (host.reachable || switchesOff) ? [failing(host, error)] : [],
+        ...obstacles.length > 0 ? [withheld(host, obstacles)] : []
+      ]
+    })
+  }
+}
+
+const unconfirmed = ({ lineage }: PlacementView): Problem => ({
+  type: 'fence-unconfirmed', object: 'role/placement', severity: 'warning',
+  cause: 'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
+  remedy: `If no other cluster uses its machines: hivemind role update placement --set fence.lineage=${lineage}`
+})
+
+const failing = ({ name, reachable }: Host, error: string): Problem => ({
+  type: 'fence-fails', object: `node/${name}`, severity: reachable ? 'warning' : 'critical',
+  cause: `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
+  remedy: 'Correct the token of the provider, or the setting "fence": hivemind role show placement'
+})
+
+const withheld = ({ name }: Host, obstacles: readonly string[]): Problem => ({
+  type: 'failover-withheld', object: `node/${name}`, severity: 'warning',
+  cause: `${name} does not fail over by itself: ${obstacles.join('; ')}`,
+  remedy: 'Bring it back, or switch it off yourself. Then run hivemind volume promote NAME for each volume with a ' +
+    `standby, and hivemind vm fence ${name} for guests on a shared storage.`
+})
+
+async function switchOff (host: Host, { failedIndex }: Loss, context: PlacementContext): Promise<void> {
+  const power = await findSwitch(host, context)
+  const row = await orderFence(host, 'it is unreachable', context)
+  // Another node may hold the role by now, and this one may be the one that is cut off.
+  await context.refresh()
+  await context.confirm(1_000)
+  const isSameLoss = (): boolean => context.view.members.get(host.id)?.failedIndex === failedIndex
+  if (!isSameLoss() || !verdictOn(host, context).switchesOff) return
+  const reason = await power.switchOff()
+  if (isSameLoss()) await confirmFence(context.view.rows.get(row.id) ?? row, reason, context, failedIndex)
+}
+
+/** Orders one promotion at a time, because each order builds on those before it. The write brings the next view. */
+async function promote (host: Host, context: PlacementContext): Promise<void> {
+  if (verdictOn(host, context).promotions.length === 0) return
+  try {
+    await context.refresh()
+    const { view } = context
+    const [promotion] = verdictOn(host, context).promotions
+    if (promotion === undefined) return
+    const reason = `${host.name} is verified to be off, so its standby on ${promotion.host.name} is promoted`
+    const cause = view.rows.get(host.fence?.id ?? '')?.changedIndex
+    await context.propose(promotionOrder(promotion, view, Date.now()), { cause, reason })
+    context.log('info', reason)
+  } catch (error) {
+    context.log('warn', `a standby of ${host.name} is not promoted yet: ${(error as Error).message}`)
+    context.again(Date.now() + LOOK_MS)
+  }
+}
+
+async function lift (fence: Fence, { resources, view, log }: PlacementContext): Promise<void> {
+  const row = view.rows.get(fence.id)
+  if (row === undefined) return
+  try {
+    await resources.remove(row, { reason: 'its node is back, or has left the cluster' })
+    log('info', `${view.hosts.get(fence.node)?.name ?? fence.node} is back, and starts its guests again`)
+  } catch (error) { log('warn', `the fence of ${fence.node} stays: ${(error as Error).message}`) }
+}
+
+/** A node that was forgotten needs none. */
+const isBack = ({ node }: Fence, { hosts, members }: PlacementView): boolean =>
+  !members.has(node) || hosts.get(node)?.reachable === true
+
+/** Write it ahead: from now on the node starts none of the guests that may start elsewhere. */
+export const orderFence = async (
+  { id: node, name }: Host, reason: string, { resources, view }: Pick<PlacementContext, 'resources' | 'view'>
+): Promise<ResourceRow> => {
+  const present = view.fences.find(one => one.node === node)
+  const row = present === undefined ? undefined : view.rows.get(present.id)
+  const grounds = { cause: view.members.get(node)?.failedIndex, reason }
+  return row ?? await resources.create(FENCE_KIND, name, { definition: { node, isOff: false, reason } }, grounds)
+}
+
+/**
+ * The node is certainly off.
+ *
+ * @param verified - the index of its failure, unless there is only a person's word for it
+ */
+export async function confirmFence (
+  row: ResourceRow, reason: string, { resources }: Pick<PlacementContext, 'resources'>, verified?: number
+): Promise<void> {
+  const definition = { ...row.definition, isOff: true, reason, ...verified !== undefined && { verified } }
+  await resources.change(row, { definition }, { cause: row.changedIndex, reason })
+}
