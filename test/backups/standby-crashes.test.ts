@@ -47,6 +47,8 @@ class StandbyModel extends PlacedModel {
       promotionsFrom(this.home.name, this.placementView).length === 1
   }
 
+  hasDisk ({ id }: ResourceRow): boolean { return this.#disks.has(id) }
+
   /** As `volume promote` does. */
   promote (): void {
     const view = this.placementView
@@ -113,7 +115,7 @@ class StandbyModel extends PlacedModel {
 
   #check (): void {
     for (const { id, name } of this.volumes) {
-      const hasStandby = this.standbys.some(row => followsOf(row)?.id === id && this.#disks.has(row.id) &&
+      const hasStandby = this.standbys.some(row => followsOf(row)?.id === id && this.hasDisk(row) &&
         row.definition['installed'] === true && row.definition['made'] === 1)
       if (hasStandby) this.#protected.add(id)
       else if (this.#protected.has(id)) this.violations.push(`${name} has lost its last complete standby`)
@@ -208,4 +210,13 @@ t.test('a service starts again where it was if the last transfer of a drain hang
   await model.until(() => model.isSettled)
   t.same(model.volumes.map(({ id }) => id), volumes.map(({ id }) => id))
   t.match(model.standbys.map(({ definition }) => definition['problem']).join(), /last transfer has not ended/)
+})
+
+t.test('the standbys of volumes that are removed while their node is lost keep their disks', async t => {
+  const model = await serving(1)
+  const { standbys } = model
+  model.home.cutPower(model.now)
+  for (const row of model.volumes) model.log.remove(row)
+  await model.until(() => model.standbys.length === 0)
+  t.same(standbys.map(row => model.hasDisk(row)), [true, true, true])
 })

@@ -13,7 +13,7 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/tutorial.md', 'docs/setup.md'],
-    installed('applications', 'releases', 'README', 'restores')
+    installed('applications', 'releases', 'README', 'restores', 'standbys')
   ],
   guests: [
     installed('vms'),

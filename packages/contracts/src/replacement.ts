@@ -66,6 +66,9 @@ export const replacedField = z.object({
 })
 export type Replaced = z.output<typeof replacedField>
 
+/** The stamp in `replaced` of a volume whose predecessors all had the same data. */
+export const NO_RESTORE = { set: '', at: 0 } as const
+
 export const replacedIn = (row: GuestRow | undefined): Replaced | undefined =>
   replacedField.optional().safeParse(row?.definition['replaced']).data
 
@@ -186,7 +189,8 @@ export function restoreStatus<Row extends GuestRow> (
 ): RestoreStatus | undefined {
   const set = replacementSets(rows).findLast(({ phase }) => phase !== 'cancelled')
   if (set === undefined) {
-    const [last] = rows.flatMap(row => replacedIn(row) ?? []).sort((one, other) => other.at - one.at)
+    const [last] = rows.flatMap(row => replacedIn(row) ?? []).filter(one => one.set !== NO_RESTORE.set)
+      .sort((one, other) => other.at - one.at)
     return last && { id: last.set, phase: 'done', progress: '', obstacle: '' }
   }
   const reports = set.members.filter(({ row }) => problemOf(row) !== '')

@@ -55,13 +55,15 @@ export interface PromotionPlan {
   readonly to: string
   /** What was written after this time is lost, in milliseconds since 1970; null if nothing is. */
   readonly losesAfter: number | null
+  /** How many containers are to run on them. */
+  readonly containers: number
   /** Containers outside applications that are installed afresh, because their own disks are on the lost node. */
   readonly reinstalls: readonly string[]
 }
 
 /** The answer to the ask `volume-promotion`. */
 export interface PromotionProgress {
-  readonly phase: 'preparing' | 'switching' | 'done' | 'failed'
+  readonly phase: 'preparing' | 'switching' | 'starting' | 'done' | 'failed'
   /** What it waits for, or why it has failed; empty for nothing. */
   readonly problem: string
 }

@@ -14,6 +14,8 @@ import { withRetries } from '../application/retry.ts'
 const ROLE = 'placement'
 const ASK = 'volume-promote'
 const POLL_MS = 250
+/** How long it waits for the containers, once the volumes are switched. */
+const START_MS = 180_000
 const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
 
 const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
@@ -31,13 +33,15 @@ function planText (plan: PromotionPlan): string {
 }
 
 /** @returns how far it is when it has ended, or the time is up */
-async function follow (context: Context, { volumes }: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
-  const endMs = performance.now() + waitMs
+async function follow (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
+  const request = { id: plan.volumes[0]?.id, containers: plan.containers }
+  let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, GOES_ON)
     const progress = await withRetries(context, GOES_ON, async () =>
-      await askHolder<PromotionProgress>(context, ROLE, 'volume-promotion', { id: volumes[0]?.id }, { reads: true }))
+      await askHolder<PromotionProgress>(context, ROLE, 'volume-promotion', request, { reads: true }))
     if (progress.phase === 'done' || progress.phase === 'failed' || performance.now() >= endMs) return progress
+    if (progress.phase === 'starting') endMs = Math.min(endMs, performance.now() + START_MS)
     const text = printable(progress.problem || progress.phase)
     if (text !== shown) context.progress.step(text)
     shown = text
@@ -45,7 +49,9 @@ async function follow (context: Context, { volumes }: PromotionPlan, waitMs: num
 }
 
 function endText (plan: PromotionPlan, { phase, problem }: PromotionProgress): string {
-  if (phase === 'done') return `promoted ${namesIn(plan)} on ${plan.to}, where the containers start now`
+  const promoted = `promoted ${namesIn(plan)} on ${plan.to}`
+  if (phase === 'done') return promoted
+  if (phase === 'starting') return printable(`${promoted}, but not all containers work: ${problem || 'see hivemind status'}`)
   return printable(phase === 'failed' ? `${namesIn(plan)}: ${problem}` : `${problem || `still ${phase}`}. ${GOES_ON}`)
 }
 
@@ -56,7 +62,7 @@ export const volumePromote = defineCommand({
   about: 'Let the standby of a volume take its place, so that its containers run on that node.',
   details: 'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
     'nothing is. Volumes that run together are promoted together. Exit code 10 means that the promotion was given ' +
-    'up, or has not ended in time.',
+    'up, or that the containers did not work in time.',
   examples: ['hivemind volume promote shop_data --dry-run', 'hivemind volume promote shop_data'],
   operands: [{ name: 'NAME', about: 'Name of the volume.' }],
   options: {

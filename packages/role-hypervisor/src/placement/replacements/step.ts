@@ -6,7 +6,7 @@
  * overview.
  */
 
-import { cancelledReplacement, type Replaced, type Replacement } from '@hivemind/contracts'
+import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { isGuest, type Vm } from '../../shared/vm.ts'
 import type { Card } from '../addresses.ts'
@@ -166,7 +166,7 @@ class Step {
       if (old.placed > 0 && !replaced.ids.includes(old.id)) {
         const next = withPredecessor(replaced, old, row.id)
         // A switchover leaves nothing to undo, so `--undo` still concerns the restore before it.
-        const noted = isSameData ? { set, at, ...old.replaced, ids: next.ids } : next
+        const noted = isSameData ? { ...old.replaced ?? NO_RESTORE, ids: next.ids } : next
         this.writes.change(row, { replaced: noted }, `it replaces ${name}`)
       } else if (!isSameData || this.#letExpire(old, isLate)) {
         this.writes.remove(old, `${promotion === undefined ? 'a restore' : 'its standby'} replaces it`)

@@ -101,6 +101,8 @@ function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: Pl
 export const isSound = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
   volumes.every(vm => vm.parent === node && vm.moveTo === '' && factAbout(vm, view)?.install === vm.install)
 
+export const isService = ({ wanted, replica }: Vm): boolean => wanted === 'running' && replica?.job !== true
+
 /** The restores and promotions that concern these volumes, or those of these containers. */
 export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet[] =>
   setsIn(view).filter(({ names }) => vms.some(vm => [vm.name, ...mountedBy(vm)].some(name => names.has(name))))

@@ -4,7 +4,7 @@ import type { RankedNode } from '../scoring/rank.ts'
 import { capacityOf } from '../scoring/scorers.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { withRealSize } from '../volumes/real-size.ts'
-import type { StandbyGroup } from './groups.ts'
+import { isService, type StandbyGroup } from './groups.ts'
 
 /** Under its own id, a guest would be bound to the node of its volumes. */
 const rankAlone = (vm: Vm, view: PlacementView): readonly RankedNode[] =>
@@ -15,7 +15,7 @@ const refusalsIn = (ranks: readonly RankedNode[]): ReadonlyMap<string, string> =
 
 /** By the id of a node, why it could not run the containers of a group now. */
 export function serviceRefusals ({ guests }: StandbyGroup, view: PlacementView): ReadonlyMap<string, string> {
-  const running = guests.filter(({ wanted, replica }) => wanted === 'running' && replica?.job !== true)
+  const running = guests.filter(isService)
   const memoryMiB = running.reduce((sum, vm) => sum + vm.memoryMiB, 0)
   return refusalsIn(running.flatMap(vm => rankAlone({ ...vm, memoryMiB }, view)))
 }

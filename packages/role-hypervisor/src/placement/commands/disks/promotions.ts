@@ -1,11 +1,14 @@
 /** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
+
 import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
+import type { Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
+import { guestState } from '../../guest-state.ts'
 import { expectNoPendingJob } from '../../orders/replicas.ts'
 import { isReachable } from '../../replacements/sets.ts'
-import { standbyGroupOf } from '../../standbys/groups.ts'
+import { isService, standbyGroupOf } from '../../standbys/groups.ts'
 import { promotionOf, promotionOrder } from '../../standbys/promotion.ts'
 import type { PlacementView } from '../../view.ts'
 import { type Asks, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
@@ -37,16 +40,31 @@ async function promote (
     volumes: promotion.volumes.map((one, at) => ({ name: one.volumeName, id: promotion.standbys[at]?.id ?? '' })),
     from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
     losesAfter: mode === 'failover' ? promotion.receivedAt : null,
+    containers: group.guests.filter(isService).length,
     reinstalls: group.guests.filter(vm => isAway && vm.type === 'container' && vm.installed).map(vm => vm.name)
   }
 }
 
-/** @param id - of the first volume of the plan, which is the head of the set and so gets its name last */
-function progressOf (id: string, { vms }: PlacementView): PromotionProgress {
-  const head = vms.get(id)
+const progressRequest = z.strictObject({
+  id: z.string().max(128).describe('Id of the first volume of the plan, which gets its name last.'),
+  containers: z.int().min(0).default(0).describe('How many containers have to run before it is done.')
+})
+
+function startOf (volume: Vm, containers: number, view: PlacementView): PromotionProgress {
+  const guests = (standbyGroupOf(volume, view)?.guests ?? []).map(vm => ({ vm, ...guestState(vm, view) }))
+  const working = guests.filter(
+    ({ vm, isSettled }) => isService(vm) && isSettled && (vm.type !== 'replica' || vm.ready)
+  )
+  if (working.length >= containers) return { phase: 'done', problem: '' }
+  const failing = guests.find(({ problem }) => problem !== '')
+  return { phase: 'starting', problem: failing === undefined ? '' : `${failing.vm.name}: ${failing.problem}` }
+}
+
+function progressOf ({ id, containers }: z.output<typeof progressRequest>, view: PlacementView): PromotionProgress {
+  const head = view.vms.get(id)
   if (head === undefined) return { phase: 'failed', problem: 'its standby is gone' }
   const { follows, replaces, problem } = head
-  if (follows === undefined) return { phase: 'done', problem: '' }
+  if (follows === undefined) return startOf(head, containers, view)
   const { phase = 'cancelled' } = replaces?.head ?? {}
   if (phase === 'cancelled') return { phase: 'failed', problem: problem || 'its promotion was cancelled' }
   return { phase: phase === 'filling' ? 'preparing' : phase, problem }
@@ -54,8 +72,8 @@ function progressOf (id: string, { vms }: PlacementView): PromotionProgress {
 
 export const promotionAsks: Asks = {
   'volume-promote': defineAsk(request, promote, WRITE_ONE),
-  'volume-promotion': defineAsk(z.strictObject({ id: z.string().max(128) }), async ({ id }, context) => {
+  'volume-promotion': defineAsk(progressRequest, async (input, context) => {
     await context.refresh()
-    return progressOf(id, context.view)
+    return progressOf(input, context.view)
   }, { reads: true })
 }
