@@ -55,6 +55,11 @@ t.test('a machine that is not fit is named with its reason', async t => {
     t.match(plan({ named: [installed('a'), empty('b', change)], cluster: clusterOf('A') }).refusals.join(), reason)
 })
 
+t.test('the plan warns of what an agent can do without', async t => {
+  const named = [empty('a', { system: 'ubuntu 24.04', hasLoopDevices: false, listeners: new Map([[80, 'apache2']]) })]
+  t.match(plan({ named }).notes, [/a runs ubuntu 24.04/, /no loop devices/, /apache2 uses port 80/])
+})
+
 t.test('a new node needs a package of the release that its cluster runs', async t => {
   const situation = { named: [empty('b')], cluster: clusterOf('A') }
   t.match(plan({ ...situation, source: null }).refusals, [/add --package/])

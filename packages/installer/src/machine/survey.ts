@@ -16,6 +16,7 @@ export interface Survey {
   /** As dpkg names it; empty without dpkg. */
   readonly architecture: string
   readonly hasSystemd: boolean
+  readonly hasLoopDevices: boolean
   readonly cores: number
   readonly memoryBytes: number
   readonly freeDiskBytes: number
@@ -57,6 +58,7 @@ echo "disk $(df -k --output=avail /var/lib ${DATA_DIR} | tail -n 1)"
 ip -4 -o address show up scope global | sed 's/^/address /'
 ss -Hltnp | sed 's/^/listener /'
 test -d /run/systemd/system && echo systemd yes
+test -e /dev/loop-control && echo loop yes
 ufw status | grep -q '^Status: active' && echo ufw yes
 command -v dockerd > /dev/null && echo docker yes
 dpkg-query -W -f '\${db:Status-Status} \${Package}, \${Provides}\\n'
@@ -98,6 +100,7 @@ export function parseSurvey (text: string, askedAt: number, answeredAt: number):
     system: one('system'),
     architecture: one('architecture'),
     hasSystemd: lines.has('systemd'),
+    hasLoopDevices: lines.has('loop'),
     cores: number('cores'),
     memoryBytes: number('memory') * 1_024,
     freeDiskBytes: number('disk') * 1_024,

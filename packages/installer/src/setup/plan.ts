@@ -215,8 +215,9 @@ function releaseRefusals (nodes: readonly NodePlan[], { cluster, source }: Situa
     'use a package of that release, or upgrade the cluster first']
 }
 
-const notesOf = ({ name, machine: { survey: { system, listeners } } }: NodePlan): string[] => [
+const notesOf = ({ name, machine: { survey: { system, hasLoopDevices, listeners } } }: NodePlan): string[] => [
   ...SYSTEMS.includes(system) ? [] : [`${name} runs ${system}; hivemind is tested only on ${SYSTEMS.join(' and ')}`],
+  ...hasLoopDevices ? [] : [`${name} has no loop devices, which applications need for their disks and volumes`],
   ...WEB_PORTS.filter(port => listeners.has(port))
     .map(port => `${listeners.get(port)} uses port ${port} of ${name}, so routes cannot be served there until it stops`)
 ]
