@@ -1,11 +1,11 @@
 /** Machines of Debian 12 and 13 that can run containers, and the application of the tutorial. */
-import { match } from 'node:assert/strict'
+import { equal, match } from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stepsOf } from '../../../test/manual/page.ts'
 import { get } from '../../../test/support/clients.ts'
 import type { Suite } from '../../../test/support/container.ts'
-import { expectOk, until } from '../../../test/support/fleet.ts'
+import { expectOk } from '../../../test/support/fleet.ts'
 import { GATEWAY } from '../../../test/support/host-network.ts'
 import { addressOf, prepareSshRoot, SshMachines } from '../../../test/support/ssh-machines.ts'
 
@@ -15,6 +15,9 @@ export const siteRoot = (suite: Suite): string => prepareSshRoot(suite, ['sudo',
 const WITH_CONTROLLERS = 'for group in $(findmnt -nlt cgroup -o TARGET); do mount -o remount,bind,rw $group; done'
 /** For volumes, and for the disks of the containers of 0.1.2. */
 const WITH_LOOP_DEVICES = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 99); do mknod /dev/loop$n b 7 $n; done'
+const REPLICA_ADDRESS = `for pid in $(grep -lsx nginx /proc/[0-9]*/comm | cut -d / -f 3); do
+  [ /proc/$pid/ns/net -ef /proc/1/ns/net ] || nsenter -t $pid -n ip -4 address show scope global || :
+done`
 const TUTORIAL = join(import.meta.dirname, '../../../docs/tutorial.md')
 
 export const visit = async (name: string): Promise<string> =>
@@ -50,15 +53,12 @@ export class Site extends SshMachines {
     mkdirSync(join(this.home, 'site'))
     writeFileSync(join(this.home, 'site/index.html'), 'version 1')
     await this.type('apply --yes', program)
+    const replicas = balancers.map(name => /inet ([\d.]+)/.exec(this.on(name).run(REPLICA_ADDRESS))?.[1])
+    equal(new Set(replicas).size, balancers.length)
     for (const name of balancers) {
-      for (let count = 0; count < 30; count++) match(await visit(name), /^200 version 1/)
-      match(this.on(name).run('cat /proc/[0-9]*/comm || :'), /conmon/, `${name} runs a replica`)
-      const upstreams = `find /var/lib/hivemind -name access.log | xargs grep -ho '"[0-9.]*:80"' | sort -u | wc -l`
-      await until(
-        `${name} to use three replicas`,
-        async () => (await visit(name)) !== '' && this.on(name).run(upstreams) === '3',
-        60_000
-      )
+      match(await visit(name), /^200 version 1/)
+      // A balancer prefers the quickest replica, so its answer says nothing of the way to the other nodes.
+      for (const replica of replicas) equal(this.on(name).run(`curl -sS --max-time 30 ${replica}`), 'version 1')
     }
   }
 
