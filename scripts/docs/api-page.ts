@@ -1,5 +1,5 @@
 /** Makes docs/api.md from the paths, permissions and contract of the API. Pure. */
-import { API_LIMITS, API_TIMES, PATHS, permissionOf, type RouteName } from '@hivemind/api'
+import { API_LIMITS, API_TIMES, isOpenToDeployers, PATHS, permissionOf, type RouteName } from '@hivemind/api'
 import { contract, problem, type RouteContract } from '@hivemind/api/contract'
 import { code, page, table } from './markdown.ts'
 
@@ -84,9 +84,14 @@ The table shows the lowest [permission](access.md) for each route. An admin may 
 operator all that a viewer may. Some calls need more because of their content, such as a write to a
 [field that only admins set](kinds.md), or a [command of a role](cli.md) that is for admins.`
 
+function permissionText (route: RouteName): string {
+  const needed = permissionOf(route)
+  return needed !== 'none' && isOpenToDeployers(route) ? `${needed} or deployer` : needed
+}
+
 export function apiPage (): string {
   const routes = (Object.keys(PATHS) as RouteName[])
-    .map(name => ({ ...PATHS[name], ...contract[name] as RouteContract, permission: permissionOf(name) }))
+    .map(name => ({ ...PATHS[name], ...contract[name] as RouteContract, permission: permissionText(name) }))
   const fields = Object.entries(problem.shape)
     .map(([name, { description }]) => [code(name), description ?? ERROR_FIELDS[name] ?? ''])
   const streams = routes.flatMap(({ method, path, stream }) => stream === undefined

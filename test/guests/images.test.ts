@@ -108,6 +108,23 @@ t.test('an operator pulls with the password of the cluster, and starts the image
   const input = JSON.stringify({ auths: { [host]: { username: 'ann', password: 'secret' } } })
   expectOk(await fleet.run('a', ['secret', 'set', 'registry-credentials', '--roles', 'hypervisor'], { input }))
   await until('the secret', async () => expectOk(await pull()))
+  for (const [grant, result] of [
+    ['images', { stderr: /--grant registries/ }],
+    ['registries', { code: 0 }]
+  ] as const) {
+    const token = await onVoter(
+      'access-token',
+      'create',
+      grant,
+      '--permission=deployer',
+      '--apps=shop',
+      '--grant',
+      grant
+    )
+    const words = ['image', 'pull', `${host}/team/app:3`, '--name', `app-shop.${'0'.repeat(16)}`, '--timeout', '60s']
+    const env = { HOME: join(directory, 'operator'), HIVEMIND_TOKEN: token.trim() }
+    t.match(await run(words, undefined, { env }), result, `a deployer with the grant ${grant}`)
+  }
   t.equal(await hashOf('app-3'), await hashOf('v3'))
   t.match(await onVoter('image', 'show', 'app-3'), `${host}/team/app:3@sha256:`)
   expectOk(await as('operator', 'vm', 'define', 'box', '--driver', 'container', '--image', 'app-3', '--memory', '32M'))

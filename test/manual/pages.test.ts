@@ -15,6 +15,14 @@ t.test('every how-to page is in a session', async t => {
   t.same(listed.map(([, name]) => `docs/${name}`).filter(page => !typed.includes(page)), [])
 })
 
+t.test('each command of the workflow for GitHub Actions is also typed on its page', async t => {
+  const page = readFileSync(join(import.meta.dirname, '../../docs/previews.md'), 'utf8')
+  const commands = [...page.matchAll(/ run: (hivemind .*)/g)].map(([, command = '']) => command)
+  const typed = stepsOf(page).flatMap(step => step.type === 'commands' ? step.code.split('\n') : [])
+  t.ok(commands.length >= 4)
+  t.same(commands.filter(command => !typed.includes(command)), [])
+})
+
 t.test('commands go to the machine that their block or their comment names', async t => {
   t.same(stepsOf(`${block('sh', 'one \\', '  more', 'two   # on b')}\n<!-- on b, c -->\n${block('sh', 'three')}`), [
     { type: 'commands', machine: 'a', code: 'one \\\n  more' },

@@ -1,5 +1,6 @@
 /** A voter `a` and a member `b` with all shipped roles, and a client for each way to call them. */
 import { type Client, connect } from '@hivemind/api'
+import { SCOPE_GRANTS } from '@hivemind/base'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { localSettings } from '../support/local-settings.ts'
@@ -11,7 +12,9 @@ export interface TestCaller {
   readonly name: string
   readonly node: NodeName
   /** Of its token; null without one. */
-  readonly permission: 'viewer' | 'operator' | 'admin' | null
+  readonly permission: 'viewer' | 'operator' | 'admin' | 'deployer' | null
+  /** Whether it is a deployer with all grants. The other one has none. */
+  readonly isGranted?: boolean
   /** Whether it uses the socket of its node, and not HTTPS. */
   readonly isRoot: boolean
   readonly client: Client
@@ -20,7 +23,7 @@ export interface TestCaller {
 export class PermissionCluster {
   readonly fleet = new Fleet()
   readonly callers: TestCaller[] = []
-  /** Tokens of the people `viewer`, `operator` and `admin`. */
+  /** Tokens of the people `viewer`, `operator` and `admin`, and of the programs `deployer` and `granted`. */
   readonly tokens = new Map<string, string>()
 
   async start (): Promise<void> {
@@ -31,6 +34,9 @@ export class PermissionCluster {
       const words = ['create', permission, '--person', permission, '--permission', permission]
       this.tokens.set(permission, await this.onVoter('access-token', ...words))
     }))
+    const scope = ['--permission', 'deployer', '--apps', 'own-*']
+    for (const [name, grants] of Object.entries({ deployer: [], granted: ['--grant', SCOPE_GRANTS.join()] }))
+      this.tokens.set(name, await this.onVoter('access-token', 'create', name, ...scope, ...grants))
     for (const node of ['a', 'b'] as const) await this.#addCallers(node)
   }
 
@@ -47,6 +53,12 @@ export class PermissionCluster {
       if (node === 'a') continue // Root on a voter is an admin, whatever its token.
       const local = connect({ dataDirectory, token })
       this.callers.push({ name: `${permission} on ${node}`, node, permission, isRoot: true, client: local })
+    }
+    for (const name of ['deployer', 'granted']) {
+      const remote = connect({ addr, certificate, token: this.tokens.get(name) ?? '' })
+      const rights = { permission: 'deployer', isGranted: name === 'granted', isRoot: false } as const
+      this.callers.push({ name: `${name} at ${node}`, node, ...rights, client: remote })
+      await until('the token', async () => await remote.call('access-show'))
     }
   }
 

@@ -8,7 +8,9 @@ import http from 'node:http'
 import https from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connect, newAccessToken, PATHS, permissionOf, pinnedCertificate, type RouteName } from '@hivemind/api'
+import {
+  connect, newAccessToken, PATHS, permissionOf, pinnedCertificate, READ_ONLY_HEADER, type RouteName
+} from '@hivemind/api'
 import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
@@ -52,10 +54,10 @@ const expected = (permission: TokenPermission | null): Answers => Object.fromEnt
 }))
 
 /** Ask each route for something that no schema accepts, so that nothing happens where the caller is allowed. */
-async function answersOf ({ request, options }: Door, token: string): Promise<Answers> {
+async function answersOf ({ request, options }: Door, token: string, more: object = {}): Promise<Answers> {
   const ask = async (route: RouteName): Promise<[RouteName, Answers[string]]> => {
     const { method, path } = PATHS[route]
-    const headers = { 'content-type': 'application/json', ...token === '' ? {} : { authorization: `Bearer ${token}` } }
+    const headers = { 'content-type': 'application/json', ...more, ...token && { authorization: `Bearer ${token}` } }
     const sent = request({ ...options, method, path: `${path.replace(/\{\w+\}/g, '1')}?nothing=1`, headers })
     sent.end(method === 'POST' ? '{"nothing":1}' : undefined)
     const [response] = await once(sent, 'response') as [http.IncomingMessage]
@@ -146,6 +148,8 @@ t.test('every route asks every caller for its permission, on every node', async 
       // Who may open the socket is an admin of the node, whatever else is shown.
       t.same(await answersOf(local, token), expected('admin'), `${caller}, over the socket of ${name}`)
     }
+    t.same(await answersOf(remote, tokens['deployer']?.token ?? '', { [READ_ONLY_HEADER]: 'true' }),
+      { ...expected('deployer'), 'role-ask': 'forbidden' }, 'a deployer who only reads does not become a viewer')
   }
 })
 

@@ -42,8 +42,31 @@ const STRICTER: Readonly<Record<string, readonly object[]>> = {
     .map(fields => ({ name: 'x', image: 'none', ...fields }))
 }
 
+const OTHER = { name: 'other' }
+
+/**
+ * Each ask that is open to deployers, with an input about another application. Null for one whose input names none:
+ * `test/applications/previews.test.ts` tries those on real applications.
+ */
+const SCOPED: Readonly<Record<string, object | null>> = {
+  ...Object.fromEntries(['history', 'promote', 'remove', 'replicas', 'restart', 'restore', 'rollback', 'show']
+    .map(verb => [`hivemind-deployer app-${verb}`, OTHER])),
+  'hivemind-deployer app-apply':
+    { application: { ...OTHER, services: [{ name: 'web', spec: { image: '?' }, private: {} }] } },
+  'hivemind-deployer app-list': null,
+  'hivemind-deployer app-scale': { ...OTHER, replicas: {} },
+  'hypervisor image-pull': null,
+  'hypervisor image-upload': null,
+  'hypervisor logs': { vm: 'other' },
+  'hypervisor upload-part': null,
+  'placement image-add': { name: `app-other.${'a'.repeat(16)}`, sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs' },
+  'placement image-list': null,
+  'placement vm-logs': OTHER
+}
+
 /** What docs/security.md promises. */
-function isAllowed ({ needs, ownNode = false }: AskPermission, caller: TestCaller, on: NodeName): boolean {
+function isAllowed ({ needs, ownNode = false, scoped }: AskPermission, caller: TestCaller, on: NodeName): boolean {
+  if (caller.permission === 'deployer') return scoped !== undefined && (!scoped.grant || caller.isGranted === true)
   const isVoterRoot = caller.isRoot && caller.node === 'a'
   if (caller.isRoot && caller.node === on && (ownNode || isVoterRoot)) return true
   return RANKS.indexOf(isVoterRoot ? 'admin' : caller.permission ?? 'viewer') >= RANKS.indexOf(needs)
@@ -74,7 +97,7 @@ async function compareAsks (t: Test, { name: role, asks }: ShippedRole, on: Node
     }
     const { stricter } = permission
     for (const input of stricter === undefined ? [] : STRICTER[title] ?? []) {
-      await compare(t, `${title} ${JSON.stringify(input)}`, { ...permission, ...stricter }, on,
+      await compare(t, `${title} ${JSON.stringify(input)}`, { ...permission, ...stricter, scoped: undefined }, on,
         ['ok', 'HIVE_ROLE_DECLINED'], async ({ client }) =>
           await client.call('role-ask', { params: { name: role, ask }, body: { on, input: input as never } }))
     }
@@ -243,6 +266,40 @@ t.test('an operator gets by a resource or a key no more than by a command', asyn
     operator.call('resource-create', { body: { kind: 'site', name: 'x', parent: 'person/admin' } })
   ].map(codeOf)), Array(3).fill('HIVE_API_FORBIDDEN'))
   await cluster.onVoter('person', 'add', 'newadmin', '--admin')
+})
+
+const deployers = (): TestCaller[] => cluster.callers.filter(({ permission }) => permission === 'deployer')
+
+t.test('each ask that is open to deployers refuses them another application', async t => {
+  const open = SHIPPED_ROLES.flatMap(({ name: role, asks }) =>
+    asks.filter(({ permission }) => permission?.scoped).map(({ name: ask, reads }) => ({ role, ask, reads })))
+  t.same(open.map(({ role, ask }) => `${role} ${ask}`).sort(), Object.keys(SCOPED).sort())
+  for (const request of open) {
+    const input = SCOPED[`${request.role} ${request.ask}`]
+    for (const { name, client } of input === null ? [] : deployers().filter(({ isGranted }) => isGranted))
+      await t.rejects(
+        client.askRole({ ...request, input, on: 'a' }),
+        /only for the applications own-\*/,
+        `${name}: ${request.ask}`
+      )
+  }
+})
+
+t.test('a deployer reads and writes no resource of any kind, and sees no settings of roles', async t => {
+  const { items } = await cluster.as('root on a').call('kind-list')
+  const kinds = [...items.map(({ name }) => name), 'person', 'access-token', 'site']
+  t.ok(kinds.includes('hivemind-app'))
+  for (const { name: caller, client } of deployers().filter(({ isGranted }) => isGranted)) {
+    for (const kind of kinds) {
+      const params = { name: `${kind}/own-1` }
+      t.same(await Promise.all([
+        client.call('resource-list', { query: { kind } }), client.call('resource-show', { params }),
+        client.call('resource-create', { body: { kind, name: 'own-1', tags: { 'hivemind-app': 'own-1' } } }),
+        client.call('resource-change', { params, body: {} }), client.call('resource-remove', { params })
+      ].map(codeOf)), Array(5).fill('HIVE_API_FORBIDDEN'), `${caller}: ${kind}`)
+    }
+    t.same((await client.call('role-list')).items.flatMap(({ config }) => Object.keys(config)), [])
+  }
 })
 
 t.test('auth can answers as the roles do', async t => {

@@ -39,6 +39,8 @@ const boundedShadowOrder = shadowOrder
     `expected at most ${SHADOW_BYTES_MAX} bytes of routes, paths and fields`)
   .refine(({ ignorePaths }) => !ignorePaths.includes('/'), 'expected a path that is not ignored')
 
+export const PREVIEW_SECONDS_MAX = 365 * 86_400
+
 /** In a dry run, images need not exist yet. */
 export const applyRequest = z.strictObject({
   application: compiledApplication,
@@ -46,6 +48,8 @@ export const applyRequest = z.strictObject({
   version: z.int().min(0).optional(),
   canaryPercent: z.int().min(1).max(99).optional(),
   shadow: boundedShadowOrder.optional(),
+  /** It makes a new application a preview, which is removed this long after its last `apply`. */
+  expiresSeconds: z.int().min(1).max(PREVIEW_SECONDS_MAX).optional(),
   /**
    * By name, the SHA-256 of the images that the caller has brought: any operator can replace one that is not in use.
    */
@@ -215,6 +219,8 @@ export interface AppStatus {
   readonly services: readonly ServiceStatus[]
   readonly replicas: readonly ReplicaStatus[]
   readonly exposed: readonly Exposure[]
+  /** When it is removed, if it is a preview. */
+  readonly expiresAt?: string
   /** If the wanted release was ordered with one. */
   readonly shadow?: ShadowStatus
   /** The last one, if its volumes were ever restored. */

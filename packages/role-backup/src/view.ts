@@ -45,7 +45,7 @@ const GUEST = defineKind(GUEST_KINDS.guest, {
   replica: z.unknown().optional(), copy: z.unknown().optional(), replaces: z.unknown().optional()
 })
 const KERNEL = defineKind(GUEST_KINDS.image, { format: z.literal('kernel'), sha256: z.string() })
-const APP = defineKind('hivemind-app', { wanted: z.int(), serving: z.int() })
+const APP = defineKind('hivemind-app', { wanted: z.int(), serving: z.int(), preview: z.object({}).optional() })
 const RELEASE = defineKind('hivemind-release', {
   app: z.string(), number: z.int(), services: z.record(z.string(), z.object({ revision: z.int() }))
 })
@@ -158,7 +158,7 @@ function addApplications (resources: readonly ResourceRow[], subject: SubjectNam
     found.images.kept.push(...Object.values(images))
     for (const release of ['serving', 'wanted'] as const) {
       if (releases.get(`${app}.${apps.get(app)?.[release]}`)?.services[service]?.revision !== number) continue
-      found.images[release].push(...Object.values(images))
+      if (apps.get(app)?.preview === undefined) found.images[release].push(...Object.values(images))
       found.isAdminOnly ||= needsAdmin(spec)
       for (const { name, external } of spec.volumes) {
         if (external) subject(`volume/${name}`).isAdminOnly = true

@@ -1,4 +1,5 @@
 /** What the holder does over days, in the model. */
+import { VOLUME_DRIVER } from '@hivemind/contracts'
 import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
@@ -26,6 +27,15 @@ t.test('volumes are saved once in their interval, and an image only once', async
   const world = await backedUp()
   await world.run(180)
   t.equal(world.stored.length, 1 + 4 * 2)
+})
+
+t.test('a preview gets no repository, and its images are not saved', async t => {
+  const world = new World()
+  world.put('hivemind-app', 'shop', { definition: { wanted: 1, serving: 1, preview: { seconds: 1, expiresAt: 1 } } })
+  for (const node of ['a', 'b']) world.put('vm', `volume.shop_${node}`, { definition: { driver: VOLUME_DRIVER } })
+  await world.enable()
+  await world.run(10)
+  t.same([world.view.subjects[SHOP]?.repository, world.stored, world.problems], [undefined, [], []])
 })
 
 for (const [mood, cause] of [

@@ -34,7 +34,10 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
   reconcile: async (_, context) => await rollouts.reconcile(context),
   release: () => rollouts.pause(),
   problems: () => rollouts.problems,
-  every: { prune: { ms: 5_000, run: async context => await desk.prune(context) } },
+  every: {
+    prune: { ms: 5_000, run: async context => await desk.prune(context) },
+    expire: { ms: 5_000, run: async context => await desk.expire(context) }
+  },
   asks: { ...orderAsks(desk), ...queryAsks, ...programAsks },
   commands: { ...queryCommands, ...programCommands }
 })

@@ -26,6 +26,9 @@ export const APP = defineKind('hivemind-app', {
     .describe('How the wanted release is tried as a shadow first, and the services that lose their `scale` after that.'),
   scale: z.record(z.string(), z.int().min(0)).describe('Replicas by service, instead of those of the release.'),
   past: z.array(pastRelease).describe('The earlier releases that are kept, and what became of them; the newest first.'),
+  preview: z.object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) }).optional()
+    .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),
+  limited: z.boolean().optional().describe('Whether it gets default limits, because a deployer has ordered a release.'),
   removing: z.boolean().optional().describe('Whether it is being removed.'),
   rollout: rolloutState.optional().describe('How far the last rollout is.')
 })

@@ -5,8 +5,10 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, uti
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { imageNameOf } from '@hivemind/contracts'
 import { run } from '@hivemind/system'
 import t, { type Test } from 'tap'
+import { assemble } from '../src/hypervisor/images/layers/assemble.ts'
 import type { RegistryAccess } from '../src/hypervisor/images/registry/client.ts'
 import { pullImage } from '../src/hypervisor/images/registry/pull.ts'
 import { parseReference } from '../src/hypervisor/images/registry/reference.ts'
@@ -95,6 +97,21 @@ void t.test('a node takes its own platform from an index, and refuses an image f
   for (const tag of ['foreign', 'both']) await push(`oci:${layout.path}:${tag}`, open, `team/app:${tag}`, '--all')
   t.match(await pull(open, 'team/app:both'), { layers: [digestOf(small).slice(7, 19)], source: index.digest })
   await t.rejects(pull(open, 'team/app:foreign'), { message: /is for linux\/s390x, and this node is linux/ })
+})
+
+void t.test('a deployer gets a layer by its hash only from an image of its own applications', async t => {
+  const logged: Image[] = []
+  const node = new StoreNode('scoped', directory, logged)
+  const image = await pull(open, 'team/app:small', { node })
+  const unsent = (): never => { throw new Error('it must send the layer') }
+  const parts = { config: { rootfs: { diff_ids: [digestOf(small)] } }, layers: [unsent] }
+  const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
+  const make = async (): Promise<unknown> =>
+    await node.store.make(async tools => await assemble(parts, 1e9, tools), signal, () => {}, scope)
+  logged.push({ ...image, name: imageNameOf('bank', image.sha256) }, { ...image, name: 'imported' })
+  await t.rejects(make(), /must send the layer/)
+  logged.push({ ...image, name: imageNameOf('shop', image.sha256) })
+  await t.resolves(make())
 })
 
 void t.test('a private authority and plain HTTP each need their setting', async t => {

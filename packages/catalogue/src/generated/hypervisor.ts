@@ -34,7 +34,7 @@ export const hypervisor: ShippedRole = {
     {"name":"console-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"exec","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"exec-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
-    {"name":"logs","reads":true,"permission":{"needs":"operator","ownNode":true}},
+    {"name":"logs","reads":true,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"snapshots","reads":true,"permission":{"needs":"viewer"}},
     {"name":"snapshot","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"restore","reads":false,"permission":{"needs":"operator","ownNode":true}},
@@ -42,16 +42,16 @@ export const hypervisor: ShippedRole = {
     {"name":"export","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"import","reads":false,"permission":{"needs":"admin"}},
     {"name":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}}},
-    {"name":"image-upload","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a disk or a kernel"}}},
-    {"name":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true}},
-    {"name":"upload-part","reads":false,"permission":{"needs":"operator","ownNode":true}}
+    {"name":"image-upload","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a disk or a kernel"},"scoped":{}}},
+    {"name":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
+    {"name":"upload-part","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}}
   ],
   actions: [
     {"name":"export","needs":"operator"}
   ],
   commands: [
     {"name":"image import","ask":"image-import","reads":false,"permission":{"needs":"admin","ownNode":true,"stricter":{"needs":"root","about":"with a file"}},"fields":[{"name":"name","about":"Name of the image.","kind":"text","required":true},{"name":"file","about":"File, directory with an OCI layout, or URL.","kind":"path","required":false},{"name":"initrd","about":"For a kernel: file with its initial RAM disk.","kind":"path","required":false},{"name":"parameters","about":"For a kernel: its parameters.","kind":"text","required":false},{"name":"tag","about":"Which image, if an archive or a layout has several.","kind":"text","required":false},{"name":"sha256","about":"SHA-256 that the file must have.","kind":"text","required":false},{"name":"demo","about":"Make a small guest from the kernel and BusyBox of this node, without a file.","kind":"flag","required":false,"default":"false"}],"about":"Import an image for guests from a file, an OCI layout or a URL.","details":"It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, without the layers that the cluster has: an operator may upload images for containers, and an admin all others. A guest that boots a kernel gets its address in the parameter ip=. An archive with gzip or zstd is first decompressed into $TMPDIR. One from a URL, or with xz or bzip2, shares no layers with other images.","examples":["hivemind image import debian-12 /srv/debian-12-genericcloud-amd64.qcow2","hivemind image import tools tools.tar.gz","hivemind image import app ./layout --tag v2","hivemind image import rescue vmlinuz --initrd initrd.img --parameters \"console=ttyS0\"","hivemind image import tiny --demo"],"arguments":["name","file"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}},
-    {"name":"image pull","ask":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"reference","about":"As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.","kind":"text","required":true},{"name":"name","about":"Name of the image; by default the last word and the tag, such as `nginx-1.27`.","kind":"text","required":false}],"about":"Pull an image for containers from a registry.","details":"One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays as it is when the tag moves. Passwords come from the secret registry-credentials.","examples":["hivemind image pull nginx:1.27","hivemind image pull example.org:5000/team/app:v2 --name app-2"],"arguments":["reference"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
+    {"name":"image pull","ask":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}},"fields":[{"name":"reference","about":"As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.","kind":"text","required":true},{"name":"name","about":"Name of the image; by default the last word and the tag, such as `nginx-1.27`.","kind":"text","required":false}],"about":"Pull an image for containers from a registry.","details":"One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays as it is when the tag moves. Passwords come from the secret registry-credentials.","examples":["hivemind image pull nginx:1.27","hivemind image pull example.org:5000/team/app:v2 --name app-2"],"arguments":["reference"],"columns":["name","format","size","sha256"],"next":{"role":"placement","ask":"image-add","reads":false}}
   ],
   companion: "placement"
 }

@@ -1,6 +1,6 @@
 /** The asks that change an application. Their commands run in the client, which follows the rollout. */
 import { APPLICATION_LIMITS, applicationName, applyRequest, restoreRequest } from '@hivemind/contracts'
-import { type Ask, defineAsk, type RoleState } from '@hivemind/role'
+import { type Ask, defineAsk, type RoleState, type ScopeGrant } from '@hivemind/role'
 import * as z from 'zod'
 import type { OrderDesk } from '../releases/desk.ts'
 import type { OrderContext } from '../releases/order.ts'
@@ -16,12 +16,12 @@ export function orderAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown
   // What needs an admin depends on the state, so `releases/rights.ts` decides it.
   const order = <Schema extends z.ZodType>(
     schema: Schema, nameIn: (input: z.output<Schema>) => string,
-    answer: (input: z.output<Schema>, context: OrderContext, at: number) => Promise<object>
+    answer: (input: z.output<Schema>, context: OrderContext, at: number) => Promise<object>, grant?: ScopeGrant
   ): Ask<unknown, RoleState> =>
     defineAsk(
       schema,
       async (input, context: OrderContext) => await desk.take(context, async at => await answer(input, context, at)),
-      { needs: 'operator', dryRun: true, audit: nameIn }
+      { needs: 'operator', dryRun: true, audit: nameIn, scoped: { app: nameIn, ...grant && { grant } } }
     )
   const name = (input: { readonly name: string }): string => input.name
   return {
@@ -33,7 +33,7 @@ export function orderAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown
       restart
     ),
     'app-scale': order(named.extend({ replicas: counts }), name, scale),
-    'app-restore': order(restoreRequest, name, restore),
+    'app-restore': order(restoreRequest, name, restore, 'restores'),
     'app-promote': order(named, name, promote),
     'app-remove': order(named, name, remove)
   }

@@ -7,7 +7,7 @@ import type { OrderContext } from '../releases/order.ts'
 import { findApplication, findService } from '../releases/orders.ts'
 import { someOf } from '../releases/plan/changes.ts'
 import { progressOf } from '../rollout/index.ts'
-import { appInput } from './queries.ts'
+import { appInput, scoped } from './queries.ts'
 
 /** Those that have a node, by name. @param names - of services; none for all */
 function replicasOf (app: string, names: readonly string[], view: RoleState): PlacedReplica[] {
@@ -38,7 +38,7 @@ function locate ({ name, service, replica, ...program }: z.output<typeof execInp
 
 export const programAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-replicas': defineAsk(appInput.extend({ services: z.array(applicationName).max(256).default([]) }),
-    ({ name, services }, { view }: OrderContext) => replicasOf(name, services, view), { reads: true }),
+    ({ name, services }, { view }: OrderContext) => replicasOf(name, services, view), { reads: true, scoped }),
   'app-exec': defineAsk(execInput, locate, { reads: true })
 }
 

@@ -1,5 +1,6 @@
 /** Takes orders one at a time, and prunes between them: so nothing that an order counts on is removed under it. */
 import type { Context, RoleState } from '@hivemind/role'
+import { removeExpired } from '../previews/lifetime.ts'
 import { Pruner } from '../pruning/pruner.ts'
 import type { OrderContext } from './order.ts'
 
@@ -24,6 +25,10 @@ export class OrderDesk {
 
   async prune (context: Context<unknown, RoleState>): Promise<void> {
     await this.#inTurn(async () => await this.#pruner.run(context))
+  }
+
+  async expire (context: Context<unknown, RoleState>): Promise<void> {
+    await this.#inTurn(async () => await removeExpired(context, this.#now()))
   }
 
   async #inTurn<Answer> (work: () => Promise<Answer>): Promise<Answer> {

@@ -26,7 +26,7 @@ export interface Terms { readonly canaryPercent?: number | undefined, readonly s
 
 export function orderOf (
   head: Omit<Release, 'services'>, { services, scale, schedules: { backups, standbys } }: Draft, parts: PrivateParts,
-  { canaryPercent, shadow }: Terms
+  { canaryPercent, shadow }: Terms, marks: Pick<App, 'preview' | 'limited'>
 ): Order {
   const { app, number } = head
   const names = new SecretNames(parts)
@@ -40,8 +40,8 @@ export function orderOf (
     },
     revisions, secrets: names.added,
     revise (before) {
-      if (before === undefined) return { version: 1, wanted: number, serving: 0, scale, past: [] }
-      const { canaryPercent: _ended, shadow: _over, ...kept } = before
+      if (before === undefined) return { version: 1, wanted: number, serving: 0, scale, past: [], ...marks }
+      const { canaryPercent: _ended, shadow: _over, ...kept } = { ...before, ...marks }
       const canary = canaryPercent === undefined || before.serving === 0 ? {} : { canaryPercent }
       // The release that serves keeps its replicas during a shadow.
       const unscaled = Object.keys(before.scale).filter(name => !Object.hasOwn(scale, name))
@@ -74,8 +74,8 @@ export async function writeOrder (
 
 /** The rollout writes the same resource, so its version says nothing about orders. */
 export async function changeApp (
-  { row, app: { version } }: Application, revise: (app: App) => App, { resources }: OrderContext,
-  grounds?: WriteOptions
+  { row, app: { version } }: Application, revise: (app: App) => App,
+  { resources }: Pick<OrderContext, 'resources'>, grounds?: WriteOptions
 ): Promise<void> {
   await resources.change(row, ({ definition }) => {
     const app = APP.schema.parse(definition)

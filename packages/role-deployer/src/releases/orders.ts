@@ -1,18 +1,12 @@
 /** What people order for an application. Each function gets the state as of now, and runs alone. */
-import {
-  type applyRequest,
-  exposuresOf,
-  GUEST_KINDS,
-  type Plan,
-  type ServiceChange,
-  VOLUME_DRIVER,
-  volumeResourceName
-} from '@hivemind/contracts'
+import { type applyRequest, exposuresOf, type Plan, type ServiceChange } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import type * as z from 'zod'
 import { type Application, type ReleasedService, scaleMaxOf, servicesOf } from '../applications.ts'
 import type { App, Release } from '../kinds.ts'
-import { clashesOf, TAGS } from '../rollout/index.ts'
+import { previewAfter } from '../previews/lifetime.ts'
+import { volumesAtRemoval } from '../previews/volumes.ts'
+import { Cluster, clashesOf } from '../rollout/index.ts'
 import { currentOf, hasFailed, isUnderway, previousOf, sourceOf, stateOf } from './history.ts'
 import { type Inventory, inventoryOf } from './inventory.ts'
 import { changeApp, type OrderContext } from './order.ts'
@@ -20,9 +14,11 @@ import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '.
 import { someOf } from './plan/changes.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
 import type { WantedService } from './plan/draft.ts'
+import { listed } from './plan/notes.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { carryOut, orderRelease, type ReleaseRequest, stateRefusals, withReplicas } from './release-order.ts'
 import { adminReasons } from './rights.ts'
+import { scopedScaleRefusals } from './scope/admission.ts'
 
 export function findApplication (name: string, applications: Inventory['applications']): Application {
   const found = applications.get(name)
@@ -39,14 +35,22 @@ export function findService<Service extends { readonly name: string }> (
 }
 
 export async function apply (request: z.output<typeof applyRequest>, context: OrderContext, at: number): Promise<Plan> {
-  const { application: { name: app, services }, hashes = {}, ...terms } = request
+  const { application: { name: app, services }, hashes = {}, expiresSeconds, ...terms } = request
   if (terms.version === undefined && !context.dryRun)
     throw new Error('version: expected that of the plan, which a dry run of this request gives')
   const inventory = inventoryOf(context.view)
   const wanted = services
     .map(one => ({ ...one, replicas: one.spec.replicas, images: hashesOf(one.spec, hashes, inventory) }))
-  const schedules = schedulesIn(services)
-  return await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, schedules }, inventory, context)
+  const application = inventory.applications.get(app)
+  const preview = previewAfter(application, expiresSeconds, at, context.view)
+  const schedules = schedulesIn(preview === undefined ? services : [])
+  const plan =
+    await orderRelease({ ...terms, app, origin: 'apply', at, services: wanted, schedules, preview }, inventory, context)
+  if (plan.changed || preview === undefined || application === undefined) return plan
+  // An unchanged file extends a preview too. That needs the rights of an order, but it overtakes no other one.
+  const { refusals } = await carryOut({ ...plan, changed: true }, context, async () =>
+    await changeApp(application, app => ({ ...app, preview }), context, { reason: 'the preview is extended' }))
+  return { ...plan, refusals }
 }
 
 export async function rollBack (
@@ -151,6 +155,7 @@ export async function scale (
   const growing = scaled.filter(one => (wanted.get(one.name) ?? 0) > one.replicas)
   const refusals = [
     ...plan.refusals, ...scaleRefusals(services, scale), ...imageRefusals(name, growing, inventory, false),
+    ...scopedScaleRefusals(context.caller.scope, name, scale, context.view),
     ...growing.flatMap(one => sharingRefusal(one, wanted.get(one.name) ?? 0, application)),
     ...clashesOf(context.view, name, growing.map(one => withReplicas(one, wanted.get(one.name) ?? 0)))
   ]
@@ -183,13 +188,14 @@ export async function remove ({ name }: { readonly name: string }, context: Orde
   const inventory = inventoryOf(context.view)
   const application = findApplication(name, inventory.applications)
   const plan = planOf(application, inventory, application.app.removing !== true)
-  const volumes = inventory.rows(GUEST_KINDS.guest)
-    .filter(row => row.tags[TAGS.app] === name && row.definition['driver'] === VOLUME_DRIVER)
-    .map(row => row.name.slice(volumeResourceName('').length)).sort()
+  const { deleted, kept: volumes } = volumesAtRemoval(name, new Cluster(context.view))
   const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
   return await carryOut({
     ...plan, exposed: [], refusals: [],
     services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
-    notes: volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME']
+    notes: [
+      ...listed('it is a preview, so these volumes are deleted with it', deleted),
+      ...volumes.length === 0 ? [] : [kept, 'to delete one: hivemind volume remove NAME']
+    ]
   }, context, async () => await changeApp(application, app => ({ ...ordered(app), removing: true }), context))
 }

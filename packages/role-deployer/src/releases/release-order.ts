@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ServiceChange, startOrder } from '@hivemind/contracts'
 import { type Application, ownValue, servicesOf } from '../applications.ts'
 import { APP, type App, type Release } from '../kinds.ts'
+import { type Preview, previewNotes } from '../previews/lifetime.ts'
 import { Cluster, clashesOf, withDependencies } from '../rollout/index.ts'
 import { currentOf, isUnderway, stateOf } from './history.ts'
 import type { Inventory } from './inventory.ts'
@@ -19,8 +20,12 @@ import { imageVolumeNotes, notesOf, shadowNotes } from './plan/notes.ts'
 import { spreadStandbys, standbyNotes } from './plan/standbys.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { adminReasons } from './rights.ts'
+import { scopeRefusals } from './scope/admission.ts'
+import { limitNotes, withDefaultLimits } from './scope/limits.ts'
 
 export interface ReleaseRequest extends Pick<Release, 'app' | 'origin' | 'restores' | 'at'>, Terms {
+  /** The new lifetime of a preview. */
+  readonly preview?: Preview | undefined
   readonly services: readonly WantedService[]
   readonly schedules: Schedules
   /** Of the application, as the caller has seen it. */
@@ -47,22 +52,27 @@ export async function orderRelease (
   inventory: Inventory,
   context: OrderContext
 ): Promise<Plan> {
-  const { services: filed, version, canaryPercent, shadow, schedules: asked, ...head } = request
+  const { services: filed, version, canaryPercent, shadow, preview, schedules: asked, ...head } = request
+  const { view, caller: { scope } } = context
   const application = inventory.applications.get(head.app)
   const { app } = application ?? {}
   const present = servicesIn(application, app => [currentOf(app), app.serving])
   const mounted = head.origin === 'apply' ? filed.map(one => withImageVolumes(one, present, inventory)) : filed
   const schedules = { ...asked, standbys: spreadStandbys(asked.standbys, mounted) }
-  const services = mounted.map(one => ({ ...one, spec: withSchedules(one.spec, schedules) }))
+  const isLimited = scope !== undefined || app?.limited === true
+  const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Cluster(view)) : mounted
+  const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
+  const services = limited.map(one => ({ ...one, spec: withSchedules(one.spec, schedules) }))
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
   const draft = draftFor({ ...request, services, schedules }, application, parts)
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
-  const order = orderOf({ ...head, number, author: context.caller.author }, draft, parts, request)
+  const order = orderOf({ ...head, number, author: context.caller.author }, draft, parts, request, marks)
   const movesCanary = canaryPercent !== undefined && app !== undefined && isUnderway(app) &&
     (app.canaryPercent ?? canaryPercent) !== canaryPercent
   const changed = draft.changed || movesCanary
   const refusals = [
     ...stateRefusals(head.app, inventory),
+    ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [overtaken(head.app)] : [],
@@ -76,13 +86,14 @@ export async function orderRelease (
     exposed: exposuresOf(services), needsAdmin: adminReasons(application, inventory.running, services),
     notes: [
       ...imageVolumeNotes(draft, inventory), ...draft.changed && shadow !== undefined ? shadowNotes(shadow, draft) : [],
-      ...backupNotes(services, schedules, present, presentSchedules(application)),
+      ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
+      ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]
   }, context, async () => {
     if (draft.changed || application === undefined) return await writeOrder(order, application, context)
-    await changeApp(application, app => ({ ...app, version: app.version + 1, canaryPercent }), context)
+    await changeApp(application, app => ({ ...app, ...marks, version: app.version + 1, canaryPercent }), context)
   })
 }
 

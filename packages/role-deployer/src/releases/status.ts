@@ -23,7 +23,8 @@ export function statusOf (application: Application, progress: readonly ServicePr
     }),
     replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, revision, node, state, note }) =>
       ({ name, service, revision, node, state, note: note.slice(0, NOTE_MAX) }))),
-    exposed: exposuresOf(current), releases: historyOf(application)
+    exposed: exposuresOf(current), releases: historyOf(application),
+    ...app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() }
   }
 }
 

@@ -4,7 +4,7 @@ import {
   BACKUP_RECORD, cancelledReplacement, checkRestore, GUEST_KINDS, type Plan, type RestorePlan, readRows,
   replacementRows, type ServiceChange, type ServiceSpec
 } from '@hivemind/contracts'
-import { notFound } from '@hivemind/role'
+import { notFound, requireApp } from '@hivemind/role'
 import { type Application, servicesOf } from '../applications.ts'
 import { APP, type Release } from '../kinds.ts'
 import { isUnderway } from '../releases/history.ts'
@@ -31,6 +31,7 @@ interface Order {
 }
 
 export async function restore (request: Request, context: OrderContext, now: number): Promise<RestorePlan> {
+  requireApp(context.caller, request.as ?? request.name)
   checkRestore(request, context.view.capabilities)
   const inventory = inventoryOf(context.view)
   const cluster = new Cluster(context.view)

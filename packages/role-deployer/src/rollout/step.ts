@@ -7,11 +7,12 @@
 import { POOL, ROUTE } from '@hivemind/contracts'
 import type { Application } from '../applications.ts'
 import { APP, type App } from '../kinds.ts'
+import { disposableVolumes } from '../previews/volumes.ts'
 import type { View } from '../view.ts'
 import { Cluster } from './cluster.ts'
 import { entrancesOf, groupName } from './names.ts'
 import { stepNetworks, stepPools, stepVolumes } from './resources/provisions.ts'
-import { awaitsData, endRestores, failureBySwitch } from './resources/restores.ts'
+import { awaitsData, endRestores, failureBySwitch, wipe } from './resources/restores.ts'
 import { stepRoutes } from './resources/routes.ts'
 import { instanceName, routeOf } from './services/gates.ts'
 import { type Outcome, stepServices } from './services/order.ts'
@@ -82,7 +83,10 @@ function advance ({ row, app }: Application, standing: Standing): void {
     const isEmpty = standing.outcomes.length === 0 && at.writes.length === 0 && areRestoresOver &&
       at.cluster.clonesOf(at.name).length === 0 &&
       [ROUTE.name, POOL.name].every(kind => at.cluster.ownedBy(at.name, kind).length === 0)
-    if (isEmpty) at.write({ type: 'remove', row }, 'nothing is left of it but its volumes')
+    if (!isEmpty) return
+    const volumes = disposableVolumes(at.name, at.cluster)
+    for (const volume of volumes) wipe(volume, 'its preview has ended', at)
+    if (volumes.length === 0) at.write({ type: 'remove', row }, 'nothing is left of it but its volumes')
     return
   }
   const isNew = app.rollout?.release !== app.wanted

@@ -227,7 +227,7 @@ export class Hypervisor {
       },
       ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt', runc: this.#runc.fact,
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
-      images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX)
+      images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX), receipts: [...this.images.receipts]
     }
     publish(HYPERVISORS, { node: offer })
   }

@@ -91,6 +91,8 @@ export const hypervisorFact = z.object({
   adopts: z.boolean().optional(),
   /** What runs its containers, and the CVEs that are known for it. Absent before release 0.1.3. */
   runc: z.object({ version: z.string().max(64), escapes: z.array(z.string().max(32)).max(16) }).optional(),
+  /** The `receiptOf` the last images that it has received. Absent up to release 0.1.2. */
+  receipts: z.array(z.string()).optional(),
   /** SHA-256 of the images that it has. */
   images: z.array(z.string()).default([])
 })

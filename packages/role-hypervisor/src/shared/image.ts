@@ -1,6 +1,7 @@
 /** The resource kind `image`: what the first disk of a guest begins with, by its hash. Pure. */
-import { GUEST_KINDS } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import { hash } from 'node:crypto'
+import { appOfImage, GUEST_KINDS } from '@hivemind/contracts'
+import { coversApp, isGranted, type ResourceRow, type TokenScope } from '@hivemind/role'
 import * as z from 'zod'
 
 export const IMAGE_KIND = GUEST_KINDS.image
@@ -52,3 +53,16 @@ export function readImage ({ id, name, definition }: Pick<ResourceRow, 'id' | 'n
   const read = fields.safeParse(definition)
   return read.success ? { ...read.data, id, name } : read.error.issues[0]?.message ?? 'invalid'
 }
+
+/** Whether a deployer may see and use an image. @param scope - undefined for a caller who is not limited by one */
+export function coversImage (scope: TokenScope | undefined, { name }: Pick<Image, 'name'>): boolean {
+  const app = appOfImage(name)
+  return app === undefined ? isGranted(scope, 'images') : coversApp(scope, app)
+}
+
+/**
+ * What a hypervisor reports when a caller with this scope has brought an image. A hash is no secret, so without this a
+ * deployer could give a name of its own to the image of another application.
+ */
+export const receiptOf = (scope: TokenScope | undefined, { sha256, bytes }: Pick<Image, 'sha256' | 'bytes'>): string =>
+  hash('sha256', JSON.stringify([scope?.apps, sha256, bytes]), 'base64url').slice(0, 22)

@@ -8,7 +8,9 @@ import { followOptions, followRollout } from './follow.ts'
 import { BUILDERS, chooseBuilder } from './images/builder.ts'
 import { findImages, pullOption } from './images/project-images.ts'
 import { enableRoles } from './needed-roles.ts'
-import { canaryOption, confirmLosses, percentOf, projectNotes, sendOrder, throwIfRefused, tryOrder } from './order.ts'
+import {
+  canaryOption, confirmLosses, expiresOption, lifetimeOf, percentOf, projectNotes, sendOrder, throwIfRefused, tryOrder
+} from './order.ts'
 import { shadowOf, shadowOptions } from './shadow-options.ts'
 
 export const apply = defineCommand({
@@ -24,11 +26,12 @@ export const apply = defineCommand({
     'hivemind apply --yes --agree-terms',
     'hivemind apply -f compose.yaml -f production.yaml --canary 10%',
     'hivemind apply --shadow --promote',
+    'hivemind apply -p shop-pr-42 --expires 3d',
     'hivemind apply -f hivemind.yaml --prune --yes'
   ],
   operands: [],
   options: {
-    ...composeOptions, canary: canaryOption, ...shadowOptions, pull: pullOption,
+    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
     builder: {
       kind: 'text', value: 'PROGRAM', choices: BUILDERS,
       about: 'Program that builds images. The default is the first of podman, buildah and docker that is installed.'
@@ -42,7 +45,7 @@ export const apply = defineCommand({
     const files = findConfiguration(options)
     if (files !== null)
       return await (await import('../configuration/index.ts')).applyConfiguration(context, { ...options, files })
-    const terms = { canaryPercent: percentOf(options.canary), shadow }
+    const terms = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
     const project = await readComposeProject(context, options)
     if (project.services.some(({ image }) => image.kind === 'build'))
       chooseBuilder(options.builder, context.io.env['PATH'])

@@ -1,7 +1,7 @@
 /** Sends a compiled application to the deployer: for its plan, and as an order. */
 import { HivemindError } from '@hivemind/base'
 import type { Project } from '@hivemind/compose'
-import type { ApplyRequest, Plan } from '@hivemind/contracts'
+import { type ApplyRequest, type Plan, PREVIEW_SECONDS_MAX } from '@hivemind/contracts'
 import { errorOf } from '../../errors.ts'
 import { canAsk, confirm } from '../../framework/confirm.ts'
 import type { Context } from '../../framework/context.ts'
@@ -19,6 +19,18 @@ export function percentOf (text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   if (!/^[1-9]\d?%?$/.test(text)) throw usageError(`--canary must be 1% to 99%; found "${text}"`)
   return Number.parseInt(text, 10)
+}
+
+export const expiresOption = {
+  kind: 'duration', value: 'TIME', minimum: 1_000,
+  about: 'Create a preview, which is deleted with its volumes this long after its last apply.'
+} as const
+
+/** @throws {HivemindError} HIVE_CLI_USAGE */
+export function lifetimeOf (ms: number | undefined): number | undefined {
+  if (ms === undefined) return undefined
+  if (ms > 1_000 * PREVIEW_SECONDS_MAX) throw usageError('--expires must be at most 365d')
+  return Math.ceil(ms / 1_000)
 }
 
 export const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>

@@ -86,6 +86,7 @@ export const appPromote = defineCommand({
 export const appRemove = defineCommand({
   ...orderCommand('remove'),
   about: 'Remove an application with its replicas, routes, networks and releases. Its volumes stay.',
+  details: 'Only a preview, which was created with --expires, is deleted with the volumes that it has created.',
   examples: ['hivemind app remove shop'],
   operands: [NAME],
   options: { ...options, yes: yesOption },

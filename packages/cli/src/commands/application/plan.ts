@@ -9,7 +9,7 @@ import { findConfiguration, pruneOption } from '../configuration/detect.ts'
 import { composeOptions, readComposeProject } from './compose-options.ts'
 import { findImages, pullOption } from './images/project-images.ts'
 import { enableLine, findMissingRoles, httpsNote, isForHttps, type NeededRole } from './needed-roles.ts'
-import { canaryOption, percentOf, projectNotes, tryOrder } from './order.ts'
+import { canaryOption, expiresOption, lifetimeOf, percentOf, projectNotes, tryOrder } from './order.ts'
 import { showPlan } from './plan-text.ts'
 import { shadowOf, shadowOptions } from './shadow-options.ts'
 
@@ -25,13 +25,16 @@ export const plan = defineCommand({
     'hivemind plan -f hivemind.yaml --prune'
   ],
   operands: [],
-  options: { ...composeOptions, canary: canaryOption, ...shadowOptions, pull: pullOption, prune: pruneOption },
+  options: {
+    ...composeOptions, canary: canaryOption, ...shadowOptions, expires: expiresOption, pull: pullOption,
+    prune: pruneOption
+  },
   async run ({ options }, context) {
     const shadow = shadowOf(options)
     const files = findConfiguration(options)
     if (files !== null)
       return await (await import('../configuration/index.ts')).planConfiguration(context, { ...options, files })
-    const terms = { canaryPercent: percentOf(options.canary), shadow }
+    const terms = { canaryPercent: percentOf(options.canary), shadow, expiresSeconds: lifetimeOf(options.expires) }
     const project = await readComposeProject(context, options)
     const missing = await findMissingRoles(context, project.services)
     const found = missing.some(({ name }) => name === DEPLOYER)
@@ -50,7 +53,7 @@ const roleNote = (role: NeededRole): string =>
   isForHttps(role) ? httpsNote(role) : `apply offers an admin to enable a role: ${enableLine(role)}`
 
 async function askedPlan (
-  context: Context, project: Project, pull: boolean, terms: Pick<ApplyRequest, 'canaryPercent' | 'shadow'>
+  context: Context, project: Project, pull: boolean, terms: Omit<ApplyRequest, 'application'>
 ): Promise<Plan> {
   const images = await findImages(context, project, pull)
   const found = await tryOrder(context, { application: images.application, ...terms })

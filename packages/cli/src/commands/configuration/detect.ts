@@ -12,6 +12,7 @@ const COMPOSE_OPTIONS = [
   'allow-outside',
   'canary',
   'shadow',
+  'expires',
   'pull',
   'builder',
   'agree-terms',

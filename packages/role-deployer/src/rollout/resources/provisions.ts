@@ -6,6 +6,7 @@
 import { ADMIN_ONLY_TAG, GUEST_KINDS, networkDefinition, POOL, volumeDefinition } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { type Protection, protectionOf } from '../../applications.ts'
+import { previewTags } from '../../previews/volumes.ts'
 import { adminReasons } from '../../releases/rights.ts'
 import { listOf } from '../cluster.ts'
 import { entrancesOf, networkName, originalOf, TAGS, volumeResource } from '../names.ts'
@@ -62,7 +63,7 @@ export function stepVolumes (at: Situation): void {
     if (row === undefined) {
       if (at.cluster.isRestoring(name) || hadData(volume, at.name, at.cluster)) continue
       const definition = { ...volumeDefinition(sizeMiB || undefined), ...settings }
-      const fields = { definition, tags: { [TAGS.app]: at.name } }
+      const fields = { definition, tags: { [TAGS.app]: at.name, ...previewTags(at.application) } }
       at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields }, 'its services need it')
     } else if (row.tags[TAGS.app] === at.name) updateVolume(row, sizeMiB, settings, at)
   }

@@ -107,12 +107,12 @@ export function endRestores (at: Situation): boolean {
   if (restores.length > 0 || !isTemporary) return restores.length === 0
   const volumes = cluster.ownedBy(name, GUEST_KINDS.guest)
     .filter(row => replacedIn(row) !== undefined && row.name.startsWith(volumeResource(name, { name: '' })))
-  if (cluster.replicasOf(name).length === 0) for (const row of volumes) wipe(row, at)
+  if (cluster.replicasOf(name).length === 0) for (const row of volumes) wipe(row, 'it was a temporary copy', at)
   return volumes.length === 0
 }
 
-function wipe (row: ResourceRow, at: Situation): void {
-  const why = 'it was a temporary copy'
+/** Delete the data of a volume, and then its resource. */
+export function wipe (row: ResourceRow, why: string, at: Situation): void {
   const { install = 0, state = 'stopped' } = disksOf(row, at.cluster) ?? {}
   if (row.definition['installed'] === true)
     at.write({ type: 'change', row, fields: { definition: { ...row.definition, installed: false } } }, why)

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { getCACertificates } from 'node:tls'
-import { type Ask, type AskContext, type CommandInput, defineAsk } from '@hivemind/role'
+import { type Ask, type AskContext, type CommandInput, defineAsk, isGranted } from '@hivemind/role'
 import * as z from 'zod'
 import type { Config } from '../config.ts'
 import type { ImageStore } from '../images/image-store.ts'
@@ -53,6 +53,9 @@ const readsFile = ({ file = '', initrd = '' }: z.output<typeof importInput>): bo
 
 const bytesMaxOf = ({ imageMaxMiB = IMAGE_MAX_MIB }: Config): number => imageMaxMiB * 1_048_576
 
+/** What a deployer brings belongs to no application until `placement` gives it a name, which checks that. */
+const BRINGS = { needs: 'operator', ownNode: true, scoped: { app: null } } as const
+
 const importAsk = (store: Store): ImageAsk =>
   defineAsk(
     importInput,
@@ -77,13 +80,13 @@ const importAsk = (store: Store): ImageAsk =>
 
 /** What `image import` sends for a file of the client. */
 const uploadAsk = (store: Store, uploads: Uploads): ImageAsk => defineAsk(uploadInput,
-  ({ name, parameters = '', tag = '', ...rest }, { signal, config }: ImageContext) => {
+  ({ name, parameters = '', tag = '', ...rest }, { signal, config, caller }: ImageContext) => {
     const request = { ...rest, parameters, tag, bytesMax: bytesMaxOf(config) }
     return uploads.during(signal, async (read, say) => ({
-      name, ...await store.make(async tools => await uploadImage(request, read, tools), signal, say)
+      name, ...await store.make(async tools => await uploadImage(request, read, tools), signal, say, caller.scope)
     }))
   }, {
-    needs: 'operator', ownNode: true, audit: ({ name }) => name,
+    ...BRINGS, audit: ({ name }) => name,
     stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ content }) => content === 'any' }
   })
 
@@ -94,14 +97,16 @@ const pullAsk = (store: Store): ImageAsk => defineAsk(pullInput, (input, context
   return withProgress(async say => {
     const access = await accessTo(reference.registry, context)
     const request = { reference, access, bytesMax: bytesMaxOf(context.config) }
-    return { name: chosen, ...await store.make(async tools => await pullImage(request, tools), context.signal, say) }
+    const { signal, caller: { scope } } = context
+    return { name: chosen, ...await store.make(async tools => await pullImage(request, tools), signal, say, scope) }
   })
-}, { needs: 'operator', ownNode: true, audit: ({ reference }) => reference })
+}, { ...BRINGS, audit: ({ reference }) => reference })
 
-async function accessTo (registry: string, { config, secret }: ImageContext): Promise<RegistryAccess> {
+async function accessTo (registry: string, { config, secret, caller }: ImageContext): Promise<RegistryAccess> {
   const { plainHttp = false, caFile } =
     Object.entries(config.registries ?? {}).find(([host]) => registryName(host) === registry)?.[1] ?? {}
   const credentials = async (): Promise<string | null> => {
+    if (!isGranted(caller.scope, 'registries')) return null
     try { return await credentialsFor(registry, await secret(REGISTRY_SECRET)) } catch (error) {
       if ((error as { readonly code?: string }).code === 'HIVE_SECRET_UNKNOWN') return null
       throw error

@@ -7,4 +7,5 @@ const part = z.strictObject({ id: z.uuid(), content: z.string().max(2 * PART_BYT
 
 /** Only the caller of the other ask knows the ids. */
 export const uploadPartAsk = (uploads: Uploads): Ask => defineAsk(part,
-  ({ id, content }) => uploads.receive(id, content), { local: true, needs: 'operator', ownNode: true, audit: false })
+  ({ id, content }) => uploads.receive(id, content),
+  { local: true, needs: 'operator', ownNode: true, scoped: { app: null }, audit: false })

@@ -5,7 +5,8 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type Image, layerId } from '../../shared/image.ts'
+import type { TokenScope } from '@hivemind/role'
+import { coversImage, type Image, layerId, receiptOf } from '../../shared/image.ts'
 import type { ImageFile } from '../drivers/driver.ts'
 import type { Images } from '../guests/services.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
@@ -25,6 +26,8 @@ const WORK = 'import-'
 const PART = /\.new(\.part)?$/
 const PART_MS = 86_400_000
 const UNPACKED = '.files'
+/** Their callers use them at once, and the fact that has them is short. */
+const RECEIPTS_MAX = 16
 
 /** What it needs of the node. */
 export interface ImageNeeds {
@@ -58,6 +61,7 @@ export class ImageStore implements Images {
   readonly #fetching = new Map<string, Fetching>()
   readonly #lacking = new Map<string, number>()
   #hashes: readonly string[] | null = null
+  #receipts: readonly string[] = []
   /** Why the last copies could not be fetched; empty if they could. */
   #problem = ''
 
@@ -71,6 +75,8 @@ export class ImageStore implements Images {
     this.#hashes ??= readdirSync(this.#directory).filter(name => HASH.test(name))
     return this.#hashes
   }
+
+  get receipts (): readonly string[] { return this.#receipts }
 
   /** The image or layer with that hash, for other nodes; null when it is not complete here. */
   fileOf (sha256: string): string | null {
@@ -111,17 +117,19 @@ export class ImageStore implements Images {
     return await this.make(async tools => await importImage(request, tools), signal, say)
   }
 
-  /** Add the image that a function makes. */
+  /** Add the image that a function makes. @param scope - of a deployer, who gets only the layers of its own images */
   async make (
-    build: (tools: LayerTools) => Promise<Imported>, signal: AbortSignal, say: (progress: string) => void
+    build: (tools: LayerTools) => Promise<Imported>, signal: AbortSignal, say: (progress: string) => void,
+    scope?: TokenScope
   ): Promise<ImageFacts> {
+    const findLayer = async (sha256: string): Promise<Layer | null> =>
+      scope === undefined || await this.#coversLayer(scope, sha256) ? await this.#findLayer(sha256, signal) : null
     const work = await mkdtemp(join(this.#directory, WORK))
     try {
       const { path, facts } = await build({
-        work, signal, say, findLayer: async sha256 => await this.#findLayer(sha256, signal),
-        addLayer: async (path, sha256) => await this.#layers.add(path, sha256)
+        work, signal, say, findLayer, addLayer: async (path, sha256) => await this.#layers.add(path, sha256)
       })
-      await this.#add(path, facts.sha256)
+      await this.#add(path, facts.sha256, receiptOf(scope, facts))
       return facts
     } finally { await rm(work, { recursive: true, force: true }) }
   }
@@ -181,6 +189,16 @@ export class ImageStore implements Images {
     return this.#layers.claim(sha256)
   }
 
+  /** Only manifests count, because the layers in the log are what the caller of `image-add` has said. */
+  async #coversLayer (scope: TokenScope, layer: string): Promise<boolean> {
+    const candidates = this.#imagesWith(layer).filter(sha256 => this.hashes.includes(sha256))
+    for (const image of this.#node.images().filter(one => candidates.includes(one.sha256) && coversImage(scope, one))) {
+      const manifest = await manifestIn(join(this.#directory, image.sha256))
+      if (manifest?.layers.some(({ sha256 }) => sha256 === layer) === true) return true
+    }
+    return false
+  }
+
   #imagesWith (layer: string): readonly string[] {
     return this.#node.images().filter(({ layers }) => layers?.includes(layerId(layer))).map(({ sha256 }) => sha256)
   }
@@ -237,8 +255,9 @@ export class ImageStore implements Images {
     }
   }
 
-  async #add (path: string, sha256: string): Promise<void> {
+  async #add (path: string, sha256: string, receipt?: string): Promise<void> {
     await keepFile(path, join(this.#directory, sha256))
+    if (receipt !== undefined) this.#receipts = [...this.#receipts, receipt].slice(-RECEIPTS_MAX)
     this.#hashes = null
     this.#node.changed()
   }

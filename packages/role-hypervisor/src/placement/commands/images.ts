@@ -1,10 +1,11 @@
 /** `hivemind image`: names images that a hypervisor has, shows and removes them. */
 
 import { setTimeout as delay } from 'node:timers/promises'
+import { appOfImage } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
-import { IMAGE_KIND, type Image, imageFields } from '../../shared/image.ts'
+import { coversImage, IMAGE_KIND, type Image, imageFields, receiptOf } from '../../shared/image.ts'
 import { guestsOf, replacementProblem, useProblem } from '../checks/images.ts'
 import type { PlacementView } from '../view.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
@@ -13,6 +14,8 @@ const name = z.string().min(1).max(63).describe('Name of the image.')
 
 /** Each node tells others the hashes of its images, for which a topic has 32 KiB. */
 const IMAGES_MAX = 256
+/** Deployers leave the rest to operators. */
+const DEPLOYER_IMAGES_MAX = 224
 /** Time until what a hypervisor says has arrived. */
 const SEEN = { limitMs: 10_000, lookMs: 50 } as const
 
@@ -27,12 +30,12 @@ const nodesWith = (sha256: string, { hosts }: PlacementView): readonly string[] 
 
 function describe (
   { name, format, bytes, sizeMiB, sha256, parameters, source = '', layers = [], volumes = [] }: Image,
-  { view, isHolder }: PlacementAskContext
+  { view, isHolder, caller }: PlacementAskContext
 ) {
   return {
     name, format, size: formatSize(bytes), disk: sizeMiB === 0 ? '' : formatSize(sizeMiB * 1_048_576),
-    nodes: isHolder ? nodesWith(sha256, view) : null, guests: guestsOf(name, view), sha256, bytes, parameters,
-    source, layers, volumes
+    nodes: isHolder ? nodesWith(sha256, view) : null, guests: caller.scope === undefined ? guestsOf(name, view) : [],
+    sha256, bytes, parameters, source, layers, volumes
   }
 }
 
@@ -40,11 +43,20 @@ function refuse (problem: string | null): void {
   if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
-async function awaitCopy (sha256: string, context: PlacementAskContext): Promise<void> {
+type Content = Pick<Image, 'sha256' | 'bytes'>
+
+/** Whether a hypervisor has an image. A deployer must have brought it there itself. */
+function isReceived (image: Content, { view, caller: { scope } }: PlacementAskContext): boolean {
+  const receipt = receiptOf(scope, image)
+  return [...view.hosts.values()].some(({ offer }) => offer?.receipts?.includes(receipt)) ||
+    (scope === undefined && nodesWith(image.sha256, view).length > 0)
+}
+
+async function awaitCopy (image: Content, context: PlacementAskContext): Promise<void> {
   const endMs = performance.now() + SEEN.limitMs
-  while (nodesWith(sha256, context.view).length === 0) {
+  while (!isReceived(image, context)) {
     if (performance.now() > endMs)
-      throw new Error(`no hypervisor says that it has the image ${sha256}; import it again. Nothing was changed`)
+      throw new Error(`no hypervisor says that it has the image ${image.sha256}; import it again. Nothing was changed`)
     await delay(SEEN.lookMs, undefined, { signal: context.signal })
   }
 }
@@ -53,11 +65,11 @@ export const imageAsks: Asks = {
   'image-add': defineAsk(z.strictObject({ name, ...imageFields }), async ({ name, ...definition }, context) => {
     if (definition.layers !== undefined && definition.format !== 'rootfs') refuse('only a rootfs has layers')
     await context.refresh()
-    await awaitCopy(definition.sha256, context)
+    await awaitCopy(definition, context)
     const { view: { images, rows }, resources } = context
     const present = images.find(one => one.name === name)
     if (present === undefined) {
-      if (images.length >= IMAGES_MAX)
+      if (images.length >= (context.caller.scope === undefined ? IMAGES_MAX : DEPLOYER_IMAGES_MAX))
         throw new Error(`there are ${images.length} images, and no more are possible; remove some with: hivemind image remove`)
       await resources.create(IMAGE_KIND, name, { definition })
     } else {
@@ -67,12 +79,13 @@ export const imageAsks: Asks = {
     }
     return describe(find(name, context.view), context)
   }, {
-    needs: 'operator', ownNode: true, audit: ({ name }) => name,
+    needs: 'operator', ownNode: true, audit: ({ name }) => name, scoped: { app: ({ name }) => appOfImage(name) },
     stricter: { needs: 'admin', about: 'with a disk or a kernel', when: ({ format }) => format !== 'rootfs' }
   }),
   'image-list': defineAsk(z.strictObject({}), (_, context) =>
-    context.view.images.map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
-  { fromLog: true }),
+    context.view.images.filter(image => coversImage(context.caller.scope, image))
+      .map(image => describe(image, context)).sort((one, other) => one.name < other.name ? -1 : 1),
+  { fromLog: true, scoped: { app: null } }),
   'image-show': defineAsk(z.strictObject({ name }), ({ name }, context) =>
     describe(find(name, context.view), context), { fromLog: true }),
   'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {

@@ -2,7 +2,7 @@
  * `hivemind vm logs` and `vm exec`: this role knows where the guest is, and the role `hypervisor` there does the rest.
  */
 import { execOptions, execRequestOf } from '@hivemind/contracts'
-import { defineAsk } from '@hivemind/role'
+import { defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import { findVm, guestName } from '../lookup.ts'
 import type { Asks, Commands } from './asks.ts'
@@ -14,11 +14,13 @@ export const programAsks: Asks = {
   'vm-logs': defineAsk(z.strictObject({
     name, follow: z.boolean().default(false).describe('Keep running and show new lines, also after a restart.'),
     tail: z.int().min(0).optional().describe('Only so many of the last lines.')
-  }), ({ name, ...options }, { view }) => {
+  }), ({ name, ...options }, { view, caller }) => {
+    // `apply` shows the output of a replica that has failed. The error for an unknown name would suggest other names.
+    requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
     if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
     return { on: vm.parent, vm: vm.id, ...options }
-  }, { fromLog: true }),
+  }, { fromLog: true, scoped: { app: null } }),
   'vm-exec': defineAsk(z.strictObject({ name, ...execOptions }), ({ name, ...program }, { view }) =>
     ({ ...locateRunning(name, view), ...execRequestOf(program) }), { reads: true })
 }

@@ -13,9 +13,18 @@ export interface NamedImage extends Received { readonly name: string }
 
 /** The SHA-256 of the images for containers, by name. */
 export async function listImages (context: Context): Promise<ReadonlyMap<string, string>> {
-  const { items } = await (await context.client()).call('resource-list', { query: { kind: 'image' } })
+  const client = await context.client()
+  if ((await client.call('access-show')).item.scope !== undefined) return await listOwnImages(context)
+  const { items } = await client.call('resource-list', { query: { kind: 'image' } })
   return new Map(items.filter(({ definition }) => definition['format'] === 'rootfs')
     .map(({ name, definition }) => [name, String(definition['sha256'])]))
+}
+
+/** A deployer reads no resources, so `placement` tells it those that it may use. */
+async function listOwnImages (context: Context): Promise<ReadonlyMap<string, string>> {
+  const reply = await (await context.client()).askRole({ role: 'placement', ask: 'image-list', reads: true })
+  const images = await lastValue(reply, 'placement', context) as ReadonlyArray<NamedImage & { readonly format: string }>
+  return new Map(images.filter(({ format }) => format === 'rootfs').map(({ name, sha256 }) => [name, sha256]))
 }
 
 export const pullImage = async (context: Context, app: string, reference: string): Promise<NamedImage> =>

@@ -123,7 +123,7 @@ export class RegistryClient {
     if (statusCode !== 401 && statusCode !== 403) return new Error(`cannot pull ${image}: ${answer}`)
     const cause = this.#hasCredentials
       ? `the account in ${secret} is wrong or may not read it`
-      : `needs an account in ${secret}, or a credential helper that this node has`
+      : `needs an account in ${secret}, or a credential helper that this node has; a deployer needs --grant registries`
     return new Error(`${answer}: ${image} does not exist, or ${cause}`)
   }
 }

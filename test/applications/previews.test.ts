@@ -1,0 +1,92 @@
+/**
+ * Goal: a CI job with a deployer's token builds and deploys a preview, and reaches nothing of another application. The
+ * preview removes itself with its volume. Method: one real agent with buildah, runc and nginx, and a client over HTTPS.
+ *
+ * Roles: certificates, deployer, hypervisor, nginx.
+ */
+import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { get } from './load.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+t.teardown(() => cleanup.run())
+
+const PREVIEW = 'shop-pr-42'
+const address = cluster.network.ip('a')
+const project = join(cluster.fleet.directory, 'project')
+const file = join(project, 'compose.yaml')
+const env = { ...cluster.env, HOME: join(cluster.fleet.directory, 'runner'), HIVEMIND_TOKEN: '' }
+
+mkdirSync(project)
+mkdirSync(env.HOME)
+copyFileSync('/bin/busybox', join(project, 'busybox'))
+for (const app of ['bank', PREVIEW])
+  writeFileSync(join(project, `${app}.Dockerfile`), `FROM scratch\nCOPY busybox /bin/sh\nENV APP=${app}\n`)
+writeFileSync(file, `services:
+  web:
+    build: { context: ., dockerfile: $COMPOSE_PROJECT_NAME.Dockerfile }
+    command: [sh, -c, "echo I am $$APP | tee /data/index.html; httpd -f -p 80 -h /data"]
+    stop_grace_period: 1s
+    storage_opt: { size: 64M }
+    volumes: ["data:/data"]
+    x-hivemind: { route: $COMPOSE_PROJECT_NAME.test, port: 80, test: GET / }
+volumes: { data: { x-hivemind: { size: 64M } } }
+`)
+
+const ci = async (...words: readonly string[]): Promise<CommandResult> =>
+  await run([...words, '--timeout', '60s'], undefined, { env })
+const apply = async (name: string, ...words: readonly string[]): Promise<CommandResult> =>
+  await ci('apply', '-f', file, '--builder', 'buildah', '-p', name, ...words)
+const rowsOf = async (kind: string) => (await cluster.living.client.call('resource-list', { query: { kind } })).items
+const volumeFiles = (): string[] => globSync(`${cluster.living.dataDir}/**/volume.ext4`)
+
+t.test('a deployer builds and deploys a preview beside the application of an admin', async t => {
+  await cluster.fleet.init('a')
+  expectOk(await cluster.apply(file, ['-p', 'bank', '--yes']))
+  const body = { on: true, listen: `${address}:7443` }
+  const { item: { url, pin } } = await cluster.living.client.call('https-set', { body })
+  env.HIVEMIND_TOKEN = (await cluster.hivemind(
+    'access-token', 'create', 'ci', '--permission', 'deployer', '--apps', 'shop-pr-*', '--hosts', 'shop-pr-*.test'
+  )).trim()
+  expectOk(await ci('context', 'add', 'ci', `${url}/#${pin}`))
+  expectOk(await apply(PREVIEW, '--expires', '3d'))
+  t.same(await get(address, `${PREVIEW}.test`), { status: 200, body: `I am ${PREVIEW}\n` })
+  t.match(await ci('app', 'logs', PREVIEW), { code: 0, stdout: `I am ${PREVIEW}` })
+})
+
+t.test('it neither sees nor changes the other application, even with its ids and hashes', async t => {
+  for (const noun of ['app', 'image']) {
+    const { stdout } = expectOk(await ci(noun, 'list', '-o', 'json'))
+    t.same([stdout.includes(PREVIEW), stdout.includes('bank')], [true, false], `${noun} list`)
+  }
+  const refused = { code: 4, stderr: /only for the applications shop-pr-\*/ }
+  t.match(await apply('bank'), refused)
+  const replica = (await rowsOf('vm')).find(({ name }) => name.startsWith('bank'))
+  t.match(await ci('role', 'ask', 'hypervisor', 'logs', JSON.stringify({ vm: replica?.id }), '--on', 'a'), refused)
+  const image = (await rowsOf('image')).find(({ name }) => name.startsWith('app-bank.'))
+  const alias = { ...image?.definition, name: `app-${PREVIEW}.${'0'.repeat(16)}` }
+  t.match(await ci('role', 'ask', 'placement', 'image-add', JSON.stringify(alias)), { stderr: /import it again/ })
+})
+
+t.test('the preview removes itself with the data of its volume, and the other application stays', async t => {
+  const before = volumeFiles().length
+  expectOk(await apply(PREVIEW, '--expires', '1s', '--detach'))
+  await until('the end of the preview', async () => (await rowsOf('hivemind-app')).length === 1)
+  const rows = [...await rowsOf('vm'), ...await rowsOf('route')]
+  t.same(rows.filter(({ name }) => name.includes(PREVIEW)), [])
+  t.same([before, volumeFiles().length], [2, 1])
+  t.same(await get(address, 'bank.test'), { status: 200, body: 'I am bank\n' })
+})
