@@ -67,6 +67,7 @@ t.before(async () => {
 t.test('setup makes a cluster of a machine with only sshd, and a second run changes nothing', async t => {
   const setup = ['setup', 'root@a', '--package', first]
   t.match(await machines.hivemind(setup), { stderr: /opens port 7443.*admin's token.*HIVE_CLI_UNCONFIRMED/s })
+  t.match(await machines.hivemind([...setup, 'root@10.0.0.1']), { code: 9, stderr: /same machine as root@a/ })
   container.run('test ! -e /var/lib/hivemind && test ! -e /var/log/hivemind-setup.log')
   t.match(expectOk(await machines.hivemind([...setup, '--yes'])).stdout, /^recovery key /m)
   t.match(expectOk(await machines.hivemind(['node', 'list'])).stdout, /^a /m, 'the context works')

@@ -59,7 +59,9 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {
-  const empty = named.filter(({ survey }) => survey.agent === null)
+  // A machine that is named twice can listen only once. The plan refuses it.
+  const distinct = new Map(named.map(machine => [machine.survey.identity, machine]))
+  const empty = [...distinct.values()].filter(({ survey }) => survey.agent === null)
   return await probeLinks([...empty, ...cluster?.machines ?? []], cluster?.members.filter(isUp) ?? [])
 }
 
