@@ -79,7 +79,7 @@ function rankAddresses (lines: readonly string[]): string[] {
     .map(([, device = '', , address = '']) => ({ device, address }))
     .filter(({ device, address }) => isIPv4(address) && !INNER_DEVICE.test(device))
   const publicDevices = found.filter(({ address }) => !isPrivate(address)).map(({ device }) => device)
-  // A private address beside a public one often leads nowhere, such as the anchor address of DigitalOcean.
+  // A private address beside a public one often leads nowhere, such as the anchor of a floating address.
   const rank = ({ device, address }: typeof found[number]): number =>
     !isPrivate(address) ? 1 : publicDevices.includes(device) ? 2 : 0
   return found.sort((one, other) => rank(one) - rank(other)).map(({ address }) => address)
