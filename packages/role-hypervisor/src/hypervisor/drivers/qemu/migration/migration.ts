@@ -193,7 +193,11 @@ async function cancel (place: Pick<GuestPlace, 'directory'>, qmp: Qmp): Promise<
   if (!await isEnded()) {
     await qmp.execute('migrate_cancel')
     await qmp.execute('yank', { instances: [{ type: 'migration' }] }).catch(() => {}) // It may have ended just now.
-    while (!await isEnded()) await pause()
+    while (!await isEnded()) {
+      // Cancelled just as it enters `pre-switchover`, QEMU would wait for ever to be continued, with the guest paused.
+      await qmp.execute('migrate-continue', { state: 'cancelling' }).catch(() => {})
+      await pause()
+    }
   }
   await dropMirrors(qmp, pause)
   await removeCredentials(place, qmp)
