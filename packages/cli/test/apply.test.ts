@@ -34,6 +34,7 @@ const IMAGE = {
   changedIndex: 1,
   changedAt: TIME
 }
+const ACCESS = { actor: 'ann', permission: 'operator', token: null, node: 'a', votes: true, decision: null }
 const FAILED = {
   release: 2, state: 'failed', origin: 'apply', author: '', at: '', changed: [], reason: 'it crashed', replica: '',
   verdict: ''
@@ -116,6 +117,7 @@ async function apply (
   writeFileSync(file, `name: shop\nservices:\n  web: { ${keys} }\n`)
   return await withAgent(t, {
     'role-list': () => ({ items: [{ ...role('hypervisor'), performs: [RUNTIME_OPTIONS] }, role(DEPLOYER)] }),
+    'access-show': () => ({ item: ACCESS }),
     'resource-list': () => ({ items: [IMAGE] }),
     'role-look': () => answer(status()),
     'role-ask': ({ params: { ask } }) => answer(ask === 'app-apply' ? PLAN : { sha256: HASH }),
@@ -212,8 +214,7 @@ t.test('a refusal ends it before any image is brought', async t => {
 })
 
 t.test('an operator is told what an admin must type', async t => {
-  const decision = { allowed: false, reason: 'it needs an admin' }
-  const access = { actor: 'ann', permission: 'operator', token: null, node: 'a', votes: true, decision }
+  const access = { ...ACCESS, decision: { allowed: false, reason: 'it needs an admin' } }
   t.match(await apply(t, { 'role-list': () => ({ items: [] }), 'access-show': () => ({ item: access }) }, ['--yes']), {
     exit: 6, err: /Ask an admin to type: hivemind role enable hypervisor && hivemind role enable hivemind-deployer/
   })
