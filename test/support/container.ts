@@ -38,8 +38,9 @@ export function prepareContainers (suite: Suite = 'bookworm'): string | false {
 export function buildRoot (root: string, script: string): string | false {
   mkdirSync(dirname(root), { recursive: true })
   const once = `test -e "$0" && exit; rm -rf "$0.new" && ${script} && mv "$0.new" "$0"`
-  const { status, stderr, signal } =
-    spawnSync('flock', [`${root}.lock`, 'sh', '-c', once, root], { encoding: 'utf8', timeout: BUILD_MS })
+  // mmdebstrap may fail to unmount /proc, and each copy of the root would then fill the disk from it.
+  const words = [`${root}.lock`, 'unshare', '--mount', 'sh', '-c', once, root]
+  const { status, stderr, signal } = spawnSync('flock', words, { encoding: 'utf8', timeout: BUILD_MS })
   if (signal !== null) return `${basename(root)} was not built in 15 minutes`
   return status !== 0 && `${basename(root)} cannot be built: ${stderr.slice(-500)}`
 }
