@@ -13,7 +13,7 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/tutorial.md', 'docs/setup.md'],
-    installed('applications', 'releases', 'README', 'restores', 'standbys', 'previews')
+    installed('applications', 'releases', 'README', 'restores', 'standbys', 'previews', 'fencing')
   ],
   guests: [
     installed('vms'),
