@@ -30,7 +30,9 @@ export function prepareContainers (suite: Suite = 'bookworm'): string | false {
   if (missing.length > 0) return `${missing.join(', ')} not installed`
   const problem = buildRoot(rootOf(suite), `mmdebstrap --quiet --variant=minbase --include=${PACKAGES} ${suite} "$0.new"`)
   if (problem !== false) return problem
-  const tried = spawnSync('systemd-nspawn', ['-q', ...OPTIONS, '-D', rootOf(suite), 'true'], { encoding: 'utf8' })
+  // nspawn refuses a root that another test file is trying.
+  const words = [`${rootOf(suite)}.lock`, 'systemd-nspawn', '-q', ...OPTIONS, '-D', rootOf(suite), 'true']
+  const tried = spawnSync('flock', words, { encoding: 'utf8' })
   return tried.status !== 0 && `systemd-nspawn does not work here: ${tried.stderr.trim()}`
 }
 
