@@ -132,12 +132,15 @@ function isPruneDue ({ subject: { name, repository, backups, jobs, restoring }, 
 const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: Situation): boolean =>
   now - (repository?.prunedAt ?? now) >= DAY_MS && now - recordedAt < 2 * COALESCE_MS
 
+export const isSourceDue = (at: Situation): boolean =>
+  at.subject.sources.some(({ name, intervalMs }) => isDue(at, name, intervalMs))
+
 /** All volumes are saved when one is due, so that each backup restores the whole application. */
 function * saveSources (at: Situation): Generator<Step, void, void> {
   const { subject: { sources, isStarting }, view: { nodes } } = at
   if (isStarting && at.requestedAt === 0 && at.now - at.since < STARTING_MS) return
   if (at.requestedAt === 0 && makesWayForPrune(at)) return
-  if (!sources.some(({ name, intervalMs }) => isDue(at, name, intervalMs))) return
+  if (!isSourceDue(at)) return
   const lost = sources.find(({ node }) => nodes[node]?.reachable !== true)
   if (lost !== undefined) {
     const failure = `the node of ${lost.type} ${lost.name} is ${lost.node === '' ? 'gone' : 'unreachable'}`

@@ -12,7 +12,7 @@ import { backoffMs } from '@hivemind/system'
 import { clusterAccess, clusterFolder, isDamaged, isMissing, type Snapshot } from '@hivemind/system/restic'
 import type { Config } from './config.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
-import { type Activity, type Order, type Step, stepsFor } from './steps.ts'
+import { type Activity, isSourceDue, type Order, type Situation, type Step, stepsFor } from './steps.ts'
 import type { OpenStore, Store } from './store.ts'
 import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
 import { type Backup, type BackupView, CLUSTER, emptySubject, type Job, REPOSITORY, type Subject } from './view.ts'
@@ -93,14 +93,18 @@ export class Worker {
     if (this.running !== null) return undefined
     if (recoveryKey !== this.#recoveryKey) this.#isOpen = false
     this.#recoveryKey = recoveryKey
-    const steps = [...stepsFor({
+    const situation: Situation = {
       subject, view, config, now, mayWrite: mayWrite(this.#tenure), granted: digestOf(grantOf(target, this.#name)),
       clusterFolder: clusterFolder(recoveryKey), requestedAt: this.#requestedAt, recordedAt: this.#recordedAt,
       since: this.since, stalledMs: ({ id }) => now - (this.#progress.get(id)?.at ?? now)
-    })]
+    }
+    const steps = [...stepsFor(situation)]
+    // A due backup may be put off, and a volume is no source for the moment in which its standby takes its place.
+    const isOwed = situation.mayWrite && (isSourceDue(situation) || now - this.since < MINUTE_MS)
+    const needed = new Set<Activity>(['prune', ...steps.map(({ activity }) => activity), ...isOwed ? ['backup' as const] : []])
     // What is no longer needed has not failed.
     for (const activity of subject.jobs.length > 0 ? [] : this.failures.keys())
-      if (activity !== 'prune' && !steps.some(step => step.activity === activity)) this.failures.delete(activity)
+      if (!needed.has(activity)) this.failures.delete(activity)
     return steps.find(({ activity }) => now >= (this.#notBefore.get(activity) ?? 0))
   }
 

@@ -56,6 +56,19 @@ for (const [mood, cause] of [
   })
 }
 
+t.test('a failure stays a problem while a volume is no source for a moment, as in a promotion', async t => {
+  const world = await backedUp()
+  world.moods['a'] = 'fails'
+  await world.run(18, 5 * MINUTE_MS)
+  const volumes = [...world.rows.values()].filter(({ name }) => name.startsWith('volume.'))
+  t.same(world.problems, [`backup-failed ${SHOP}`])
+  for (const { kind, name, parent } of volumes) world.put(kind, name, { parent, definition: { driver: VOLUME_DRIVER } })
+  await world.run(3, 1_000)
+  t.same(world.problems, [`backup-failed ${SHOP}`])
+  await world.run(3, MINUTE_MS)
+  t.same(world.problems, [], 'but not for long once nothing has a schedule')
+})
+
 t.test('a restored cluster fetches its images, and writes nothing until an admin confirms', async t => {
   const world = await backedUp()
   const { writes } = world
