@@ -5,7 +5,7 @@
  * beside it at the top level, where no container sees them.
  */
 
-import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
 import { protectedSizeMiB } from '../../../shared/protection.ts'
@@ -28,6 +28,8 @@ const ENLARGE_METADATA = `btrfs balance start -mvrange=${5 * MIB}.. "$1"`
 export const BTRFS_OPTIONS = 'nodev,nodiscard,max_inline=0'
 export const BTRFS_MOUNT = `loop,${BTRFS_OPTIONS}`
 
+export const SYSFS = '/sys/fs/btrfs'
+
 const PACKAGES = { 'mkfs.btrfs': 'btrfs-progs', btrfs: 'btrfs-progs', restic: 'restic' }
 /** What statfs(2) counts as used in an empty file system. */
 const EMPTY_BYTES = 6 * MIB
@@ -39,7 +41,8 @@ const SUPERBLOCK = { at: 0x1_0000, uuid: 0x20, magic: 0x40, totalBytes: 0x70, us
 export async function protectionProblem (): Promise<string | null> {
   const missing = Object.entries(PACKAGES).find(([program]) => findProgram(program) === undefined)
   if (missing !== undefined) return `this node lacks ${missing[0]}: apt-get install ${missing[1]}`
-  if (/\bbtrfs$/m.test(readFileSync('/proc/filesystems', 'utf8'))) return null
+  if (/\bbtrfs$/m.test(readFileSync('/proc/filesystems', 'utf8')))
+    return existsSync(SYSFS) ? null : `this node does not show ${SYSFS}, as in a container, so no snapshot can be watched`
   // The first mount loads the module.
   return await run('modprobe', ['--dry-run', 'btrfs']).then(() => null, () => 'the kernel of this node has no btrfs')
 }

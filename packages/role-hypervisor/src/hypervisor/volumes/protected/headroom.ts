@@ -7,7 +7,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { protectedSizeMiB } from '../../../shared/protection.ts'
 import { MIB } from '../../storages.ts'
-import { readBtrfs } from './btrfs.ts'
+import { readBtrfs, SYSFS } from './btrfs.ts'
 
 export const LOOK_MS = 50
 export const SPACE_NEEDED = 'the service needs the space; enlarge the volume'
@@ -40,7 +40,7 @@ export class Headroom {
 
   constructor (file: string) {
     this.#file = file
-    this.sysfs = `/sys/fs/btrfs/${readBtrfs(file)?.uuid}`
+    this.sysfs = `${SYSFS}/${readBtrfs(file)?.uuid}`
   }
 
   /** They change when the volume grows, for which the file is enlarged first. */
