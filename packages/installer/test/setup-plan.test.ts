@@ -67,8 +67,10 @@ t.test('a new node needs a package of the release that its cluster runs', async 
 })
 
 t.test('hosts of one name become nodes with different ones', async t => {
-  const named = ['Web_1.example.com', 'web-1', 'a', '_'].map((hostName, at) => empty('bcde'.charAt(at), { hostName }))
-  t.same(plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name), ['web-1', 'web-1-2', 'a-2', 'node'])
+  const named = ['Web_1.example.com', 'web-1', 'a', '_', 'localhost']
+    .map((hostName, at) => empty('bcdef'.charAt(at), { hostName }))
+  t.same(plan({ named, cluster: clusterOf('A') }).nodes.map(({ name }) => name),
+    ['web-1', 'web-1-2', 'a-2', 'node', 'node-2'])
 })
 
 t.test('a public address is used only if the private one leads nowhere', async t => {

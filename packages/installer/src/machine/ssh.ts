@@ -62,6 +62,8 @@ export function explainExit (code: number | null, lines: readonly string[]): str
   if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'
   if (/sudo: (a password is required|not found)/.test(last))
     return `the account must be root, or have sudo without a password (${last})`
+  if (last.includes('must have a tty to run sudo'))
+    return 'its sudo needs a terminal; add "Defaults:ACCOUNT !requiretty" with visudo, or log in as root'
   if (code !== EXIT_OF_SSH && code !== null) return last
   return `the ssh connection has failed${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`
 }

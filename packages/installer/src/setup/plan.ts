@@ -115,7 +115,7 @@ function openSeats (members: readonly Member[], newcomers: number): number {
 
 function freeName (hostName: string, taken: ReadonlySet<string>): string {
   const label = hostName.toLowerCase().replace(/\..*/, '').replace(/[^a-z0-9]/g, '-').slice(0, NAME_LENGTH_MAX)
-    .replace(/^-+|-+$/g, '') || 'node'
+    .replace(/^-+|-+$|^localhost$/g, '') || 'node'
   let name = label
   for (let count = 2; taken.has(name); count++) name = `${label}-${count}`
   return name

@@ -19,8 +19,8 @@ const KEY_NOTES = {
 export function showRecoveryKey (context: Context, recoveryKey: string | null, which: keyof typeof KEY_NOTES): void {
   if (recoveryKey === null || context.output.form !== 'table') return
   context.output.write(`\nrecovery key  ${recoveryKey}\n`)
-  context.progress.hint('Keep it outside of the cluster, such as in a password manager. Without it, the secrets in a ' +
-    `backup cannot be restored. ${KEY_NOTES[which]}`)
+  context.progress.hint('Keep the recovery key outside of the cluster, such as in a password manager. Without it, ' +
+    `the secrets in a backup cannot be restored. ${KEY_NOTES[which]}`)
 }
 
 /** `fleet,web`; an empty text means no role. @throws {HivemindError} HIVE_CLI_USAGE */
