@@ -103,7 +103,10 @@ t.test('a lost node names the command, which installs the container afresh besid
   const cluster = await running(t)
   const { id } = cluster.vm('volume.data')
   cluster.set('b', { reachable: false })
-  t.match(await cluster.problems(), [{ type: 'volume-lost', remedy: /written after .*Z: hivemind volume promote/ }])
+  t.match(await cluster.problems(), [{
+    type: 'volume-lost', cause: /volume (data|logs), together with (logs|data), is on b/,
+    remedy: /written after .*Z: hivemind volume promote/
+  }])
   await t.rejects(cluster.role.ask('volume-promote', { name: 'data', lossless: true }), /would be lost/)
   const plan = { from: 'b', to: 'c', losesAfter: cluster.receivedAt, reinstalls: ['db'] }
   t.match(await cluster.role.ask('volume-promote', { name: 'data' }, { dryRun: true }), plan)

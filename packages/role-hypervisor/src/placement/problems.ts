@@ -48,6 +48,7 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   if (state === 'placing')
     return problem === '' ? null : { ...about, type: 'no-node', cause: `guest ${name} has no node: ${problem}` }
   const host = view.hosts.get(vm.parent)
+  if (vm.type === 'volume' && vm.standbySeconds !== undefined && host?.reachable === false) return null // `volume-lost`
   const fact = host?.reachable === true ? host.guests.get(factName(vm.id)) : undefined
   if (vm.parent === '' || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000

@@ -67,7 +67,9 @@ export const standbyProblems = (view: PlacementView, now: number): readonly Prob
 function loss (name: string, group: StandbyGroup, view: PlacementView): Finding {
   const promotion = promotionOf(group, view, false)
   const node = view.hosts.get(group.node)?.name
-  const found = `the volume ${name} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
+  const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
+  const subject = others.length === 0 ? name : `${name}, together with ${others.join(', ')},`
+  const found = `the volume ${subject} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
   const about = { type: 'volume-lost', severity: 'critical' } as const
   if (typeof promotion === 'string')
     return { ...about, cause: `${found}, and ${promotion}`, remedy: 'Bring a node back, or restore a backup.' }
