@@ -74,7 +74,11 @@ t.test('setup makes a cluster of a machine with only sshd, and a second run chan
   t.equal(container.try('systemctl is-enabled nginx'), 'disabled')
   const pid = mainPid()
   t.notMatch(expectOk(await machines.hivemind([...setup, '--yes'])).stdout, /recovery key/)
-  t.match(await machines.hivemind([...setup, '--yes', '--cluster', 'other']), { code: 9, stderr: /another cluster/ })
+  const refused = await machines.hivemind([...setup, '--yes', '--cluster', 'other'])
+  t.match(refused, { code: 9, stderr: /another cluster/ })
+  const [, id = ''] = /add --cluster (\w+)/.exec(refused.stderr) ?? []
+  t.notMatch(expectOk(await machines.hivemind([...setup, '--yes', '--cluster', id])).stdout, /recovery key/)
+  t.match(expectOk(await machines.hivemind(['node', 'list', '--context', id])).stdout, /^a /m, 'as on another computer')
   t.equal(mainPid(), pid)
 })
 

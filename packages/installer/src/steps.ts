@@ -11,6 +11,9 @@ export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
 
 last_line() { tr '\r' '\n' < output | grep . | tail -n 1; }
 
+# When dpkg fails, apt ends with a line that does not say why.
+failure_line() { grep -m 1 -E '^dpkg.*(error|unable)' output || last_line; }
+
 # step NAME ATTEMPTS COMMAND...
 step() {
   name=$1 attempts=$2
@@ -26,7 +29,7 @@ step() {
       [ ! -e reported ] || report "$name: done"
       return
     fi
-    report "$name: attempt $attempt of $attempts has failed: $(last_line)"
+    report "$name: attempt $attempt of $attempts has failed: $(failure_line)"
     [ "$attempt" = "$attempts" ] || sleep 5
   done
   return 1

@@ -170,8 +170,9 @@ function refusalsOf (node: NodePlan, situation: Situation): string[] {
     return isUp(member) ? [] : [`its node ${member.name} is down; see why there with systemctl status hivemind`]
   if (agent !== null && agent.cluster !== situation.cluster?.id) {
     return [
-      `it belongs to another cluster${agent.cluster && `, ${agent.cluster}`}; use a context of that cluster, or ` +
-        'free the machine with hivemind leave and hivemind agent reset'
+      `it belongs to another cluster${agent.cluster && `, ${agent.cluster}`}; ` +
+        (agent.cluster && `to use that cluster from this computer, add --cluster ${agent.cluster}; `) +
+        'to take the machine out of it, run hivemind leave and hivemind agent reset there'
     ]
   }
   if (agent !== null && agent.node !== '') return ['its node was removed from the cluster; run hivemind agent reset there']

@@ -45,7 +45,9 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const { machines: named, machines: [first], failures } = await surveyMachines(destinations, tools)
   if (first === undefined || failures.length > 0) throw refusal(...failures)
   const founded = named.find(({ survey }) => survey.foundedBy === request.id)?.survey.agent?.cluster
-  const known = request.known ?? (founded ? { id: founded, destinations: {}, members: [] } : null)
+  // Only its ID can name a cluster that this computer has not seen, so none is changed by accident.
+  const id = founded || named.find(({ survey }) => survey.agent?.cluster === request.name)?.survey.agent?.cluster
+  const known = request.known ?? (id ? { id, destinations: {}, members: [] } : null)
   const cluster = known === null ? null : await findCluster(known, named, tools)
   const source = packageFile === undefined
     ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))

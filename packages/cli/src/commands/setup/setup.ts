@@ -31,7 +31,7 @@ export const setup = defineCommand({
     cluster: {
       kind: 'text', value: 'NAME',
       about: 'Name of the cluster and its context; a new name creates a cluster. The default is the current one, or ' +
-        'else "hivemind".'
+        'else "hivemind". The ID of the cluster of a machine adds a context for it.'
     },
     package: {
       kind: 'text', value: 'FILE',
