@@ -14,14 +14,16 @@ function ageMs (text: string): number {
 }
 
 /**
- * A time means the end of the day, minute or second that it names, so that one copied from a list finds its backup.
+ * A time means the end of the day or second that it names, so that one copied from a list finds its backup. `14:00` is
+ * the first second of that minute: a backup from later in it may already have the accident that is to be undone.
  *
  * @returns milliseconds since 1970; NaN if it is no time
  */
 export function parseMoment (text: string, now: number): number {
   if (text.endsWith(' ago')) return now - ageMs(text.slice(0, -' ago'.length))
-  const [, date = '', minute = '23:59', second = ':59', fraction, zone = 'Z'] = DATE_TIME.exec(text) ?? []
+  const [, date = '', minute, second = ':00', fraction, zone = 'Z'] = DATE_TIME.exec(text) ?? []
   // `Date.parse` takes February 31 for a day in March.
   if (new Date(`${date}T00:00Z`).toJSON()?.slice(0, 10) !== date) return Number.NaN
-  return Date.parse(`${date}T${minute}${second}${fraction === undefined ? '.999' : ''}${zone.replace('UTC', 'Z')}`)
+  const time = minute === undefined ? '23:59:59' : minute + second
+  return Date.parse(`${date}T${time}${fraction === undefined ? '.999' : ''}${zone.replace('UTC', 'Z')}`)
 }
