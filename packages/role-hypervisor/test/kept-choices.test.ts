@@ -36,6 +36,14 @@ function cluster (resources: readonly ResourceRow[], said: Record<'A' | 'B', Fac
   return async (command: string, input: object) => await log.ask(`vm-${command}`, input, { dryRun: true })
 }
 
+t.test('among several kept disks of one name, the list marks those to which --undo returns', async t => {
+  const replaced = { set: 'abcdef012345', at: 1_000, ids: ['V2', 'V1'], last: { id: 'V2', node: 'B', fields: {} } }
+  const [A, B] = [kept(db, { why: 'replaced' }), kept(row('V2', 'db', 'B'), { why: 'replaced' })]
+  t.match(await cluster([row('V3', 'db', 'A', { replaced })], { A, B })('disks', {}), [
+    { id: 'V1', why: /^replaced$/ }, { id: 'V2', why: 'replaced at 1970-01-01T00:00:01.000Z, and --undo returns to them' }
+  ])
+})
+
 t.test('shared disks are taken only when their last user is known not to write', async t => {
   const A = kept(db, { isShared: true, holder: 'B' })
   const [all, one] = [{ names: ['*'] }, { guest: 'db', name: 'db' }]

@@ -7,6 +7,7 @@ const POLL_MS = 500
 /** A problem that lasts so long does not go away by itself. */
 const PROBLEM_MS = 10_000
 const NAMES_SHOWN = 10
+const KEPT = 'the node keeps earlier disks of it, which wait for a decision: hivemind vm disks'
 
 export function listNames (names: readonly string[]): string {
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
@@ -43,7 +44,9 @@ export async function dataMoved (
     if (data.length === 0) return []
     if (data.length !== before.length) progress.step(`waiting for ${listNames(data)}`)
     before = data
-    const causes = new Map((await client.call('problem-list')).items.map(({ object, cause }) => [object, cause]))
+    // The problem of kept disks may begin with those of another node.
+    const causes = new Map((await client.call('problem-list')).items.map(({ type, object, cause }) =>
+      [object, type === 'kept-disks' && !cause.startsWith(`${name} `) ? KEPT : cause]))
     const now = performance.now()
     if (data.some(one => !causes.has(one))) hopefulAt = now
     if (now >= end || now - hopefulAt > PROBLEM_MS || stop.aborted)

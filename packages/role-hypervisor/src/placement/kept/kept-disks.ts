@@ -82,17 +82,38 @@ export function expectNoWriter ({ id, name, holder }: Kept, { hosts }: Hosts): v
     'or add --force if you know that it does not. Nothing was changed')
 }
 
-/** Those that wait for a decision. */
-export const keptProblems = (view: Pick<PlacementView, 'hosts' | 'vms'>): readonly Problem[] => allKept(view)
-  .filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
-  .map(({ id, name, why, run, host }) => ({
-    type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
-    cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${why}`,
-    remedy: successorOf(id, view) === undefined
+type View = Pick<PlacementView, 'hosts' | 'vms'>
+
+/** When these disks were replaced, if `--undo` would return to them. After a failover, they have the lost writes. */
+function lastReplacedAt ({ id }: Kept, view: View): number | undefined {
+  const { last, at } = successorOf(id, view)?.replaced ?? {}
+  return last?.id === id && at !== 0 ? at : undefined
+}
+
+export function whyKept (kept: Kept, view: View): string {
+  const at = lastReplacedAt(kept, view)
+  return at === undefined ? kept.why : `${kept.why} at ${new Date(at).toISOString()}, and --undo returns to them`
+}
+
+/** Those that wait for a decision. An object has one problem of a type, so that names all disks of a guest. */
+export function keptProblems (view: View): readonly Problem[] {
+  const waiting = allKept(view).filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
+    .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
+  return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
+    const [first, ...others] = copies as [Kept, ...Kept[]]
+    const { id, name, run, host } = first
+    const more = others.length === 0 ? '' : `; there are more on ${[...new Set(others.map(one => one.host.name))].join(', ')}`
+    const remedy = successorOf(id, view) === undefined
       ? `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
         `hivemind vm discard ${name} --node ${host.name} --name ${name}`
       : `If the restored data is right, delete them: hivemind vm discard ${id} --node ${host.name} --name ${name}`
-  }))
+    return {
+      type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
+      cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${whyKept(first, view)}${more}`,
+      remedy: others.length === 0 ? remedy : `See all of them (hivemind vm disks). ${remedy}`
+    }
+  })
+}
 
 /** With the setting `unknownGuests=ignore`, a node does not say how such a guest was started. */
 function isIgnored ({ guests }: Host, id: string, run: number | null): boolean {

@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { factName } from '../../../shared/facts.ts'
 import { isInUse } from '../../../shared/kept.ts'
 import { type Adopted, adopt, expectNoRollback } from '../../kept/adopt.ts'
-import { allKept, expectNoWriter, findKept, type Kept } from '../../kept/kept-disks.ts'
+import { allKept, expectNoWriter, findKept, type Kept, whyKept } from '../../kept/kept-disks.ts'
 import { guestName, guestNames } from '../../lookup.ts'
 import { type Adoption, planAdoptions } from '../../volumes/adoptions.ts'
 import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS } from '../asks.ts'
@@ -15,8 +15,8 @@ const WAIT_MS = 10_000
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
-function describe (kept: Kept) {
-  const { id, name, host, run, why, deleteAt } = kept
+function describe (kept: Kept, view: PlacementAskContext['view']) {
+  const [{ id, name, host, run, deleteAt }, why] = [kept, whyKept(kept, view)]
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
   return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
 }
@@ -51,7 +51,7 @@ async function adoptAll (
 
 export const keptAsks: Asks = {
   'vm-disks': defineAsk(z.strictObject({}), (_, { view }: PlacementAskContext) =>
-    allKept(view).map(describe).sort((one, other) => one.name.localeCompare(other.name)), { reads: true }),
+    allKept(view).map(kept => describe(kept, view)).sort((one, other) => one.name.localeCompare(other.name)), { reads: true }),
   // It writes commands, environments and images, which only admins may.
   'vm-adopt': defineAsk(z.strictObject({
     names: guestNames, node, as: guestName.optional().describe('Another name for the guest.'),
