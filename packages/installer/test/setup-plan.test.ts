@@ -55,6 +55,14 @@ t.test('a machine that is not fit is named with its reason', async t => {
     t.match(plan({ named: [installed('a'), empty('b', change)], cluster: clusterOf('A') }).refusals.join(), reason)
 })
 
+t.test('a machine that was reinstalled is refused until its former node is removed', async t => {
+  const members = [member('a'), member('b', { condition: 'unreachable' }), member('c')]
+  const cluster = { ...clusterOf('A'), members }
+  t.match(plan({ named: [empty('b')], cluster }).refusals, [/hivemind cp remove b and hivemind node remove b/])
+  const { refusals, nodes } = plan({ named: [empty('b')], cluster: { ...cluster, members: members.toSpliced(1, 1) } })
+  t.match({ refusals: refusals.length, nodes }, { refusals: 0, nodes: [{ name: 'b', isVoter: true }] })
+})
+
 t.test('the plan warns of what an agent can do without', async t => {
   const named = [empty('a', { system: 'ubuntu 24.04', hasLoopDevices: false, listeners: new Map([[80, 'apache2']]) })]
   t.match(plan({ named }).notes, [/a runs ubuntu 24.04/, /no loop devices/, /apache2 uses port 80/])

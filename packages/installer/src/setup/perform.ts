@@ -17,13 +17,13 @@ import { probeCluster, type Setup } from './prepare.ts'
 export interface SetupKeeper {
   readonly recoveryKey: (key: string, which: 'first' | 'new') => void
   readonly nodes: (cluster: string, destinations: Readonly<Record<string, string>>) => void
-  readonly context: (context: { readonly addr: string, readonly certificate?: string, readonly token: string }) => void
+  readonly context: (context: { readonly addr: string, readonly certificate?: string, readonly token: string }, node: string) => void
 }
 
 const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ item: z.object(shape) })
 const withKey = itemOf({ recoveryKey: z.string() })
 const withToken = itemOf({ token: z.string() })
-const withCluster = itemOf({ cluster: z.object({ id: z.string() }) })
+const withCluster = itemOf({ id: z.string(), cluster: z.object({ id: z.string() }) })
 const httpsPort = itemOf({
   on: z.boolean(), listen: z.string(), url: z.string(), certificate: z.string(), pin: z.string(), problem: z.string()
 })
@@ -148,5 +148,6 @@ async function addContext ({ gateway, request }: Setup, keeper: SetupKeeper, { s
   ]), withToken)
   const addr = `https://${withPort(await ssh.hostOf(gateway.destination), port)}`
   // Without a pin, the certificate is that of an authority, and is valid only for the agent's own URL.
-  keeper.context(pin === '' ? { addr: url, token } : { addr, certificate, token })
+  const { item: { id } } = await gateway.ask(['status'], withCluster)
+  keeper.context(pin === '' ? { addr: url, token } : { addr, certificate, token }, id)
 }

@@ -25,6 +25,8 @@ export interface SetupRequest {
   /** Packages of other roles than those of applications. */
   readonly packages: readonly string[]
   readonly needsContext: boolean
+  /** ID of the node to which the context leads, if that context does not answer. */
+  readonly silentGateway: string | undefined
   /** Whether a run has begun to create the cluster, and has not shown its recovery key. */
   readonly owesKey: boolean
 }
@@ -41,7 +43,7 @@ export interface Setup {
 
 /** @throws {HivemindError} HIVE_INSTALL_REFUSED with all reasons */
 export async function prepareSetup (request: SetupRequest, tools: Tools): Promise<Setup> {
-  const { destinations, packageFile, packages, needsContext } = request
+  const { destinations, packageFile, packages, silentGateway } = request
   const { machines: named, machines: [first], failures } = await surveyMachines(destinations, tools)
   if (first === undefined || failures.length > 0) throw refusal(...failures)
   const founded = named.find(({ survey }) => survey.foundedBy === request.id)?.survey.agent?.cluster
@@ -49,6 +51,9 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const id = founded || named.find(({ survey }) => survey.agent?.cluster === request.name)?.survey.agent?.cluster
   const known = request.known ?? (id ? { id, destinations: {}, members: [] } : null)
   const cluster = known === null ? null : await findCluster(known, named, tools)
+  // Behind a jump host the context does not answer either, but its node is up.
+  const needsContext = request.needsContext ||
+    (silentGateway !== undefined && cluster?.members.some(one => one.id === silentGateway && isUp(one)) === false)
   const source = packageFile === undefined
     ? findPackage(named, cluster, request.checkout && checkoutPackage(request.checkout, tools.ssh.signal))
     : await givenPackage(packageFile, first)
@@ -57,7 +62,7 @@ export async function prepareSetup (request: SetupRequest, tools: Tools): Promis
   const plan = planSetup<Machine>(situation)
   if (plan.refusals.length > 0) throw refusal(...plan.refusals)
   const needsNewKey = request.owesKey && cluster !== null && cluster.id === founded
-  return { request, situation, plan, gateway: cluster?.seed ?? first, needsNewKey }
+  return { request: { ...request, needsContext }, situation, plan, gateway: cluster?.seed ?? first, needsNewKey }
 }
 
 export async function probeCluster (named: readonly Machine[], cluster: Cluster | null): Promise<Link[]> {

@@ -20,6 +20,8 @@ export interface SetupRecord {
   readonly cluster?: string
   /** The address of the context that `setup` has added. A context with another one is not ours. */
   readonly addr?: string
+  /** ID of the node to which that context leads. */
+  readonly gateway?: string
   /** How ssh reaches each node, by its ID. */
   readonly destinations: Readonly<Record<string, string>>
 }
@@ -30,6 +32,8 @@ export interface Target {
   /** Null if there is no such cluster yet. */
   readonly known: KnownCluster | null
   readonly needsContext: boolean
+  /** ID of the node to which the context leads, if that context does not answer. */
+  readonly silentGateway?: string | undefined
 }
 
 const FILE = 'setups.json'
@@ -61,7 +65,7 @@ export async function findTarget (context: Context, given: string | undefined): 
     if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
     // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
     const needsContext = error.details.status === UNAUTHORIZED
-    return { name, record, known: { id: cluster, destinations, members: [] }, needsContext }
+    return { name, record, known: { id: cluster, destinations, members: [] }, needsContext, silentGateway: record.gateway }
   }
 }
 

@@ -53,9 +53,9 @@ export const setup = defineCommand({
       context,
       given === undefined ? undefined : parsedBy('--cluster', () => parseName('label', given))
     )
-    const { name, record: { id, owesKey }, known, needsContext } = target
+    const { name, record: { id, owesKey }, known, needsContext, silentGateway } = target
     const checkout = findCheckout()
-    const request = { id, name, destinations, known, packageFile, checkout, packages, needsContext, owesKey }
+    const request = { id, name, destinations, known, packageFile, checkout, packages, needsContext, silentGateway, owesKey }
     return await overSsh(context, async tools => {
       const prepared = await prepareSetup(request, tools)
       const nodes = prepared.plan.nodes.map(({ machine: { destination }, name, address, action, isVoter }) =>
@@ -68,7 +68,7 @@ export const setup = defineCommand({
       changeRecord(context.io.env, name, { id, ...isNew && { owesKey: true } })
       const keeper = new Keeper(context, target)
       const cluster = await performSetup(prepared, keeper, tools)
-      if (needsContext) await checkContext(context, name, prepared.gateway.destination)
+      if (prepared.request.needsContext) await checkContext(context, name, prepared.gateway.destination)
       context.progress.clear()
       context.output.show({
         kind: 'ClusterSetUp', item: { name, cluster, nodes, recoveryKey: keeper.key },
@@ -110,9 +110,9 @@ class Keeper implements SetupKeeper {
     changeRecord(this.#context.io.env, name, { cluster, destinations: { ...before, ...destinations } })
   }
 
-  context (saved: Parameters<SetupKeeper['context']>[0]): void {
+  context (saved: Parameters<SetupKeeper['context']>[0], gateway: string): void {
     const [{ io: { env }, progress }, { name }] = [this.#context, this.#target]
-    changeRecord(env, name, { addr: saved.addr })
+    changeRecord(env, name, { addr: saved.addr, gateway })
     progress.done(`added the context ${name}, ${saved.addr}; ${contextUseText(name, saveContext(env, name, saved))}`)
   }
 }
