@@ -42,7 +42,7 @@ const COMPLAINT_MAX = 300
 /** restic 0.14 exits with 1 for all of these, so only its words tell them apart. The first match counts. */
 const FAILURES = [
   ['password', /wrong password or no key found/, 'the password does not open the repository'],
-  ['locked', /repository is already locked/, 'the repository is locked'],
+  ['locked', /repository is already locked/, 'the repository is locked, by a dead program for at most 30 minutes'],
   ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
   ['damaged', /packs from index missing in repo|index is not complete/, 'the repository has lost data'],
   ['missing', /unable to open config file.*(does not exist|no such file)/, 'there is no repository']
@@ -165,10 +165,19 @@ const environmentFor = ({ repository, password, keys }: ResticAccess): NodeJS.Pr
   RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: password, RESTIC_PROGRESS_FPS: '1'
 })
 
+/** From release 0.17 on, `--json` also wraps the last error. */
+function unwrapped (line: string): string {
+  try {
+    const { message } = JSON.parse(line) as { readonly message?: unknown }
+    return typeof message === 'string' ? message : line
+  } catch { return line }
+}
+
 function failureOf (ending: string, stderr: string): ResticError {
   const [reason, , meaning = `restic ${ending}`] = FAILURES.find(([, pattern]) => pattern.test(stderr)) ?? []
   const isStackTrace = (line: string): boolean => /^(\t|github\.com\/|golang\.org\/|main\.|runtime\.)/.test(line)
-  const lines = stderr.replace(/^Is there a repository at.*/ms, '').split('\n').filter(line => !isStackTrace(line))
+  const lines = stderr.split('\n').map(unwrapped).join('\n')
+    .replace(/^(Is there a repository at|the `unlock` command).*/ms, '').split('\n').filter(line => !isStackTrace(line))
   const complaint = lines.join('\n').trim().replace(/\s*\n\s*/g, '; ').replaceAll('Fatal: ', '').slice(-COMPLAINT_MAX)
   return new ResticError(complaint === '' ? meaning : `${meaning}: ${complaint}`, reason, stderr)
 }

@@ -31,3 +31,9 @@ t.test('it is killed if it ignores the interrupt', async t => {
   const stop = new AbortController()
   await t.rejects(resticMessages(access, [], () => stop.abort(new Error('called off')), stop), /called off/)
 })
+
+t.test('an error that restic has wrapped in JSON is shown as its text', async t => {
+  const message = 'repository is already locked by PID 7\nthe `unlock` command can be used to remove stale locks'
+  install(`cat >&2 <<'END'\n${JSON.stringify({ message_type: 'exit_error', code: 11, message })}\nEND\nexit 11`)
+  await t.rejects(restic(access, ['backup']), { message: /30 minutes: repository is already locked by PID 7$/ })
+})

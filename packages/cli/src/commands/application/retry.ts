@@ -8,22 +8,25 @@ const RETRY_MS = 300
 
 export const NOT_ORDERED = 'No release was ordered.'
 
+export const hasMoved = (error: unknown): boolean => error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
+
 const mayPass = (error: unknown): boolean => error instanceof HivemindError &&
-  (error.details.retry !== 'no' || error.details.changed === 'unknown' || error.code === 'HIVE_ROLE_REVOKED')
+  (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))
 
 /**
  * @param left - what is left when Ctrl-C or the last error ends the command
  * @param request - is told whether an earlier attempt has failed
  */
 export async function withRetries<Result> (
-  { io: { stop }, progress }: Context, left: string, request: (isRepeated: boolean) => Promise<Result>
+  { io: { stop }, progress }: Context, left: string, request: (isRepeated: boolean) => Promise<Result>,
+  isWorthRetry = mayPass
 ): Promise<Result> {
   for (let endMs: number | null = null; ;) {
     try {
       return await request(endMs !== null)
     } catch (error) {
       throwIfInterrupted(stop, left)
-      if (!mayPass(error)) throw error
+      if (!isWorthRetry(error)) throw error
       const { details } = error as HivemindError
       endMs ??= performance.now() + PATIENCE_MS
       if (performance.now() > endMs) throw new HivemindError({ ...details, hint: `${left} ${details.hint}` })

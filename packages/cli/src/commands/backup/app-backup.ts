@@ -2,6 +2,7 @@
 import { EXIT } from '@hivemind/base'
 import { BACKUP_ROLE } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
+import { hasMoved, withRetries } from '../application/retry.ts'
 import { followBackup, summaryOf } from './backup-role.ts'
 
 export const appBackup = defineCommand({
@@ -14,7 +15,10 @@ export const appBackup = defineCommand({
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { detach: { kind: 'flag', about: 'Return without waiting.' } },
   async run ({ operands: [name = ''], options: { detach } }, context) {
-    const backup = await followBackup(context, { ask: 'app-backup', input: { name, detach } })
+    const request = { ask: 'app-backup', input: { name, detach } }
+    // A drain moves the role, whose next holder does not know of the order.
+    const backup = await withRetries(context, 'A backup that has begun goes on.',
+      async () => await followBackup(context, request), hasMoved)
     context.output.show(backup === undefined
       ? { kind: 'BackupOrdered', item: { name }, text: () => `ordered a backup of ${name}` }
       : { kind: 'BackupMade', item: backup, text: () => summaryOf(backup) })

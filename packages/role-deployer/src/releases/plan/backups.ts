@@ -72,11 +72,17 @@ export function backupNotes (
   const changed = saved.filter(name => backups[name] !== ownValue(before.backups, name))
   const converted = names.filter(name =>
     unconverted.has(name) && isProtected(protectionOf(name, schedules)) && !isProtected(protectionOf(name, before)))
+  const halved = services.filter(service => {
+    const own = volumesOf([service]).map(({ name }) => name)
+    return own.some(name => saved.includes(name)) && own.some(name => unsaved.includes(name))
+  })
   const notes = {
     'these volumes have no backup, which "x-hivemind: { backup: daily }" would give them': unsaved.join(', '),
     'these volumes get a new backup schedule': someOf(changed.map(name => `${name} (${backups[name]})`)),
     'these volumes are converted for snapshots, and their services stay stopped while the data is copied':
-      someOf(converted)
+      someOf(converted),
+    'only some volumes of these services are backed up, which may be too few to start from':
+      someOf(halved.map(({ name }) => name))
   }
   return Object.entries(notes).flatMap(([text, list]) => list === '' ? [] : [`${text}: ${list}`])
 }
