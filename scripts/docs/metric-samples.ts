@@ -11,7 +11,7 @@ import { ledger } from '../../packages/role-fleet/src/budgets/spending.ts'
 import { fleetMetrics } from '../../packages/role-fleet/src/metrics.ts'
 import { addressMetrics } from '../../packages/role-floating-ip/src/metrics.ts'
 import { serviceMetrics } from '../../packages/role-host/src/metrics.ts'
-import { guestMetrics } from '../../packages/role-hypervisor/src/hypervisor/metrics.ts'
+import { guestMetrics, replicaMetrics } from '../../packages/role-hypervisor/src/hypervisor/metrics.ts'
 import { placementMetrics } from '../../packages/role-hypervisor/src/placement/metrics.ts'
 import { clusterMetrics } from '../../packages/role-nginx/src/clusters/figures.ts'
 import { proxyMetrics as routeMetrics } from '../../packages/role-nginx/src/metrics.ts'
@@ -38,7 +38,10 @@ export const ROLE_METRICS: Readonly<Record<string, readonly Metric[]>> = {
     now: () => 0, workers: [[ANY, { subject: { name: 'cluster', backups: [{ at: 0, parts: [{ bytes: 0 }] }] } }]]
   })),
   host: serviceMetrics([partial({ service: { name: ANY }, health: {} })]),
-  hypervisor: guestMetrics([[ANY, { cpuSeconds: 0, memoryBytes: 0 }]]),
+  hypervisor: [
+    ...guestMetrics([[ANY, { cpuSeconds: 0, memoryBytes: 0 }]]),
+    ...replicaMetrics([{ vm: { name: ANY, memoryMiB: 0 }, fact: null }])
+  ],
   nginx: [
     ...routeMetrics(new Map([[ANY, 0]]), statistics),
     ...clusterMetrics(new Map([[ANY, partial({ clusters: [{ url: ANY }] })]]), statistics)

@@ -80,7 +80,7 @@ const SHOP: AppStatus = {
   services: [{ service: 'web', image: 'web', imageSource: 'shop:3', state: 'canary', ready: 40, wanted: 50, note: '' }],
   replicas: times(100, at => ({
     name: guestName(at), service: 'web', revision: `shop.web.${2 + at % 2}`, node: '', note: '',
-    state: at < 80 ? 'serving' : 'starting'
+    state: at < 80 ? 'serving' : 'starting', restarts: 0, memoryKills: 0, memoryLimit: ''
   })),
   exposed: [{ service: 'web', at: `${ROUTE}/`, port: 80, to: 'everybody' }],
   releases: (['canary', 'serving', 'retired'] as const).map((state, at) => ({

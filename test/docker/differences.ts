@@ -41,6 +41,11 @@ export const DIFFERENCES: readonly Difference[] = [
     observed: { 'exit codes: a failure without restart': 'restarted' }
   },
   {
+    what: 'A replica that was healthy and has become unhealthy is restarted, and then replaced.',
+    why: `Docker only marks it, and a service that hangs would wait for a person. \`restart: "no"\` turns
+      [healing](healing.md) off.`
+  },
+  {
     what: 'The first health check runs before `interval` if an exposed port accepts connections.',
     why: 'A rollout would otherwise wait for a whole interval, by default 30 seconds, for each service that is ready.',
     observed: { 'health: the first check waits for interval, with EXPOSE': 'no' }

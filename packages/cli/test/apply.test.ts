@@ -66,6 +66,14 @@ t.test('a rollout has ended only when its own release serves, has failed or was 
   for (const [over, outcome] of cases) t.equal(endingOf(PLAN, status(over))?.outcome, outcome, JSON.stringify(over))
 })
 
+t.test('an update does not wait for a service that it has left alone, and names what that lacks', async t => {
+  const db = { ...WEB, service: 'db', ready: 0, note: 'b does not report' }
+  const changing = (service: string): Plan => ({ ...PLAN, services: [{ service, action: 'change', replicas: 1, changes: [] }] })
+  const incomplete = status({ state: 'incomplete', services: [WEB, db] })
+  t.match(endingOf(changing('web'), incomplete), { outcome: 'serving', reason: 'db has 0 of 1 replicas: b does not report' })
+  t.equal(endingOf(changing('db'), incomplete), null)
+})
+
 t.test('a shadow keeps its verdict when a later order has followed it', async t => {
   const releases = [{ ...FAILED, state: 'shadowed', verdict: 'same' }] as const
   t.match(endingOf(PLAN, status({ version: 3, wanted: 3, serving: 1, releases })), { verdict: 'same' })
@@ -84,6 +92,9 @@ t.test('scaling down has ended when the other replicas have stopped', async t =>
       revision: '',
       node: '',
       state,
+      restarts: 0,
+      memoryKills: 0,
+      memoryLimit: '',
       note: ''
     }))
     t.equal(endingOf(plan, status({ replicas }))?.outcome, outcome, last)

@@ -171,6 +171,11 @@ export interface ReplicaStatus {
   readonly revision: string
   readonly node: string
   readonly state: string
+  /** In all its time on its node: restarts for any reason, and processes that were killed for memory. */
+  readonly restarts: number
+  readonly memoryKills: number
+  /** Its `mem_limit`; empty for none. */
+  readonly memoryLimit: string
   readonly note: string
 }
 

@@ -34,7 +34,8 @@ const ordered = z.object({
 const reported = z.object({
   state: z.string(), install: z.int(), run: z.int(), problem: z.string(), young: z.boolean().optional(),
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(), exit: programExit.optional(),
-  restarts: z.int().default(0), calledOff: z.int().optional()
+  restarts: z.int().default(0), calledOff: z.int().optional(), wasHealthy: z.boolean().optional(),
+  allRestarts: z.int().optional(), memoryKills: z.int().optional()
 })
 
 export interface ObservedReplica {
@@ -51,10 +52,15 @@ export interface ObservedReplica {
   readonly address: string
   /** Absent without a health check, and while it does not run. */
   readonly health?: 'starting' | 'healthy' | 'unhealthy' | undefined
+  /** Whether its health check has passed since its program last started. */
+  readonly wasHealthy?: boolean | undefined
   /** The last end of its program since it was told to start, also if it runs again. */
   readonly exit?: ProgramExit | undefined
   /** How often it was started again by its node. Ten minutes without a crash reset it. */
   readonly restarts: number
+  /** In all its time on its node: restarts for any reason, and processes that were killed for memory. */
+  readonly allRestarts?: number | undefined
+  readonly memoryKills?: number | undefined
   /** Why it has no node, what its node is doing, or what fails. It has no output of the program. */
   readonly problem: string
 }
@@ -70,6 +76,7 @@ export function replicaStatus (row: Row, facts: Readonly<Record<string, unknown>
   return {
     phase: order.exit?.run === order.run ? 'ended' : phaseOf(row, order, fact, facts !== undefined),
     address: order.networks[0]?.address ?? '', health: fact?.health, exit, restarts: fact?.restarts ?? 0,
+    wasHealthy: fact?.wasHealthy, allRestarts: fact?.allRestarts, memoryKills: fact?.memoryKills,
     problem: fact?.problem || order.problem
   }
 }

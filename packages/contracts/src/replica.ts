@@ -52,6 +52,8 @@ export const replicaFields = z.object({
   sharesMemory: z.literal(true).optional(),
   /** Its volumes let it run beside its predecessor, so its node needs memory for both. */
   concurrent: z.literal(true).optional(),
+  /** The services that it waits for when its node has booted. */
+  after: z.array(z.object({ service: z.string().max(128), mustBeHealthy: z.boolean() })).readonly().optional(),
   /** Of a clone: what it writes to paths of its node goes to its own disk. */
   isClone: z.boolean().optional()
 })
@@ -59,7 +61,7 @@ export type ReplicaFields = z.output<typeof replicaFields>
 
 type Definition = Readonly<Record<string, unknown>>
 
-export interface ReplicaOrder extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone'> {
+export interface ReplicaOrder extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
   readonly spec: ServiceSpec
   /** The resources of `spec.image` and `spec.filesImage`. */
   readonly images: { readonly image: Definition, readonly filesImage?: Definition | undefined }
@@ -78,7 +80,7 @@ export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
 
 /** A replica that gets a node and its images, and is `prepared` then. It mounts no volume before `startedReplica`. */
 export function replicaDefinition (order: ReplicaOrder): Definition {
-  const { application, service, revision, spec, images, secret, isClone } = order
+  const { application, service, revision, spec, images, secret, isClone, after } = order
   const { job, files, secrets, rights, volumes, runtime } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
   const sharesMemory = (runtime !== undefined && container.memoryMiB === undefined) || undefined
@@ -89,7 +91,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, sharesMemory, concurrent
+    runtime, sharesMemory, concurrent, after
   }
   return withoutUndefined({
     driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),
@@ -109,6 +111,10 @@ export function startedReplica (definition: Definition): Definition {
   if (definition['wanted'] === 'running') return definition
   return { ...definition, wanted: 'running', run: Number(definition['run'] ?? 0) + 1, force: false }
 }
+
+/** It is shut down like one that stops, and then starts again on its node, with its address and its files. */
+export const restartedReplica = (definition: Definition): Definition =>
+  ({ ...definition, run: Number(definition['run']) + 1 })
 
 /** It gets its stop signal, and is killed after its `stopSeconds`. Its output stays. */
 export const stoppedReplica = (definition: Definition): Definition => ({

@@ -24,7 +24,7 @@ import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { role } from '../src/hypervisor/index.ts'
-import { hasRecentKill } from '../src/hypervisor/memory/kills.ts'
+import { countRecentKills } from '../src/hypervisor/guests/incidents.ts'
 import { shutDownGuests } from '../src/hypervisor/power/shut-down.ts'
 import { canGrowMounted, fileSystemProblem } from '../src/hypervisor/volumes/file-system.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
@@ -238,7 +238,7 @@ t.test('the next replica is prepared meanwhile, and gets the volume when a remov
 })
 
 const UNLIMITED = { runtime: {}, container: { memoryMiB: undefined } }
-const wasKilled = (id: string): boolean => hasRecentKill(join(home, 'guests', id))
+const wasKilled = (id: string): boolean => countRecentKills(join(home, 'guests', id)) > 0
 /** Start a replica whose limit leaves only that much beside the default reserve. */
 const leaveOnly = async (id: string, mib: number): Promise<void> =>
   await start(id, { container: { memoryMiB: Math.floor(totalmem() / 1_048_576) - 1_024 - mib } })

@@ -21,8 +21,8 @@ export function statusOf (application: Application, progress: readonly ServicePr
       const { image = '', imageSource = '' } = specs.get(service) ?? {}
       return { service, state, ready, wanted, image, imageSource, note: note.slice(0, NOTE_MAX) }
     }),
-    replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, revision, node, state, note }) =>
-      ({ name, service, revision, node, state, note: note.slice(0, NOTE_MAX) }))),
+    replicas: services.flatMap(({ service, replicas }) => replicas.map(({ name, id: _id, note, ...replica }) =>
+      ({ name, service, ...replica, note: note.slice(0, NOTE_MAX) }))),
     exposed: exposuresOf(current), releases: historyOf(application),
     ...app.preview && { expiresAt: new Date(app.preview.expiresAt).toISOString() }
   }

@@ -8,6 +8,7 @@ import {
   type ObservedReplica,
   POOL,
   pickFields,
+  REPLICA_DEFAULTS,
   type ReplacementSet,
   type ReplicaFields,
   ROUTE,
@@ -19,10 +20,11 @@ import {
   replacementSets,
   replicaStatus,
   routeStanding,
+  type ServiceSpec,
   SHADOW,
   SHADOW_TALLIES
 } from '@hivemind/contracts'
-import type { MemberRow, ResourceRow } from '@hivemind/role'
+import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
 import { type Application, readApplications } from '../applications.ts'
 import type { View } from '../view.ts'
 import { originalOf, TAGS } from './names.ts'
@@ -69,6 +71,8 @@ class Resources {
   readonly networks: readonly ResourceRow[]
   readonly usedNetworks: ReadonlySet<unknown>
   readonly restores: readonly Restore[]
+  /** The memory of the guests that should run, by the ID of their node. */
+  readonly usedMiB = new Map<string, number>()
 
   constructor (rows: readonly ResourceRow[]) {
     const machines = readRows(MACHINES, rows)
@@ -85,12 +89,20 @@ class Resources {
     this.usedNetworks = new Set(rows.filter(({ kind }) => kind === GUEST_KINDS.guest)
       .flatMap(({ definition }) => listOf<{ network?: unknown } | null>(definition['networks']))
       .map(card => card?.network))
+    for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
   }
 }
+
+const reservedMiBOf = ({ kind, definition }: ResourceRow): number =>
+  kind === GUEST_KINDS.guest && definition['wanted'] === 'running'
+    ? Number(definition['memoryMiB'] ?? REPLICA_DEFAULTS.memoryMiB)
+    : 0
 
 const byName = (one: ResourceRow, other: ResourceRow): number => one.name < other.name ? -1 : 1
 
 export const listOf = <Item>(value: unknown): readonly Item[] => Array.isArray(value) ? value : []
+
+const readOffers = (feeds: View['feeds']) => readFacts(HYPERVISOR_OFFERS, feeds)
 
 const indexed = new WeakMap<readonly ResourceRow[], Resources>()
 
@@ -100,7 +112,7 @@ export class Cluster {
   readonly #members: ReadonlyMap<string, MemberRow>
   readonly #nodes: ReadonlyMap<string, MemberRow>
   readonly #guests: ReadonlyMap<string, Readonly<Record<string, unknown>>>
-  readonly #offers: ReadonlyMap<string, unknown>
+  readonly #offers: ReturnType<typeof readOffers>
   /** Other balancers cannot reach guests. */
   readonly balancers: Pick<View, 'members' | 'feeds'>
   readonly #standings = new Map<string, RouteStanding>()
@@ -113,7 +125,7 @@ export class Cluster {
     this.#members = new Map(members.map(member => [member.id, member]))
     this.#nodes = new Map(members.map(member => [member.name, member]))
     this.#guests = new Map(feeds.flatMap(row => row.topic === GUEST_TOPICS.guests ? [[row.origin, row.facts]] : []))
-    this.#offers = readFacts(HYPERVISOR_OFFERS, feeds)
+    this.#offers = readOffers(feeds)
     this.balancers = {
       members: members.filter(({ publishes = [] }) =>
         publishes.includes(GUEST_TOPICS.hypervisors) && publishes.includes(ROUTE_GROUPS.name)),
@@ -187,6 +199,22 @@ export class Cluster {
   isLeaving (node: MemberRow): boolean { return node.isDraining === true || this.#resources.leaving.has(node.name) }
 
   takesGuests ({ id, reachable }: MemberRow): boolean { return reachable && this.#offers.has(id) }
+
+  isOfPool ({ name }: MemberRow): boolean { return this.find(MACHINE.name, name) !== undefined }
+
+  /**
+   * The nodes that have the tags for these services, and that much free memory. `placement` checks the rest.
+   *
+   * @param leaving - guests whose memory counts as free
+   */
+  nodesFor (specs: readonly ServiceSpec[], neededMiB: number, leaving: readonly ResourceRow[] = []): MemberRow[] {
+    const selectors = specs.flatMap(({ container }) => container.nodeTags || []).map(text => parseSelector(text))
+    const freeMiBOf = (node: string): number =>
+      (this.#offers.get(node)?.facts.node.memoryMiB ?? 0) - (this.#resources.usedMiB.get(node) ?? 0) +
+      leaving.reduce((sum, row) => sum + (row.parent === node ? reservedMiBOf(row) : 0), 0)
+    return this.view.members.filter(node => this.takesGuests(node) && !this.isLeaving(node) &&
+      freeMiBOf(node.id) >= neededMiB && selectors.every(selector => selects(selector, node.tags ?? {})))
+  }
 
   /** Those that have joined, and stay. */
   machinesOf (pool: string): readonly Machine[] {

@@ -16,7 +16,11 @@ export const TAGS = {
   /** The machine of a pool that the replica is for. */
   machine: 'hivemind-machine',
   /** The replica leaves its volumes to another revision. */
-  yields: 'hivemind-yields'
+  yields: 'hivemind-yields',
+  /** How often in a row the replica was restarted for failing its health check. */
+  healed: 'hivemind-healed',
+  /** ID of the node for the successor of a replica whose own node has too many. */
+  movesTo: 'hivemind-moves-to'
 } as const
 
 const LABEL_MAX = 63

@@ -4,6 +4,7 @@ import type { Problem } from '@hivemind/role'
 import type { Replica } from './cluster.ts'
 import { volumeName, volumeResource } from './names.ts'
 import { noteOf } from './progress.ts'
+import { healingRestartsOf } from './services/healing.ts'
 import type { Outcome } from './services/order.ts'
 import type { Situation, Version } from './situation.ts'
 import type { Decision } from './step.ts'
@@ -28,7 +29,7 @@ export function problemsOf ({ situation: at, outcomes }: Decision, refusal: stri
     ...failed(at),
     ...stopped(at),
     ...stalled(outcomes, at),
-    ...outcomes.flatMap(outcome => missing(outcome, at))
+    ...outcomes.flatMap(outcome => [...missing(outcome, at), ...relapsing(outcome, at)])
   ]
 }
 
@@ -83,6 +84,17 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   return [{
     type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
     cause: `${passed} of ${next.wanted} replicas work: ${replica?.row.name ?? name}: ${noteOf(outcome)}`
+  }]
+}
+
+/** One restart may be an accident. */
+function relapsing ({ service: { name, replicas } }: Outcome, { name: app }: Situation): readonly Problem[] {
+  const [worst] = replicas.filter(replica => replica.isLive && healingRestartsOf(replica) > 1)
+    .sort((one, other) => healingRestartsOf(other) - healingRestartsOf(one))
+  return worst === undefined ? [] : [{
+    type: 'replica-restarts', object: `app/${app}/${name}`, severity: 'warning',
+    cause: `${worst.row.name} was restarted ${healingRestartsOf(worst)} times, because it kept failing its health check`,
+    remedy: `Read its output (hivemind app logs ${app} ${name}), and correct the service or its health check.`
   }]
 }
 

@@ -1,4 +1,6 @@
 /** How far each service is, for people. It follows from the same step that drives the rollout. Pure. */
+import type { ReplicaFields } from '@hivemind/contracts'
+import { formatSize } from '@hivemind/system'
 import type { View } from '../view.ts'
 import type { Replica } from './cluster.ts'
 import { describeExit } from './services/gates.ts'
@@ -48,10 +50,14 @@ function watchNote ({ service: { target } }: Outcome, at: Situation): string {
 }
 
 function replicaProgress (replica: Replica, outcome: Outcome, at: Situation): ReplicaProgress {
-  const { row: { id, name }, revision, node, phase, exit } = replica
+  const { row: { id, name }, revision, node, phase, exit, allRestarts: restarts = 0, memoryKills = 0 } = replica
   const end = phase === 'ended' && exit?.outcome !== 'finished' ? describeExit(exit) : ''
   const note = outcome.gates.get(replica)?.note ?? end
-  return { name, id, revision, node: node?.name ?? '', state: replicaState(replica, outcome, at), note }
+  const { memoryMiB, replica: fields } = replica.row.definition as { memoryMiB: number, replica: ReplicaFields }
+  return {
+    name, id, revision, node: node?.name ?? '', state: replicaState(replica, outcome, at), restarts, memoryKills,
+    memoryLimit: fields.sharesMemory === true ? '' : formatSize(memoryMiB * 2 ** 20), note
+  }
 }
 
 function replicaState (replica: Replica, outcome: Outcome, at: Situation): ReplicaProgress['state'] {

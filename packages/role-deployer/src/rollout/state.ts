@@ -1,4 +1,5 @@
 /** The state of a rollout: what the log keeps of it, and the progress that follows from the nodes' facts. Pure. */
+import type { ReplicaStatus } from '@hivemind/contracts'
 import * as z from 'zod'
 
 const SHADOW_PHASES = ['cloning', 'shadowing', 'clearing'] as const
@@ -45,7 +46,7 @@ export const rolloutState = z.object({
 })
 export type RolloutState = z.output<typeof rolloutState>
 
-export interface ReplicaProgress {
+export interface ReplicaProgress extends Pick<ReplicaStatus, 'restarts' | 'memoryKills' | 'memoryLimit'> {
   /** Of its `vm` resource. */
   readonly name: string
   readonly id: string

@@ -69,6 +69,15 @@ export const LIMITS_MS = {
   copyProblem: 2_000,
   /** A temporary copy outlives its rollout, if the command that has ordered it does not remove it. */
   temporary: 600_000,
+  /** A replica that was restarted for its health has stayed healthy. */
+  cured: 600_000,
+  /** It is unhealthy again before its next restart. This doubles with each one. */
+  relapse: { first: 10_000, most: 300_000 },
+  /** The next replica waits for its restart. This doubles with each one whose restart has not helped. */
+  nextRestart: { first: 30_000, most: 600_000 },
+  /** A node could take a replica from a crowded one, and a node is left alone that has not taken one. */
+  piled: 30_000,
+  refused: 3_600_000,
   /** Until missing replicas are a problem, and a rollout that has not ended. */
   missing: 30_000,
   stalled: 1_800_000

@@ -22,6 +22,11 @@ export class Container {
   exit: ProgramExit | undefined
   restarts = 0
   calledOff: number | undefined
+  /** Until its next start, it answers nothing. */
+  hangs = false
+  /** What its health check says, if it has one. The node sets it. */
+  health: 'starting' | 'healthy' | 'unhealthy' | undefined
+  wasHealthy = false
   readonly madeAt: number
 
   constructor (row: ResourceRow, now: number) {
@@ -40,7 +45,8 @@ export class Container {
   }
 
   answers (now: number): boolean {
-    return this.startedAt !== null && this.signalledAt === null && now >= this.startedAt + TIMES_MS.young
+    return this.startedAt !== null && this.signalledAt === null && now >= this.startedAt + TIMES_MS.young &&
+      !this.hangs && this.health !== 'unhealthy'
   }
 
   end (outcome: ProgramExit['outcome'], now: number): void {
@@ -55,8 +61,8 @@ export class Container {
       return { ...fact, state: 'starting', problem: 'no such program' }
     if (startedAt === null) return { ...fact, state: 'stopped' }
     const young = now < startedAt + TIMES_MS.young
-    const health = this.behaviour === 'unhealthy' ? young ? 'starting' : 'unhealthy' : undefined
-    return { ...fact, state: this.signalledAt === null ? 'running' : 'stopping', young, health }
+    const health = this.behaviour === 'unhealthy' ? young ? 'starting' : 'unhealthy' : this.health
+    return { ...fact, state: this.signalledAt === null ? 'running' : 'stopping', young, health, wasHealthy: this.wasHealthy }
   }
 }
 
@@ -79,6 +85,10 @@ export class ModelNode {
   >()
   /** Why it makes none; empty if it does. */
   copyProblem = ''
+  /** Whether the health checks of its containers fail, as when their database is off. */
+  failsChecks = false
+  /** Whether `placement` puts no more guests here. */
+  isFull = false
   /** What it has published last. */
   facts: Readonly<Record<string, unknown>> = {}
   readonly #events: NodeEvents
@@ -104,6 +114,10 @@ export class ModelNode {
   runPrograms (now: number): void {
     for (const one of this.containers.values()) {
       if (one.startedAt === null) continue
+      if ('healthCheck' in one.row.definition && now >= one.startedAt + TIMES_MS.young) {
+        one.health = one.hangs || this.failsChecks ? 'unhealthy' : 'healthy'
+        one.wasHealthy ||= one.health === 'healthy'
+      }
       if (one.signalledAt !== null && now >= one.signalledAt + TIMES_MS.stop) one.end('asked', now)
       else if (one.behaviour === 'crashes' && now >= one.startedAt + TIMES_MS.crash) one.end('failed', now)
       else if (one.isJob && now >= one.startedAt + TIMES_MS.job) one.end('finished', now)
@@ -144,7 +158,8 @@ export class ModelNode {
     if (one.behaviour === 'unstartable') return
     const isAgain = run === one.run
     if (isAgain && (one.isJob || now < one.endedAt + TIMES_MS.pause * 2 ** one.restarts)) return
-    Object.assign(one, { run, startedAt: now, restarts: isAgain ? one.restarts + 1 : 0 })
+    Object.assign(one, { run, startedAt: now, restarts: isAgain ? one.restarts + 1 : 0, hangs: false })
+    if ('healthCheck' in one.row.definition) Object.assign(one, { health: 'starting', wasHealthy: false })
     this.#events.started(one, this)
   }
 

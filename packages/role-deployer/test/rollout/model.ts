@@ -41,7 +41,7 @@ const BALANCER = {
   publishes: ['hypervisors', ROUTE_GROUPS.name, SHADOW_TALLIES.name]
 }
 const STUCK = { ...BALANCER, id: 'stuck', name: 'stuck' }
-const OFFER = { node: { drivers: ['container'], features: ['replicas', 'wireguard'] } }
+const OFFER = { node: { drivers: ['container'], features: ['replicas', 'wireguard'], memoryMiB: 4_096 } }
 
 export class Model {
   now = 0
@@ -166,7 +166,7 @@ export class Model {
               .length
       const [node] = this.nodes
         .filter(one => one.member(this.now).reachable && (home ?? one.name) === one.name)
-        .filter(({ isDraining }) => !isDraining || home !== undefined)
+        .filter(({ isDraining, isFull }) => !(isDraining || isFull) || home !== undefined)
         .sort((one, other) => crowd(one) - crowd(other))
       if (node !== undefined)
         for (const one of [row, ...volumes]) this.log.change(one, { placed: 1, install: 1, installed: true }, node.name)

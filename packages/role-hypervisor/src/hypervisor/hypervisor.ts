@@ -23,9 +23,10 @@ import { ImageStore } from './images/image-store.ts'
 import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './kept/kept-guests.ts'
 import { GuestLookup } from './lookup.ts'
 import { SharedMemory } from './memory/shared-memory.ts'
-import { guestMetrics } from './metrics.ts'
+import { guestMetrics, replicaMetrics } from './metrics.ts'
 import { GuestNetworks } from './networks/guest-networks.ts'
 import { saveSettings } from './power/settings.ts'
+import { areDependenciesUp, runningGuests } from './power/start-order.ts'
 import { StartPace } from './power/start-pace.ts'
 import { fullStorageProblems, hypervisorProblems } from './problems.ts'
 import { Receiver } from './standbys/receiver.ts'
@@ -207,6 +208,11 @@ export class Hypervisor {
     return hasData && !this.#hasCaughtUp && performance.now() - this.#beganMs < CATCH_UP_MS
   }
 
+  #areDependenciesUp (vm: Vm): boolean {
+    const { view, self } = this.#now
+    return areDependenciesUp(vm, view.vms.values(), () => runningGuests(view.net, self.id, this.#networks.present))
+  }
+
   /** Tell `placement` what this node has for guests. */
   publishOffer ({ config, publish }: HypervisorContext): void {
     const { storages, failures } = measureStorages(this.#storageNames, name => this.#storage(name))
@@ -247,7 +253,11 @@ export class Hypervisor {
 
   async adjustMemory (): Promise<void> { if (this.#guests !== null) await this.#memory.adjust() }
   measure (): void { this.#guests?.measure() }
-  metrics (): readonly Metric[] { return guestMetrics(this.#guests?.usage() ?? []) }
+
+  metrics (): readonly Metric[] {
+    const replicas = this.#networks.known.filter(({ vm }) => vm.type === 'replica')
+    return [...guestMetrics(this.#guests?.usage() ?? []), ...replicaMetrics(replicas)]
+  }
 
   async checkDrivers (context: HypervisorContext): Promise<void> {
     await this.#runc.check(context.config.runc)
@@ -298,7 +308,7 @@ export class Hypervisor {
   }
 
   #services (): NodeServices {
-    const pace = new StartPace(this.#now.view.here.values(), availableParallelism())
+    const pace = new StartPace(this.#now.view.here.values(), availableParallelism(), performance.now())
     const mustUnmount = (vm: Vm): boolean => [this.#growth, this.#conversions].some(one => one?.needsStopped(vm))
     return {
       self: this.#now.self.id,
@@ -320,7 +330,7 @@ export class Hypervisor {
       isCurrent: vm => !this.#storage(vm.storage).isShared || (this.#hasCaughtUp && !this.#now.view.isFenced),
       mustUnmount,
       mayStart: vm => this.#guests?.isVolumeHeld(vm) !== true && this.#memory.mayStart(vm) && !mustUnmount(vm) &&
-        !this.#mayBeRestored(vm) && pace.mayStart(vm, performance.now()),
+        !this.#mayBeRestored(vm) && pace.mayStart(vm, performance.now(), () => this.#areDependenciesUp(vm)),
       isUpgradeFinished: () => this.#now.view.movesFiles,
       secret: async name => await this.#now.secret(name),
       unknownGuests: () => this.#now.config.unknownGuests,

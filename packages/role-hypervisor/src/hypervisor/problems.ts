@@ -20,7 +20,9 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
 }))
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
-export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: string, sharedMiB: number): Problem {
+export function memoryKillProblem (
+  { name, replica, memoryMiB }: Vm, node: string, kills: number, sharedMiB: number
+): Problem {
   const { service, application, sharesMemory = false } = replica ?? {}
   const bound = sharesMemory
     ? `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`
@@ -28,7 +30,7 @@ export function memoryKillProblem ({ name, replica, memoryMiB }: Vm, node: strin
   return {
     type: 'out-of-memory', object: `vm/${name}`, severity: 'warning',
     cause: `a process of the service ${service} of ${application} was killed for lack of memory on ${node} in the ` +
-      `last hour; ${bound}`,
+      `last hour${kills > 1 ? ` (${kills} kills in all)` : ''}; ${bound}`,
     remedy: sharesMemory
       ? `Give ${service} a mem_limit in the Compose file, which reserves that much for it, and apply the file again. ` +
         'If no node has that much, add memory or a node.'

@@ -46,6 +46,9 @@ export const guestFact = z.object({
   /** For a standby that has a complete copy. */
   received: receivedFact.optional(),
   ...programFacts.shape,
+  /** For a replica, in all its time on the node: restarts for any reason, and processes killed for memory. */
+  allRestarts: z.int().optional(),
+  memoryKills: z.int().optional(),
   usage: usageFact.optional(),
   /** Since when it has the state, in milliseconds since 1970. */
   since: z.int().default(0),

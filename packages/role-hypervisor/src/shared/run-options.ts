@@ -78,6 +78,8 @@ export const programFacts = z.object({
   young: z.boolean().optional(),
   /** Absent without a health check, and while it does not run. */
   health: z.enum(['starting', 'healthy', 'unhealthy']).optional(),
+  /** Set once its health check has passed, until its program ends. */
+  wasHealthy: z.boolean().optional(),
   /** The last end of its program on this node, also if it runs again. */
   exit: programExit.optional(),
   /** How often it was started again, without a longer time in which it ran. Absent for never. */

@@ -76,7 +76,18 @@ function outcomeOf ({ release, version, services }: Plan, status: AppStatus): En
   if (state === 'canary') return status.services.some(lacksReplicas) ? null : ending('canary', serving)
   const isShrinking = services.some(({ service, action }) => action === 'scale' && hasSurplus(service, status))
   const isSettled = state === 'settled' || (state === 'shadow' && !status.services.some(lacksReplicas))
-  return isSettled && serving === release && !isShrinking ? ending('serving', serving) : null
+  if (serving !== release || isShrinking) return null
+  return isSettled ? ending('serving', serving) : state === 'incomplete' ? endingBesideLack(services, status) : null
+}
+
+/** The order is done if only services that it has left alone lack replicas, as when their node is off. */
+function endingBesideLack (changes: Plan['services'], { services, serving }: AppStatus): Ending | null {
+  const changed = changes.filter(({ action }) => action !== 'keep').map(({ service }) => service)
+  const lacking = services.filter(lacksReplicas)
+  if (changed.length === 0 || lacking.some(({ service }) => changed.includes(service))) return null
+  const reason = lacking.map(({ service, ready, wanted, note }) =>
+    `${service} has ${ready} of ${wanted} replicas${note && `: ${note}`}`).join('; ')
+  return { ...ending('serving', serving), reason }
 }
 
 /** One that waits for the promotion has none yet. */
@@ -185,7 +196,7 @@ export function rolloutText (rollout: Rollout, style: Style): string {
   } = rollout
   const sentences: Readonly<Record<Ending['outcome'], string>> = {
     'ordered': `is ordered; follow it with: hivemind app show ${app}`,
-    'serving': changed ? `serves, after ${seconds} s` : 'serves',
+    'serving': `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
     'canary': `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
     'shadowed': verdict === 'same'
       ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +

@@ -1,10 +1,7 @@
 /** Which volumes of a release get standbys, and what its plan says about them. Pure. */
-import {
-  GUEST_KINDS, HYPERVISOR_OFFERS, memoryMiBOf, readFacts, type ServiceSpec
-} from '@hivemind/contracts'
-import { parseSelector, selects } from '@hivemind/role'
+import { GUEST_KINDS, memoryMiBOf, type ServiceSpec } from '@hivemind/contracts'
 import { ownValue } from '../../applications.ts'
-import { TAGS } from '../../rollout/index.ts'
+import { Cluster, TAGS } from '../../rollout/index.ts'
 import type { View } from '../../view.ts'
 import type { Schedules } from './backups.ts'
 import type { WantedService } from './draft.ts'
@@ -42,19 +39,11 @@ export const spreadStandbys = (standbys: Standbys, services: readonly Service[])
 })
 
 /** How many nodes have the memory and the tags for a group. `placement` checks the rest, and reports it in `status`. */
-function countHomes (app: string, group: readonly Service[], { members, feeds, resources }: View): number {
+function countHomes (app: string, group: readonly Service[], cluster: Cluster): number {
   const neededMiB = group.reduce((sum, { spec, replicas }) => sum + (spec.job ? 0 : replicas * memoryMiBOf(spec)), 0)
-  const others = resources.filter(({ kind, definition, tags }) =>
-    kind === GUEST_KINDS.guest && definition['wanted'] === 'running' &&
-    !(tags[TAGS.app] === app && group.some(({ name }) => name === tags[TAGS.service])))
-  const [offers, byNode] = [readFacts(HYPERVISOR_OFFERS, feeds), Map.groupBy(others, ({ parent }) => parent)]
-  const selectors = group.flatMap(({ spec }) => spec.container.nodeTags || []).map(text => parseSelector(text))
-  return members.filter(({ id, reachable, isDraining, tags = {} }) => {
-    const usedMiB =
-      byNode.get(id)?.reduce((sum, { definition }) => sum + Number(definition['memoryMiB'] ?? 512), 0) ?? 0
-    const memoryMiB = offers.get(id)?.facts.node.memoryMiB ?? -1
-    return reachable && !isDraining && memoryMiB - usedMiB >= neededMiB && selectors.every(one => selects(one, tags))
-  }).length
+  const own = cluster.ownedBy(app, GUEST_KINDS.guest)
+    .filter(({ tags }) => group.some(({ name }) => name === tags[TAGS.service]))
+  return cluster.nodesFor(group.map(({ spec }) => spec), neededMiB, own).length
 }
 
 /** @param asked - those that the file names */
@@ -67,7 +56,7 @@ export function standbyNotes (
   )
   const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
   const crowded = groupsOf(services)
-    .filter(group => volumesOf(group).some(name => kept.includes(name)) && countHomes(app, group, view) < 2)
+    .filter(group => volumesOf(group).some(name => kept.includes(name)) && countHomes(app, group, new Cluster(view)) < 2)
   return [
     ...listed('these volumes get a standby on another node', changed.map(name => `${name} (every ${standbys[name]}s)`)),
     ...listed('these volumes need one because they run together with such a volume',

@@ -2,7 +2,9 @@
 import type { Machine, Replica } from '../cluster.ts'
 import { TAGS } from '../names.ts'
 import type { Situation, Version } from '../situation.ts'
+import { isIncurable } from './healing.ts'
 import { create, departureOf, isSilent, lackOf, type NewReplica } from './replicas.ts'
+import { homesOf } from './spreading.ts'
 
 /** A route lists those of two revisions, and its definition has at most 16 KiB. */
 export const ROUTED_REPLICAS_MAX = 300
@@ -27,7 +29,9 @@ function unfitnessOf (replica: Replica, version: Version, at: Situation): string
   // A service that only sets something up would do so again.
   if (isPinned || (phase === 'ended' && exit?.outcome === 'finished')) return ''
   if (isSilent(replica, at)) return `${node?.name ?? 'its node'} does not report`
-  return node !== undefined && at.cluster.isLeaving(node) ? `${node.name} is drained` : ''
+  if (node !== undefined && at.cluster.isLeaving(node)) return `${node.name} is drained`
+  if (isIncurable(replica, version, at)) return 'it fails its health check, and restarts have not helped'
+  return replica.row.tags[TAGS.movesTo] === undefined ? '' : `${node?.name} has too many replicas of its service`
 }
 
 /** Those that work first, and of them the first on each node, so that scaling down keeps them spread. */
@@ -69,12 +73,21 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
   ]
   const lack = lacking.length === 0 ? '' : lackOf(version, at)
   const [names, replaced] = [freeNames(version, own), [...unfit]]
-  for (const [index, machine] of (lack === '' ? lacking : []).entries())
-    create(version, { name: names.next().value, isStarted, machine, ...reasonOf(at, machine, replaced[index]) }, at)
+  for (const [index, machine] of (lack === '' ? lacking : []).entries()) {
+    const hint = hintFor(replaced[index]?.[0], version, fit, at)
+    create(version, { name: names.next().value, isStarted, machine, hint, ...reasonOf(at, machine, replaced[index]) }, at)
+  }
   const [wanted, kept] = [machines.length + others, new Set(members)]
   const leaving = byWorth(own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost'))
     .slice(0, wanted - members.filter(({ isLive }) => isLive).length)
   return { version, wanted, members, leaving, lack }
+}
+
+/** The node for a successor, where `placement` would not know that the old node is no good. */
+function hintFor (old: Replica | undefined, version: Version, fit: readonly Replica[], at: Situation): string | undefined {
+  if (old === undefined) return undefined
+  if (!isIncurable(old, version, at)) return old.row.tags[TAGS.movesTo]
+  return homesOf(version, fit, at).find(({ id }) => id !== old.row.parent)?.id
 }
 
 function reasonOf (
@@ -84,7 +97,10 @@ function reasonOf (
   if (machine !== undefined)
     return { why: `it is for the machine ${machine.node.name}`, cause: at.latestOf([machine.row]) }
   if (replaced === undefined) return { why: 'its service needs it' }
-  return { why: `it replaces ${replaced[0].row.name}: ${replaced[1]}`, cause: departureOf(replaced[0], at) }
+  const [old, why] = replaced
+  const isOwnDecision = [TAGS.healed, TAGS.movesTo].some(tag => tag in old.row.tags)
+  const cause = departureOf(old, at)
+  return { why: `it replaces ${old.row.name}: ${why}`, cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause }
 }
 
 /** A holder that does not know whether its write has arrived chooses the same name again. */

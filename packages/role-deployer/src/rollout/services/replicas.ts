@@ -1,6 +1,6 @@
 /** The writes that make, start, admit and end replicas. Pure. */
 import {
-  GUEST_KINDS, MACHINE, type RouteGroup, readyReplica, replicaDefinition, startedReplica, stoppedReplica
+  GUEST_KINDS, MACHINE, type ReplicaFields, type RouteGroup, readyReplica, replicaDefinition, startedReplica, stoppedReplica
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { listOf, type Machine, type Replica } from '../cluster.ts'
@@ -15,6 +15,8 @@ export interface NewReplica {
   readonly isStarted: boolean
   readonly why: string
   readonly machine?: Machine | undefined
+  /** ID of the node that it should get if it fits there. */
+  readonly hint?: string | undefined
   readonly cause?: Cause
 }
 
@@ -45,18 +47,36 @@ export function lackOf (version: Version, at: Situation): string {
   return name === undefined ? '' : `the application has no ${kind}/${name} yet`
 }
 
-export function create (version: Version, { name, isStarted, why, machine, cause }: NewReplica, at: Situation): void {
+/** A job does not run again after a reboot, so what it depends on takes its place. */
+function awaitedBy ({ spec }: Version, at: Situation): NonNullable<ReplicaFields['after']> {
+  const awaited = new Map<string, boolean>()
+  const [links, jobs] = [[...spec.dependsOn], new Set<string>()]
+  for (const { service, condition } of links) {
+    const other = at.target.get(service)?.spec
+    if (other?.job === false) awaited.set(service, awaited.get(service) === true || condition === 'healthy')
+    else if (other !== undefined && !jobs.has(service)) {
+      jobs.add(service)
+      links.push(...other.dependsOn)
+    }
+  }
+  return [...awaited].map(([service, mustBeHealthy]) => ({ service, mustBeHealthy }))
+}
+
+export function create (version: Version, replica: NewReplica, at: Situation): void {
+  const { name, isStarted, why, machine, hint, cause } = replica
+  const after = version.spec.runtime === undefined ? [] : awaitedBy(version, at)
   const { revision, secret, images } = version
   const spec = withAliasResources(at.name, version)
   const prepared = replicaDefinition({
     application: at.name, service: version.name, revision, spec, secret, networks: networksOf(at.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(at.name, volume), services: offersOf(version, at),
+    after: after.length === 0 ? undefined : after,
     isClone: at.isClone || spec.copy !== undefined || undefined
   })
   // A hint alone would let it go to any node if its machine is full.
   const nodeTags = [spec.container.nodeTags ?? '', `pool=${spec.pool}`].filter(Boolean).join(',')
-  const place = machine === undefined ? {} : { hint: machine.node.id, nodeTags }
+  const place = machine === undefined ? hint && { hint } : { hint: machine.node.id, nodeTags }
   const definition = { ...isStarted ? startedReplica(prepared) : prepared, ...place }
   const tags = {
     [TAGS.app]: at.name, [TAGS.service]: version.name, [TAGS.revision]: revision, [TAGS.release]: String(at.release),

@@ -11,8 +11,10 @@ import type { Situation, Version } from '../situation.ts'
 import type { Failure } from '../state.ts'
 import { LIMITS_MS } from '../timers.ts'
 import { type Gate, gateOf } from './gates.ts'
+import { heal } from './healing.ts'
 import { maintain, type ReplicaSet } from './replica-set.ts'
 import { admit, isDown, isSilent, needsStart, type Remains, retire, start } from './replicas.ts'
+import { spread } from './spreading.ts'
 import { isPrepared, passVolumes, type Writers } from './volumes.ts'
 
 export interface Service {
@@ -96,6 +98,11 @@ export function stepService (given: Service, writers: Writers, at: Situation): S
   for (const set of sets) for (const replica of set.members) {
     if (!isExclusive && needsStart(replica)) start(replica, at)
     else if (set === admitted && !replica.isLive && gates.get(replica)?.isPassed) admit(replica, at)
+  }
+  for (const { version, members } of sets) {
+    const own = service.replicas.filter(({ revision }) => revision === version.revision)
+    heal(version, own, members, at)
+    spread(version, own, at)
   }
   const kept = new Set(sets.flatMap(({ members, leaving }) => [...members, ...leaving]))
   return {

@@ -9,6 +9,7 @@ import type { Driver, Guest, GuestPlace } from '../drivers/driver.ts'
 import { unlessFull } from '../full-disk.ts'
 import { readStandby } from '../standbys/record.ts'
 import type { GuestReport } from './guest-report.ts'
+import { recordStart } from './incidents.ts'
 import { startOnce } from './jobs.ts'
 import { Mover } from './mover.ts'
 import { GuestFile, type GuestRecord } from './record.ts'
@@ -124,6 +125,7 @@ export class GuestActions {
     await driver.define(secret === undefined ? guest : { ...guest, secret: await this.#node.secret(secret) })
     await startOnce(vm, this.file, async () => await driver.start(guest))
     this.restarts.started(vm, performance.now())
+    recordStart(place)
     // From now on, it may shut itself down. Not earlier: the last end would seem to be its own.
     if (this.file.present?.asked === vm.run) this.file.write(vm, { asked: 0 })
     await this.#node.networks.announce(vm)

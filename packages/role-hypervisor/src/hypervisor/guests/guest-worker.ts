@@ -12,9 +12,9 @@ import type { GuestFact } from '../../shared/facts.ts'
 import { isChangedSince, restoreVm, type Vm } from '../../shared/vm.ts'
 import { DisksBusyError, type Driver, type GuestPlace, type Process, WaitingError } from '../drivers/driver.ts'
 import { Keeper } from '../kept/keeper.ts'
-import { noticeKills } from '../memory/kills.ts'
 import { GuestActions } from './guest-actions.ts'
 import { GuestReport } from './guest-report.ts'
+import { noticeIncidents } from './incidents.ts'
 import { endedJob } from './jobs.ts'
 import type { NodeServices } from './services.ts'
 import { sharedGuest } from './shared-disks.ts'
@@ -46,7 +46,7 @@ export class GuestWorker {
   #failed: { readonly vm: Vm, readonly problem: string } | null = null
   /** What is wrong with a guest that runs. */
   #pause = ''
-  #program: Process['program']
+  #program: Partial<GuestFact> = {}
   #nextLookMs = POLL_MS
 
   /** @param directory - for the guests of this node */
@@ -146,11 +146,11 @@ export class GuestWorker {
   async #look (place: GuestPlace, driver: Driver): Promise<LocalGuest> {
     const record = this.#actions.file.present
     const found = record === null ? NO_PROCESS : await driver.status(place)
-    noticeKills(place)
+    const incidents = noticeIncidents(place)
     const job = endedJob(place.vm, this.#actions.file, found)
     const process = job ?? found
     this.#nextLookMs = Math.max(SOON_MS, Math.min(POLL_MS, driver.nextLookMs?.(place) ?? POLL_MS))
-    this.#program = process.program
+    this.#program = { ...process.program, ...incidents }
     this.#pause = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}
     const local = {

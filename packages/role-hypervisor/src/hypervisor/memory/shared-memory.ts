@@ -14,7 +14,7 @@ import { memoryKillProblem } from '../problems.ts'
 import { MIB } from '../storages.ts'
 import { cgroupOf, sharedCgroupOf } from './cgroup-paths.ts'
 import { groupsBelow, limitMemory, processesOf, removeGroup } from './controller.ts'
-import { hasRecentKill, recordKill } from './kills.ts'
+import { countRecentKills, recordKill } from '../guests/incidents.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
@@ -70,9 +70,10 @@ export class SharedMemory {
   }
 
   problems (node: string): readonly Problem[] {
-    const kills = this.#node.vms()
-      .filter(({ id, replica }) => replica !== undefined && hasRecentKill(this.#directoryOf(id)))
-      .map(vm => memoryKillProblem(vm, node, this.#capMiB))
+    const kills = this.#node.vms().flatMap(vm => {
+      const count = vm.replica === undefined ? 0 : countRecentKills(this.#directoryOf(vm.id))
+      return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB)
+    })
     return this.#failure === '' ? kills : [...kills, {
       type: 'shared-memory-fails', object: `node/${node}`, severity: 'critical',
       cause: `${node} cannot cap the memory of its services without mem_limit: ${this.#failure}`,

@@ -47,7 +47,7 @@ export class GuestNetworks {
     }
   }
 
-  get #known (): readonly KnownGuest[] {
+  get known (): readonly KnownGuest[] {
     const { view } = this.#sources.context()
     return [...this.#sources.guests()?.all ?? []].flatMap(({ id, fact, move, startedWith }) => {
       const row = view.vms.get(id)
@@ -56,7 +56,7 @@ export class GuestNetworks {
     })
   }
 
-  get #present (): readonly PresentGuest[] { return presentGuests(this.#known, this.#sources.context().self.id) }
+  get present (): readonly PresentGuest[] { return presentGuests(this.known, this.#sources.context().self.id) }
 
   /** For the offer of this node. */
   get features (): readonly string[] {
@@ -89,7 +89,7 @@ export class GuestNetworks {
     const { self, view: { networks }, config: { lowPorts = [] } } = this.#sources.context()
     const withPorts = (guests: ReadonlyArray<{ readonly vm: Vm }>): readonly Vm[] =>
       guests.map(({ vm }) => vm).filter(({ ports = [] }) => ports.length > 0)
-    const known = this.#known
+    const known = this.known
     const publishing = withPorts(presentGuests(known, self.id))
     const idle = withPorts(known)
       .filter(({ id, parent, moveTo }) => [parent, moveTo].includes(self.id) && !publishing.some(vm => vm.id === id))
@@ -108,7 +108,7 @@ export class GuestNetworks {
   publish (): void {
     const context = this.#sources.context()
     if (!context.view.net.isUpgraded) return
-    const guests = this.#present
+    const guests = this.present
     publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey: this.node.publicKey })
     context.publish(SERVICES, serviceFacts(guests))
   }

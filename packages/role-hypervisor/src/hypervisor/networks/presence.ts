@@ -11,7 +11,7 @@ const BY_CHECK = { starting: 'unknown', healthy: 'passing', unhealthy: 'failing'
 /** A guest of this node, as its worker knows it. */
 export interface KnownGuest {
   readonly vm: Vm
-  readonly fact: Pick<GuestFact, 'state' | 'health'> | null
+  readonly fact: Pick<GuestFact, 'state' | 'health' | 'allRestarts' | 'memoryKills'> | null
   readonly move: MoveFact | null
   readonly startedWith: Readonly<Record<string, unknown>>
 }

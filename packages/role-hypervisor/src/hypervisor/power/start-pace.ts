@@ -1,9 +1,14 @@
-/** Lets the guests of a node that has booted start a few at a time, so that they do not starve each other. Pure. */
+/**
+ * Lets the guests of a node that has booted start a few at a time, so that they do not starve each other, and
+ * replicas after the services that they depend on. Pure.
+ */
 import type { ResourceRow } from '@hivemind/role'
 import type { Vm } from '../../shared/vm.ts'
 
 /** How long a guest counts as one that boots. Nothing tells when it is ready. */
 const BOOT_MS = { machine: 5_000, other: 1_000 } as const
+/** Then a replica starts without the services that it depends on, whose node may be gone for good. */
+const DEPENDENCIES_MS = 180_000
 const AT_ONCE = { least: 2, most: 8 } as const
 
 export class StartPace {
@@ -11,16 +16,19 @@ export class StartPace {
   readonly #returning = new Map<string, unknown>()
   readonly #atOnce: number
   #bootsEndMs: number[] = []
+  readonly #beganMs: number
 
   /** @param rows - the guests of this node when the role begins */
-  constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number) {
+  constructor (rows: Iterable<Pick<ResourceRow, 'id' | 'definition'>>, cpus: number, nowMs: number) {
+    this.#beganMs = nowMs
     for (const { id, definition } of rows) this.#returning.set(id, definition['run'])
     this.#atOnce = Math.min(AT_ONCE.most, Math.max(AT_ONCE.least, Math.floor(cpus / 2)))
   }
 
   /** Whether it is its turn. A guest that somebody has started since does not wait. */
-  mayStart ({ id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>, nowMs: number): boolean {
+  mayStart ({ id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>, nowMs: number, areDependenciesUp: () => boolean): boolean {
     if (this.#returning.get(id) !== run) return true
+    if (nowMs < this.#beganMs + DEPENDENCIES_MS && !areDependenciesUp()) return false
     this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)
     if (this.#bootsEndMs.length >= this.#atOnce) return false
     this.#bootsEndMs.push(nowMs + (driver === 'qemu' ? BOOT_MS.machine : BOOT_MS.other))

@@ -53,6 +53,7 @@ const record = supervision.extend({
   /** Whether it has got its stop signal while it handled that. */
   isSignalled: z.boolean().optional(),
   health: programFacts.shape.health,
+  wasHealthy: programFacts.shape.wasHealthy,
   /** How the run before has ended. */
   exit: programFacts.shape.exit
 })

@@ -15,6 +15,7 @@ interface Watched {
   /** The same time, by a clock that nobody sets. */
   readonly zeroMs: number
   health: Health
+  wasHealthy: boolean
   isChecking: boolean
 }
 
@@ -23,18 +24,19 @@ export class HealthChecks {
 
   /** Begin a check if one is due. @returns what is known so far about a container that runs */
   look (place: Place, run: RunRecord): Pick<Process, 'problem' | 'program'> {
-    const { check, startedAt, health: noted, isAsked } = run
+    const { check, startedAt, health: noted, wasHealthy = false, isAsked } = run
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)
     if (watched?.startedAt !== startedAt) {
       const zeroMs = performance.now() - Math.max(0, Date.now() - startedAt)
-      watched = { startedAt, zeroMs, health: { ...STARTING, state: noted ?? 'starting' }, isChecking: false }
+      watched = { startedAt, zeroMs, health: { ...STARTING, state: noted ?? 'starting' }, wasHealthy, isChecking: false }
       this.#watched.set(place.directory, watched)
     }
     const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
     if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, check, watched)
     const problem = `its health check fails${failure && `: ${failure}`}`
-    return { program: { health: state }, ...state === 'unhealthy' && { problem } }
+    const program = { health: state, ...watched.wasHealthy && { wasHealthy: true } }
+    return { program, ...state === 'unhealthy' && { problem } }
   }
 
   /** Time until a check is due, or may have ended; undefined without checks. */
@@ -62,11 +64,14 @@ export class HealthChecks {
     // A temporary server may have begun or ended during the check.
     const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
     watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
+    watched.wasHealthy ||= watched.health.state === 'healthy'
     watched.isChecking = false
     // So that a restart of the role does not make a healthy container `starting`.
-    const [record, { state }] = [readRun(place), watched.health]
+    const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
     if (record?.startedAt !== watched.startedAt || record.health === state) return
-    try { writeRun(place, { ...record, health: state }) } catch { /* The disk is full; the next check tries again. */ }
+    try {
+      writeRun(place, { ...record, health: state, wasHealthy })
+    } catch { /* The disk is full; the next check tries again. */ }
   }
 }
 

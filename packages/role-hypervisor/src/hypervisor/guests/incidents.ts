@@ -1,0 +1,72 @@
+/**
+ * Counts how often a replica was started on this node, and how often one of its processes was killed for memory. The
+ * kernel forgets its own count when the container starts again, so the numbers are in a file beside the guest.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { replaceFileSync } from '@hivemind/system'
+import * as z from 'zod'
+import type { GuestFact } from '../../shared/facts.ts'
+import type { GuestPlace } from '../drivers/driver.ts'
+import { unlessFull } from '../full-disk.ts'
+import { cgroupOf } from '../memory/cgroup-paths.ts'
+import { countKills, identityOf } from '../memory/controller.ts'
+
+type Place = Pick<GuestPlace, 'vm' | 'directory'>
+
+/** A kill is a problem for so long. */
+const REPORTED_MS = 3_600_000
+
+const incidents = z.object({
+  starts: z.int().default(0),
+  kills: z.int().default(0),
+  /** In milliseconds since 1970. */
+  killedAt: z.number().default(0),
+  /** The control group of the last kill by the kernel, and its count then. */
+  group: z.string().default(''),
+  groupKills: z.int().default(0)
+})
+type Incidents = z.output<typeof incidents>
+
+const pathOf = (directory: string): string => join(directory, 'incidents.json')
+
+function read (directory: string): Incidents {
+  try { return incidents.parse(JSON.parse(readFileSync(pathOf(directory), 'utf8'))) } catch { return incidents.parse({}) }
+}
+
+const write = (directory: string, counts: Incidents): void =>
+  unlessFull(() => replaceFileSync(pathOf(directory), JSON.stringify(counts), { durable: false }))
+
+export function recordStart ({ vm, directory }: Place): void {
+  if (vm.type !== 'replica') return
+  const known = read(directory)
+  write(directory, { ...known, starts: known.starts + 1 })
+}
+
+/** A kill by the role itself, which the kernel does not count. */
+export function recordKill ({ directory }: Place): void {
+  const known = read(directory)
+  write(directory, { ...known, kills: known.kills + 1, killedAt: Date.now() })
+}
+
+/**
+ * Record the kernel's kills that are new. Call it also between the end of a container and its next start.
+ *
+ * @returns the counts that are not zero
+ */
+export function noticeIncidents (place: Place): Pick<GuestFact, 'allRestarts' | 'memoryKills'> {
+  const { vm, directory } = place
+  if (vm.type !== 'replica') return {}
+  const [known, groupKills] = [read(directory), countKills(cgroupOf(place))]
+  const group = groupKills === 0 ? '' : String(identityOf(cgroupOf(place)))
+  const added = Math.max(0, groupKills - (group === known.group ? known.groupKills : 0))
+  const kills = known.kills + added
+  if (added > 0) write(directory, { ...known, kills, killedAt: Date.now(), group, groupKills })
+  return { ...known.starts > 1 && { allRestarts: known.starts - 1 }, ...kills > 0 && { memoryKills: kills } }
+}
+
+/** @returns all kills of a replica, or 0 unless the last one is recent */
+export function countRecentKills (directory: string): number {
+  const { kills, killedAt } = read(directory)
+  return Date.now() - killedAt < REPORTED_MS ? kills : 0
+}

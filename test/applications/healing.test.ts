@@ -1,0 +1,83 @@
+/**
+ * Goal: an application looks after itself. Method: a real agent with runc and nginx, a web server that can hang, and a
+ * database that is slow to start. The deployer's model has the cases with several nodes.
+ *
+ * Roles: certificates, deployer, hypervisor, nginx.
+ */
+import { writeFileSync } from 'node:fs'
+import type { ReplicaStatus } from '@hivemind/contracts'
+import t from 'tap'
+import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup } from '../support/cleanup.ts'
+import { expectOk, until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { get } from './load.ts'
+import { APP, Shop, WEB } from './shop.ts'
+
+const skip = appsUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const cleanup = new Cleanup()
+const cluster = new AppHosts(cleanup)
+const { file } = new Shop(cluster.fleet.directory)
+t.teardown(() => cleanup.run())
+
+// The page of `web` has a line for each of its starts, which says whether `db` answered then.
+writeFileSync(file, `name: ${APP}
+x-base: &base
+  build: image
+  mem_limit: 32M
+  storage_opt: { size: 64M }
+  stop_grace_period: 1s
+  healthcheck: { test: "wget -q -O /dev/null http://127.0.0.1:8000/", interval: 1s, timeout: 5s, retries: 2, start_period: 5m }
+services:
+  db:
+    <<: *base
+    command: ["sh", "-c", "sleep 3; echo up > index.html; exec httpd -f -p 8000"]
+  web:
+    <<: *base
+    command: ["sh", "-c", "{ wget -q -O - http://db:8000/ || echo down; } >> index.html; httpd -f -p 8000 & wait"]
+    depends_on: { db: { condition: service_healthy } }
+    x-hivemind: { route: ${WEB}, port: 8000 }
+`)
+
+const exec = async (...command: readonly string[]) =>
+  await cluster.fleet.run('a', ['app', 'exec', APP, 'web', '--timeout', '60s', '--', ...command])
+
+const web = async (): Promise<ReplicaStatus | undefined> =>
+  (await cluster.status(APP)).replicas.find(({ service }) => service === 'web')
+
+/** @returns what the page says once it has so many lines */
+const awaitStarts = async (count: number): Promise<readonly string[]> => await until('the site', async () => {
+  const { status, body } = await get(cluster.network.ip('a'), WEB)
+  const lines = body.trim().split('\n')
+  return status === 200 && lines.length >= count && lines
+})
+
+t.before(async () => {
+  await cluster.fleet.init('a')
+  expectOk(await cluster.apply(file, ['--yes']))
+})
+
+t.test('a replica that hangs is restarted, and the restart is counted', async t => {
+  expectOk(await exec('sh', '-c', 'kill -STOP $(busybox pidof httpd)'))
+  await until('the restart', async () => (await web())?.restarts === 1)
+  t.same(await awaitStarts(2), ['up', 'up'])
+})
+
+t.test('a process that is killed for memory is counted, and shown with the limit', async t => {
+  await exec('busybox', 'tail', '/dev/zero')
+  await until('the count', async () => ((await web())?.memoryKills ?? 0) > 0)
+  t.match(await web(), { memoryKills: 1, memoryLimit: '32 MiB' })
+})
+
+t.test('after a loss of power, a service starts when its database is healthy', async t => {
+  const { length } = await awaitStarts(1)
+  await cluster.lose('a')
+  await cluster.bringBack('a')
+  t.equal((await awaitStarts(length + 1)).at(-1), 'up')
+})
