@@ -17,6 +17,7 @@ export const CONNECTIONS = 2
 const ATTEMPTS = 4
 const RETRY_MS = { first: 100, most: 1_000 } as const
 const ANSWER_MAX = 64 * 1_048_576
+const BROKEN = 'the connection was aborted before all had arrived; the log of the other node may say why'
 
 /** What the other node answers, as opposed to a broken connection. Trying again does not help. */
 export class RefusedError extends Error {}
@@ -98,9 +99,15 @@ export class FileClient {
 
 async function * hashed (response: IncomingMessage): AsyncGenerator<Buffer, void, void> {
   const hash = createHash('sha256')
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    hash.update(chunk)
-    yield chunk
+  try {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      hash.update(chunk)
+      yield chunk
+    }
+  } catch (error) {
+    // Node only says "aborted", and users read this in the problem of a standby or a move.
+    const { code } = error as NodeJS.ErrnoException
+    throw code === 'ECONNRESET' ? Object.assign(new Error(BROKEN, { cause: error }), { code }) : error
   }
   if (response.trailers[HASH_TRAILER] !== hash.digest('hex')) throw new Error('what has arrived is damaged')
 }

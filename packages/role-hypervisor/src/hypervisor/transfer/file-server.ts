@@ -47,7 +47,8 @@ export function makeFileServer (files: Files, key: () => Buffer | null): Server 
 async function answer ({ url = '', headers }: IncomingMessage, response: ServerResponse, files: Files): Promise<void> {
   const { pathname, search } = new URL(url, 'https://node')
   const end = new AbortController()
-  response.once('close', () => end.abort())
+  // A complete answer is closed too, and that comes before `pipeline` has seen its end.
+  response.once('close', () => { if (!response.writableFinished) end.abort() })
   if (pathname === STANDBY_PATH) return await answerStandby(search, response, end.signal, files)
   const path = find(pathname, search === '?tree', files)
   if (typeof path !== 'string') return sendJson(response, await listDisks(path))
