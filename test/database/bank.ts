@@ -7,6 +7,7 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import type { Client } from '@hivemind/api'
 import { run } from '@hivemind/system'
 import { CACHE } from '../docker/debian-packages.ts'
 import { buildImage } from '../docker/stacks/images.ts'
@@ -21,11 +22,15 @@ const DEPOSIT_PAUSE_MS = 500
 /** pgbench writes its log when it ends, so it is started again and again. */
 const ROUND = ['--no-vacuum', '--client=4', '--rate=50', '--time=5', '--log']
 
+export const clientProgram = (name: string): string => join(PROGRAMS, readdirSync(PROGRAMS).at(-1) ?? '', 'bin', name)
+
 /** What clients have seen. */
 export interface Service {
   transactions: number
   longestMs: number
   requests: number
+  /** The longest time between two deposits that were confirmed. */
+  pauseMs: number
   readonly failures: string[]
 }
 
@@ -65,9 +70,17 @@ export class Bank {
     expectOk(await this.cluster.apply(file, ['--yes']))
   }
 
+  /** The agent of the entrance, which stays in the cluster when another node is cut off. */
+  get agent (): Client { return this.cluster.fleet.agent(this.entrance).client }
+
+  /** Run a command there. @returns its output @throws when it fails */
+  async hivemind (...words: readonly string[]): Promise<string> {
+    return expectOk(await this.cluster.run(words, this.entrance)).stdout
+  }
+
   /** The items that a command lists. */
   async list<Item> (...words: readonly string[]): Promise<readonly Item[]> {
-    return (JSON.parse(await this.cluster.hivemind(...words, '-o', 'json')) as { items: Item[] }).items
+    return (JSON.parse(await this.hivemind(...words, '-o', 'json')) as { items: Item[] }).items
   }
 
   /** Let the clients use a node without the database. @returns the node that has it */
@@ -84,23 +97,27 @@ export class Bank {
       this.cluster.containers(host).some(bundle => existsSync(join(bundle, 'mounts/volume-bank_data'))))
   }
 
-  async client (program: string, words: readonly string[], timeoutMs = 600_000): Promise<string> {
-    const env = {
-      PGHOST: this.cluster.network.ip(this.entrance), PGUSER: 'postgres', PGPASSWORD: 'example', PGCONNECT_TIMEOUT: '5'
-    }
-    const path = join(PROGRAMS, readdirSync(PROGRAMS).at(-1) ?? '', 'bin', program)
-    return (await run(path, words, { env, timeoutMs })).stdout
+  /** For a client of PostgreSQL that uses the balancer of a node. */
+  environment (host: string): Record<string, string> {
+    return { PGHOST: this.cluster.network.ip(host), PGUSER: 'postgres', PGPASSWORD: 'example', PGCONNECT_TIMEOUT: '5' }
   }
 
-  async query (sql: string): Promise<string> { return (await this.client('psql', ['-qAtc', sql])).trim() }
+  async client (program: string, words: readonly string[], timeoutMs = 600_000, host = this.entrance): Promise<string> {
+    return (await run(clientProgram(program), words, { env: this.environment(host), timeoutMs })).stdout
+  }
+
+  async query (sql: string, host = this.entrance): Promise<string> {
+    return (await this.client('psql', ['-qAtc', sql], undefined, host)).trim()
+  }
 
   /** Wait until the site takes a deposit. */
   async served (): Promise<void> { await until('a deposit', async () => await this.#deposit(2_000)) }
 
   /** Let pgbench and the site's client work for as long as something else lasts. */
   async underLoad (work: () => Promise<void>): Promise<Service> {
-    const service: Service = { transactions: 0, longestMs: 0, requests: 0, failures: [] }
+    const service: Service = { transactions: 0, longestMs: 0, requests: 0, pauseMs: 0, failures: [] }
     let isOver = false
+    let confirmedMs = performance.now()
     const repeat = async (step: () => Promise<void>): Promise<void> => {
       while (!isOver) {
         await step().catch(async (error: Error) => {
@@ -112,6 +129,8 @@ export class Bank {
     const clients = [repeat(async () => await this.#benchRound(service)), repeat(async () => {
       service.requests++
       await this.#deposit(15_000)
+      service.pauseMs = Math.max(service.pauseMs, performance.now() - confirmedMs)
+      confirmedMs = performance.now()
       await delay(DEPOSIT_PAUSE_MS)
     })]
     try { await work() } finally {

@@ -83,6 +83,11 @@ export class AppHosts {
       .map(word => word.slice('--bundle='.length))
   }
 
+  /** The other nodes cannot reach a node, while clients still can. */
+  partition (host: string): void {
+    this.network.cut(HOSTS.filter(other => other !== host).flatMap(other => [[host, other], [other, host]]))
+  }
+
   /** A node loses its network, its agent and its containers. */
   async lose (host: string): Promise<void> {
     this.network.cut([...HOSTS, OWN].filter(other => other !== host).flatMap(other => [[host, other], [other, host]]))
