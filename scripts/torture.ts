@@ -10,6 +10,7 @@ import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { buildPackages } from './testing/build.ts'
 import { tortureBackups } from './torture/applications/backups.ts'
 import { tortureApplications } from './torture/applications/run.ts'
+import { tortureStandbys } from './torture/applications/standbys.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
 import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
@@ -30,6 +31,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--seed N]
        npm run torture -- --setup PARTS
        npm run torture -- --backups N [--seed N]
+       npm run torture -- --standbys N [--seed N]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
   --cycles N    cycles of each fault. Without --minutes and --faults: kill the leader N times during appends
@@ -47,6 +49,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
+  --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
 examples:
   npm run torture -- --cycles 50
   npm run torture -- --minutes 10 --faults power,cuts
@@ -77,6 +80,7 @@ const { values } = parseArgs({
     uploads: { type: 'string' },
     rollouts: { type: 'string' },
     backups: { type: 'string' },
+    standbys: { type: 'string' },
     help: { type: 'boolean' }
   }
 })
@@ -108,6 +112,7 @@ async function broken (): Promise<number> {
   if (values.setup !== undefined) return await tortureSetup(say, values.setup)
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
+  if (values.standbys !== undefined) return await tortureStandbys(say, whole(values.standbys, 30), seedOf())
   if (isForApplications) {
     const [updates = 0, volumeUpdates = 0, rollouts = 0] = [values.updates, values.uploads, values.rollouts].map(text =>
       text === undefined ? 0 : whole(text, 1)
@@ -130,7 +135,7 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (isForApplications || values.backups !== undefined) enterOwnNetwork()
+  if (isForApplications || values.backups !== undefined || values.standbys !== undefined) enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }
