@@ -33,7 +33,8 @@ x-base: &base
   mem_limit: 32M
   storage_opt: { size: 64M }
   stop_grace_period: 1s
-  healthcheck: { test: "wget -q -O /dev/null http://127.0.0.1:8000/", interval: 1s, timeout: 5s, retries: 2, start_period: 5m }
+  healthcheck:
+    { test: "wget -q -O /dev/null http://127.0.0.1:8000/", interval: 1s, timeout: 5s, retries: 2, start_period: 5m }
 services:
   db:
     <<: *base

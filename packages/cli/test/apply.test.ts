@@ -68,9 +68,15 @@ t.test('a rollout has ended only when its own release serves, has failed or was 
 
 t.test('an update does not wait for a service that it has left alone, and names what that lacks', async t => {
   const db = { ...WEB, service: 'db', ready: 0, note: 'b does not report' }
-  const changing = (service: string): Plan => ({ ...PLAN, services: [{ service, action: 'change', replicas: 1, changes: [] }] })
+  const changing = (service: string): Plan => ({
+    ...PLAN,
+    services: [{ service, action: 'change', replicas: 1, changes: [] }]
+  })
   const incomplete = status({ state: 'incomplete', services: [WEB, db] })
-  t.match(endingOf(changing('web'), incomplete), { outcome: 'serving', reason: 'db has 0 of 1 replicas: b does not report' })
+  t.match(endingOf(changing('web'), incomplete), {
+    outcome: 'serving',
+    reason: 'db has 0 of 1 replicas: b does not report'
+  })
   t.equal(endingOf(changing('db'), incomplete), null)
 })
 

@@ -61,7 +61,8 @@ export type ReplicaFields = z.output<typeof replicaFields>
 
 type Definition = Readonly<Record<string, unknown>>
 
-export interface ReplicaOrder extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
+export interface ReplicaOrder
+  extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
   readonly spec: ServiceSpec
   /** The resources of `spec.image` and `spec.filesImage`. */
   readonly images: { readonly image: Definition, readonly filesImage?: Definition | undefined }

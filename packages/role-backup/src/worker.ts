@@ -101,7 +101,11 @@ export class Worker {
     const steps = [...stepsFor(situation)]
     // A due backup may be put off, and a volume is no source for the moment in which its standby takes its place.
     const isOwed = situation.mayWrite && (isSourceDue(situation) || now - this.since < MINUTE_MS)
-    const needed = new Set<Activity>(['prune', ...steps.map(({ activity }) => activity), ...isOwed ? ['backup' as const] : []])
+    const needed = new Set<Activity>([
+      'prune',
+      ...steps.map(({ activity }) => activity),
+      ...(isOwed ? ['backup' as const] : [])
+    ])
     // What is no longer needed has not failed.
     for (const activity of subject.jobs.length > 0 ? [] : this.failures.keys())
       if (!needed.has(activity)) this.failures.delete(activity)

@@ -40,7 +40,12 @@ t.test('only the first backup of a volume restarts its service, and a rollback k
   t.match((await deployer.plan(shop())).notes, [/have no backup.*: data, logs$/])
   const first = await deployer.apply(shop('daily'))
   t.same(changesIn(first), ['db change: volumes'])
-  t.match(first.notes, [/no backup.*: logs$/, /schedule: data \(daily\)$/, /are converted.*: data$/, /only some.*: db$/])
+  t.match(first.notes, [
+    /no backup.*: logs$/,
+    /schedule: data \(daily\)$/,
+    /are converted.*: data$/,
+    /only some.*: db$/
+  ])
   deployer.end('succeeded')
   t.notOk((await deployer.plan(shop('daily'))).changed)
   t.match(await deployer.apply(shop('hourly')), { changed: true, services: [{ action: 'keep' }] })

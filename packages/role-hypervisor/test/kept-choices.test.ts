@@ -40,7 +40,8 @@ t.test('among several kept disks of one name, the list marks those to which --un
   const replaced = { set: 'abcdef012345', at: 1_000, ids: ['V2', 'V1'], last: { id: 'V2', node: 'B', fields: {} } }
   const [A, B] = [kept(db, { why: 'replaced' }), kept(row('V2', 'db', 'B'), { why: 'replaced' })]
   t.match(await cluster([row('V3', 'db', 'A', { replaced })], { A, B })('disks', {}), [
-    { id: 'V1', why: /^replaced$/ }, { id: 'V2', why: 'replaced at 1970-01-01T00:00:01.000Z, and --undo returns to them' }
+    { id: 'V1', why: /^replaced$/ },
+    { id: 'V2', why: 'replaced at 1970-01-01T00:00:01.000Z, and --undo returns to them' }
   ])
 })
 

@@ -17,7 +17,10 @@ import { probeCluster, type Setup } from './prepare.ts'
 export interface SetupKeeper {
   readonly recoveryKey: (key: string, which: 'first' | 'new') => void
   readonly nodes: (cluster: string, destinations: Readonly<Record<string, string>>) => void
-  readonly context: (context: { readonly addr: string, readonly certificate?: string, readonly token: string }, node: string) => void
+  readonly context: (
+    context: { readonly addr: string, readonly certificate?: string, readonly token: string },
+    node: string
+  ) => void
 }
 
 const itemOf = <Shape extends z.ZodRawShape>(shape: Shape) => z.object({ item: z.object(shape) })

@@ -179,9 +179,13 @@ function refusalsOf (node: NodePlan, situation: Situation): string[] {
   // As a second node, a reinstalled voter would hide that the cluster survives no failure any more.
   const former = situation.cluster?.members.find(one => !isUp(one) && hostsOf(one).includes(node.address))
   if (former !== undefined && agent === null) {
-    const commands = [...former.wanted === 'voter' ? ['cp remove'] : [], 'node remove'].map(one => `hivemind ${one} ${former.name}`)
-    return [`its address is that of node ${former.name}, which is down; if that is gone for good, first run ` +
-      `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`]
+    const commands = [...(former.wanted === 'voter' ? ['cp remove'] : []), 'node remove'].map(
+      one => `hivemind ${one} ${former.name}`
+    )
+    return [
+      `its address is that of node ${former.name}, which is down; if that is gone for good, first run ` +
+        `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`
+    ]
   }
   return [...machineRefusals(node, situation), ...node.needsHivemind ? packageRefusals(machine, situation.source) : []]
 }

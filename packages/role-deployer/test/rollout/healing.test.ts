@@ -12,7 +12,8 @@ const DB: Draft = { runtime: {}, container: { healthCheck }, volumes: [{ name: '
 const SPREAD = ['shop.web.1 on a', 'shop.web.1 on b', 'shop.web.1 on c']
 
 const first = (model: Model): Container => model.containers[0] as Container
-const areHealthy = (model: Model): boolean => model.containers.every(({ health, hangs }) => health === 'healthy' && !hangs)
+const areHealthy = (model: Model): boolean =>
+  model.containers.every(({ health, hangs }) => health === 'healthy' && !hangs)
 
 /** @returns how long it took until it was healthy again */
 async function hang (model: Model, container: Container): Promise<number> {
@@ -147,7 +148,11 @@ t.test('a replica knows the services that it waits for after a reboot, also thos
   await rollOut(model, {
     db: DB, cache: {}, migrate: { job: true, dependsOn: [{ service: 'db', condition: 'healthy' }] },
     web: {
-      runtime: {}, dependsOn: [{ service: 'migrate', condition: 'completed' }, { service: 'cache', condition: 'started' }]
+      runtime: {},
+      dependsOn: [
+        { service: 'migrate', condition: 'completed' },
+        { service: 'cache', condition: 'started' }
+      ]
     }
   })
   t.match(model.replicas.find(({ name }) => name.startsWith('shop.web'))?.definition['replica'],

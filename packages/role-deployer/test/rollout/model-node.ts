@@ -61,8 +61,14 @@ export class Container {
       return { ...fact, state: 'starting', problem: 'no such program' }
     if (startedAt === null) return { ...fact, state: 'stopped' }
     const young = now < startedAt + TIMES_MS.young
-    const health = this.behaviour === 'unhealthy' ? young ? 'starting' : 'unhealthy' : this.health
-    return { ...fact, state: this.signalledAt === null ? 'running' : 'stopping', young, health, wasHealthy: this.wasHealthy }
+    const health = this.behaviour === 'unhealthy' ? (young ? 'starting' : 'unhealthy') : this.health
+    return {
+      ...fact,
+      state: this.signalledAt === null ? 'running' : 'stopping',
+      young,
+      health,
+      wasHealthy: this.wasHealthy
+    }
   }
 }
 

@@ -8,7 +8,8 @@ const RETRY_MS = 300
 
 export const NOT_ORDERED = 'No release was ordered.'
 
-export const hasMoved = (error: unknown): boolean => error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
+export const hasMoved = (error: unknown): boolean =>
+  error instanceof HivemindError && error.code === 'HIVE_ROLE_REVOKED'
 
 const mayPass = (error: unknown): boolean => error instanceof HivemindError &&
   (error.details.retry !== 'no' || error.details.changed === 'unknown' || hasMoved(error))

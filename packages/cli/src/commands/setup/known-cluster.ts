@@ -65,7 +65,13 @@ export async function findTarget (context: Context, given: string | undefined): 
     if (!(error instanceof HivemindError) || cluster === undefined || addr !== agent.addr) throw error
     // ssh still works when that agent is down or behind a jump host, and can replace a token that has expired.
     const needsContext = error.details.status === UNAUTHORIZED
-    return { name, record, known: { id: cluster, destinations, members: [] }, needsContext, silentGateway: record.gateway }
+    return {
+      name,
+      record,
+      known: { id: cluster, destinations, members: [] },
+      needsContext,
+      silentGateway: record.gateway
+    }
   }
 }
 

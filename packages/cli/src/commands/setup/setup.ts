@@ -55,7 +55,18 @@ export const setup = defineCommand({
     )
     const { name, record: { id, owesKey }, known, needsContext, silentGateway } = target
     const checkout = findCheckout()
-    const request = { id, name, destinations, known, packageFile, checkout, packages, needsContext, silentGateway, owesKey }
+    const request = {
+      id,
+      name,
+      destinations,
+      known,
+      packageFile,
+      checkout,
+      packages,
+      needsContext,
+      silentGateway,
+      owesKey
+    }
     return await overSsh(context, async tools => {
       const prepared = await prepareSetup(request, tools)
       const nodes = prepared.plan.nodes.map(({ machine: { destination }, name, address, action, isVoter }) =>

@@ -63,7 +63,8 @@ export const scheduleRefusals = ({ backups, standbys }: Schedules, { capabilitie
     : ['no hypervisor can protect volumes yet; enable that role, or after an upgrade run: hivemind upgrade finish']
 
 export function backupNotes (
-  services: readonly Service[], schedules: Schedules, present: readonly Service[], before: Schedules
+  services: ReadonlyArray<Service & { readonly name: string }>, schedules: Schedules, present: readonly Service[],
+  before: Schedules
 ): string[] {
   const { backups } = schedules
   const names = [...new Set(volumesOf(services).map(({ name }) => name))]

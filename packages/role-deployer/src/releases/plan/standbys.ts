@@ -55,8 +55,9 @@ export function standbyNotes (
     ownValue(standbys, name) ? 'kept' : 'none'
   )
   const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
-  const crowded = groupsOf(services)
-    .filter(group => volumesOf(group).some(name => kept.includes(name)) && countHomes(app, group, new Cluster(view)) < 2)
+  const crowded = groupsOf(services).filter(
+    group => volumesOf(group).some(name => kept.includes(name)) && countHomes(app, group, new Cluster(view)) < 2
+  )
   return [
     ...listed('these volumes get a standby on another node', changed.map(name => `${name} (every ${standbys[name]}s)`)),
     ...listed('these volumes need one because they run together with such a volume',

@@ -55,8 +55,13 @@ export function heal (version: Version, own: readonly Replica[], members: readon
   const [due] = members.filter(replica => isUnhealthy(replica) && replica.wasHealthy).filter(replica =>
     timers.hasLasted(`unhealthy ${replica.row.id}`, pauseAfter(healingRestartsOf(replica), LIMITS_MS.relapse)))
   // When many fail together the cause is usually shared, so each restart that has not helped delays the next one.
-  const unhelped = restarted.filter(({ isLive, phase, wasHealthy }) => isLive && !(phase === 'running' && wasHealthy)).length
-  const isTurn = timers.hasLasted(`unhelped ${version.revision} ${unhelped}`, pauseAfter(unhelped, LIMITS_MS.nextRestart))
+  const unhelped = restarted.filter(
+    ({ isLive, phase, wasHealthy }) => isLive && !(phase === 'running' && wasHealthy)
+  ).length
+  const isTurn = timers.hasLasted(
+    `unhelped ${version.revision} ${unhelped}`,
+    pauseAfter(unhelped, LIMITS_MS.nextRestart)
+  )
   if (due === undefined || !isTurn) return
   const { row } = due
   const tags = { ...row.tags, [TAGS.healed]: String(healingRestartsOf(due) + 1) }

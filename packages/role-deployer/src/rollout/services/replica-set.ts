@@ -75,7 +75,11 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
   const [names, replaced] = [freeNames(version, own), [...unfit]]
   for (const [index, machine] of (lack === '' ? lacking : []).entries()) {
     const hint = hintFor(replaced[index]?.[0], version, fit, at)
-    create(version, { name: names.next().value, isStarted, machine, hint, ...reasonOf(at, machine, replaced[index]) }, at)
+    create(
+      version,
+      { name: names.next().value, isStarted, machine, hint, ...reasonOf(at, machine, replaced[index]) },
+      at
+    )
   }
   const [wanted, kept] = [machines.length + others, new Set(members)]
   const leaving = byWorth(own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost'))
@@ -84,7 +88,12 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
 }
 
 /** The node for a successor, where `placement` would not know that the old node is no good. */
-function hintFor (old: Replica | undefined, version: Version, fit: readonly Replica[], at: Situation): string | undefined {
+function hintFor (
+  old: Replica | undefined,
+  version: Version,
+  fit: readonly Replica[],
+  at: Situation
+): string | undefined {
   if (old === undefined) return undefined
   if (!isIncurable(old, version, at)) return old.row.tags[TAGS.movesTo]
   return homesOf(version, fit, at).find(({ id }) => id !== old.row.parent)?.id
@@ -100,7 +109,10 @@ function reasonOf (
   const [old, why] = replaced
   const isOwnDecision = [TAGS.healed, TAGS.movesTo].some(tag => tag in old.row.tags)
   const cause = departureOf(old, at)
-  return { why: `it replaces ${old.row.name}: ${why}`, cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause }
+  return {
+    why: `it replaces ${old.row.name}: ${why}`,
+    cause: cause === undefined && isOwnDecision ? old.row.changedIndex : cause
+  }
 }
 
 /** A holder that does not know whether its write has arrived chooses the same name again. */

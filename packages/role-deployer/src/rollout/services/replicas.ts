@@ -1,6 +1,13 @@
 /** The writes that make, start, admit and end replicas. Pure. */
 import {
-  GUEST_KINDS, MACHINE, type ReplicaFields, type RouteGroup, readyReplica, replicaDefinition, startedReplica, stoppedReplica
+  GUEST_KINDS,
+  MACHINE,
+  type ReplicaFields,
+  type RouteGroup,
+  readyReplica,
+  replicaDefinition,
+  startedReplica,
+  stoppedReplica
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { listOf, type Machine, type Replica } from '../cluster.ts'

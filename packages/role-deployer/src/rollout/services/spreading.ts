@@ -15,8 +15,14 @@ const countOn = ({ id }: MemberRow, replicas: readonly Replica[]): number =>
   replicas.filter(({ row }) => row.parent === id).length
 
 /** The nodes with room for another replica, the emptiest first. A guest would keep a pool's machine from ending. */
-export const homesOf = ({ spec }: Version, replicas: readonly Replica[], { cluster }: Situation): readonly MemberRow[] =>
-  cluster.nodesFor([spec], memoryMiBOf(spec)).filter(node => !cluster.isOfPool(node))
+export const homesOf = (
+  { spec }: Version,
+  replicas: readonly Replica[],
+  { cluster }: Situation
+): readonly MemberRow[] =>
+  cluster
+    .nodesFor([spec], memoryMiBOf(spec))
+    .filter(node => !cluster.isOfPool(node))
     .sort((one, other) => countOn(one, replicas) - countOn(other, replicas) || (one.name < other.name ? -1 : 1))
 
 /** @param own - all of the revision; nothing moves unless they are as many as wanted, and all work */

@@ -31,7 +31,11 @@ type Incidents = z.output<typeof incidents>
 const pathOf = (directory: string): string => join(directory, 'incidents.json')
 
 function read (directory: string): Incidents {
-  try { return incidents.parse(JSON.parse(readFileSync(pathOf(directory), 'utf8'))) } catch { return incidents.parse({}) }
+  try {
+    return incidents.parse(JSON.parse(readFileSync(pathOf(directory), 'utf8')))
+  } catch {
+    return incidents.parse({})
+  }
 }
 
 const write = (directory: string, counts: Incidents): void =>

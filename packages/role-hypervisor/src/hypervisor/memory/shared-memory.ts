@@ -10,11 +10,11 @@ import type { GuestFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import { cgroupUsage } from '../drivers/container/running/usage.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
+import { countRecentKills, recordKill } from '../guests/incidents.ts'
 import { memoryKillProblem } from '../problems.ts'
 import { MIB } from '../storages.ts'
 import { cgroupOf, sharedCgroupOf } from './cgroup-paths.ts'
 import { groupsBelow, limitMemory, processesOf, removeGroup } from './controller.ts'
-import { countRecentKills, recordKill } from '../guests/incidents.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000

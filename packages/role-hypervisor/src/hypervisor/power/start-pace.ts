@@ -26,7 +26,11 @@ export class StartPace {
   }
 
   /** Whether it is its turn. A guest that somebody has started since does not wait. */
-  mayStart ({ id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>, nowMs: number, areDependenciesUp: () => boolean): boolean {
+  mayStart (
+    { id, run, driver }: Pick<Vm, 'id' | 'run' | 'driver'>,
+    nowMs: number,
+    areDependenciesUp: () => boolean
+  ): boolean {
     if (this.#returning.get(id) !== run) return true
     if (nowMs < this.#beganMs + DEPENDENCIES_MS && !areDependenciesUp()) return false
     this.#bootsEndMs = this.#bootsEndMs.filter(endMs => endMs > nowMs)

@@ -50,8 +50,14 @@ async function adoptAll (
 }
 
 export const keptAsks: Asks = {
-  'vm-disks': defineAsk(z.strictObject({}), (_, { view }: PlacementAskContext) =>
-    allKept(view).map(kept => describe(kept, view)).sort((one, other) => one.name.localeCompare(other.name)), { reads: true }),
+  'vm-disks': defineAsk(
+    z.strictObject({}),
+    (_, { view }: PlacementAskContext) =>
+      allKept(view)
+        .map(kept => describe(kept, view))
+        .sort((one, other) => one.name.localeCompare(other.name)),
+    { reads: true }
+  ),
   // It writes commands, environments and images, which only admins may.
   'vm-adopt': defineAsk(z.strictObject({
     names: guestNames, node, as: guestName.optional().describe('Another name for the guest.'),

@@ -29,7 +29,13 @@ export class HealthChecks {
     let watched = this.#watched.get(place.directory)
     if (watched?.startedAt !== startedAt) {
       const zeroMs = performance.now() - Math.max(0, Date.now() - startedAt)
-      watched = { startedAt, zeroMs, health: { ...STARTING, state: noted ?? 'starting' }, wasHealthy, isChecking: false }
+      watched = {
+        startedAt,
+        zeroMs,
+        health: { ...STARTING, state: noted ?? 'starting' },
+        wasHealthy,
+        isChecking: false
+      }
       this.#watched.set(place.directory, watched)
     }
     const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
