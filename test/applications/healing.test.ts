@@ -46,8 +46,8 @@ services:
     x-hivemind: { route: ${WEB}, port: 8000 }
 `)
 
-const exec = async (...command: readonly string[]) =>
-  await cluster.fleet.run('a', ['app', 'exec', APP, 'web', '--timeout', '60s', '--', ...command])
+const exec = async (...command: readonly string[]) => await cluster.fleet.run('a',
+  ['app', 'exec', APP, 'web', '--data-dir', cluster.fleet.agent('a').dataDir, '--timeout', '60s', '--', ...command])
 
 const web = async (): Promise<ReplicaStatus | undefined> =>
   (await cluster.status(APP)).replicas.find(({ service }) => service === 'web')
