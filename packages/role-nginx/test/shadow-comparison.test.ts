@@ -6,6 +6,7 @@ import { lookGenerated, OwnIds } from '../src/shadow/clone/own-ids.ts'
 import {
   type Answer, compareAnswers, isIgnoredField, readAnswer, TOO_LARGE, USUAL_HEADERS
 } from '../src/shadow/comparison/answers.ts'
+import { Constants } from '../src/shadow/comparison/constants.ts'
 import { weigh } from '../src/shadow/comparison/differences.ts'
 import { areCloseTimes } from '../src/shadow/comparison/times.ts'
 import { findingOf } from '../src/shadow/finding.ts'
@@ -60,6 +61,44 @@ t.test('a place of a text has one name whatever stands there, and another than i
   t.match(ofPrice, /^\(text in <p> #[0-9a-f]{4}\)$/)
   t.not(ofId, ofPrice)
   t.strictSame(between(page('c3', '7'), page('d4', '8')), [ofId, ofPrice])
+})
+
+t.test('line breaks count in a table, and not in a page', async t => {
+  const flattened = (type: string): readonly string[] =>
+    fieldsOf(answer('a,1\nb,2\n', { 'content-type': type }), answer('a,1 b,2 ', { 'content-type': type }))
+  t.strictSame([flattened('text/csv'), flattened('text/html')], [['(body) (lines)'], []])
+})
+
+t.test('Vary counts, apart from its order and from compression', async t => {
+  const varying = (one: string, other?: string): readonly string[] =>
+    fieldsOf(answer('', { vary: one }), answer('', other === undefined ? {} : { vary: other }))
+  t.strictSame(varying('Cookie', 'Accept'), ['(header vary)'])
+  t.strictSame([varying('Cookie, Origin', 'origin,accept-encoding,cookie'), varying('Accept-Encoding')], [[], []])
+})
+
+const differ = (one: unknown, other: unknown) => compareAnswers(answer(one), answer(other), [], () => false)
+
+t.test('a signed URL is noise, but its host is not', async t => {
+  const oddOf = (host: string): readonly string[] => {
+    const [before, after, candidate] = ['file', 'file', host].map((name, at) => ({ url: `https://${name}.test/?sig=${at}` }))
+    return [...weigh(differ(before, after), differ(before, candidate), differ(after, candidate), NOW_MS).odd.keys()]
+  }
+  t.strictSame([oddOf('file'), oddOf('test')], [[], ['url (shape)']])
+})
+
+t.test('a token that only the candidate repeats differs, and the name of an instance does not', async t => {
+  const constantsOf = (oldValues: number, candidateValues: number): readonly string[] => {
+    const constants = new Constants()
+    const body = (number: number) => ({ token: `token-${String(number).padStart(16, 'x')}` })
+    const rounds = Array.from({ length: 25 }, (_, at) => {
+      const found = differ(body(2 * at % oldValues), body(1_000 + at % candidateValues))
+      constants.observe(differ(body(2 * at % oldValues), body((2 * at + 1) % oldValues)), found)
+      return [...constants.among(found).keys()]
+    })
+    return rounds.flat()
+  }
+  t.strictSame(constantsOf(999, 1), Array(6).fill('token (constant)'))
+  t.strictSame([constantsOf(999, 999), constantsOf(12, 1)], [[], []])
 })
 
 t.test('a text agrees again after an insertion', async t => {

@@ -15,6 +15,7 @@ import { Races } from './clone/races.ts'
 import {
   type Answer, compareAnswers, isIgnoredField, STATUS_FIELD, TOO_LARGE, USUAL_HEADERS
 } from './comparison/answers.ts'
+import { Constants } from './comparison/constants.ts'
 import { type Differences, reshapedPlaces, type Weighed, weigh, withoutPlaces } from './comparison/differences.ts'
 import { areCloseTimes } from './comparison/times.ts'
 import { answerOf, editsCookies } from './copy.ts'
@@ -55,6 +56,7 @@ export class Examiner {
   readonly #tally: Tally
   readonly #ids = new OwnIds()
   readonly #races = new Races()
+  readonly #constants = new Constants()
   /** By field: how much more often two answers in a row have differed than agreed. */
   readonly #variations = new Map<string, number>()
   /** The times that a clone has stored are later by as much as its writes were. */
@@ -94,7 +96,7 @@ export class Examiner {
       this.#ids.serials.learn(this.#compare(before, candidate, 'read'), request.target, request.name, true)
     const answers = { before, candidate, after }
     const weighed = definition.isolated && before === original
-      ? await this.#weighClone(request, answers) : this.#weigh(request, answers)
+      ? await this.#weighClone(request, answers) : this.#weigh(request, answers, true)
     const finding = {
       ...plain, ...weighed, ...before.body === TOO_LARGE && { noise: [...weighed.noise, '(body) (too large)'] },
       isSlower: isSlower(after.status === candidate.status ? after.ms : request.endMs - request.startMs, candidate.ms),
@@ -156,10 +158,13 @@ export class Examiner {
     return new Map([...this.#differences(request, answers.before, candidate), ...odd])
   }
 
-  #weigh (request: TappedRequest, { before, candidate, after }: Answers): Weighed {
+  /** @param isNew - whether these old answers are weighed for the first time */
+  #weigh (request: TappedRequest, { before, candidate, after }: Answers, isNew = false): Weighed {
     const from = (old: Answer): Differences => this.#differences(request, old, candidate)
-    const weighed = weigh(this.#compare(before, after, 'old'), from(before), from(after), Date.now())
-    return { ...weighed, odd: this.#withoutIgnored(weighed.odd) }
+    const [between, fromBefore] = [this.#compare(before, after, 'old'), from(before)]
+    if (isNew) this.#constants.observe(between, fromBefore)
+    const weighed = weigh(between, fromBefore, from(after), Date.now())
+    return { ...weighed, odd: this.#withoutIgnored(new Map([...weighed.odd, ...this.#constants.among(fromBefore)])) }
   }
 
   /** Where the clone agrees with neither old answer, both sides are asked again to tell noise from a change of data. */

@@ -50,7 +50,7 @@ export function proxyProblems ({
       type: 'targets-unchecked', object: `node/${node}`, severity: 'critical',
       cause: `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
         `deny or forwardLogDays is set: ${guard}`,
-      remedy: 'Name the hosts. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
+      remedy: 'Name single hosts and ports. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
     })
   }
   if (lacksTargets) {

@@ -18,7 +18,8 @@ export const shadowReport = defineCommand({
   details: 'It exits with 0 only if the verdict is "same". ' +
     'If the status differs, nothing else is compared. Bodies are decompressed, and compared as JSON by path, as text ' +
     'word by word, or otherwise and above 512 KiB as a whole. The order of a list counts, but not that of keys. ' +
-    'White space is ignored, and timestamps may differ by 5 seconds. The compared headers are Content-Type, ' +
+    'White space is ignored, but for the lines of CSV and plain text. Timestamps may differ by 5 seconds. ' +
+    'The compared headers are Content-Type, Vary, ' +
     'Location, Cache-Control, Content-Disposition, Content-Language, WWW-Authenticate, Access-Control-Allow-Origin ' +
     'and -Credentials, Content-Security-Policy, Strict-Transport-Security, X-Frame-Options, X-Content-Type-Options, ' +
     'Referrer-Policy, Permissions-Policy, and the three Cross-Origin policies. Of cookies, the names, attributes and ' +

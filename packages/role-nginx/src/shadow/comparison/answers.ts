@@ -14,7 +14,7 @@ export const USUAL_HEADERS = [
   'content-type', 'location', 'cache-control', 'content-disposition', 'content-language', 'www-authenticate',
   'access-control-allow-origin', 'access-control-allow-credentials', 'content-security-policy',
   'strict-transport-security', 'x-frame-options', 'x-content-type-options', 'referrer-policy', 'permissions-policy',
-  'cross-origin-opener-policy', 'cross-origin-embedder-policy', 'cross-origin-resource-policy'
+  'cross-origin-opener-policy', 'cross-origin-embedder-policy', 'cross-origin-resource-policy', 'vary'
 ]
 
 export const BODY_BYTES_MAX = 4 * 1_024 * 1_024
@@ -67,9 +67,23 @@ export function readAnswer (raw: RawAnswer): Answer {
   return { ...raw, body, text, json: mayBeJson ? parseJson(text) : undefined }
 }
 
+/** Bodies are compared after decompression, so `Accept-Encoding` does not count. */
+const variesBy = (value: string): string =>
+  value.toLowerCase().split(/\s*,\s*/).filter(name => !['(none)', 'accept-encoding'].includes(name)).sort().join()
+
+/** In these formats, unlike in HTML, a line break is no mere white space. */
+const HAS_LINES = /^text\/(csv|tab-separated-values|plain|calendar)|ndjson/i
+
+function compareLines ({ text, headers }: Answer, candidate: Answer, found: Differences): void {
+  if (text === null || candidate.text === null || !HAS_LINES.test(headers['content-type'] ?? '')) return
+  const [one, other] = [text, candidate.text].map(body => `${body.trim().split('\n').length} lines`) as [string, string]
+  if (one !== other) note(found, '(body) (lines)', one, other)
+}
+
 /** The query of a redirect often has a random state, and a policy a nonce. Neither must hide the rest. */
 function partsOf (header: string, value: string): readonly [value: string, query: string] {
   if (header === 'content-security-policy') return [withoutNonces(value), '']
+  if (header === 'vary') return [variesBy(value), '']
   const at = header === 'location' ? value.indexOf('?') : -1
   return at >= 0 ? [value.slice(0, at), value.slice(at)] : [header === 'content-type' ? value.toLowerCase() : value, '']
 }
@@ -99,8 +113,10 @@ export function compareAnswers (old: Answer, candidate: Answer, headers: readonl
   compareCookies(old.cookies, candidate.cookies, alike, found)
   if (old.body === null || candidate.body === null || old.body.equals(candidate.body)) return found
   if (old.json !== undefined && candidate.json !== undefined) compareJson(old.json, candidate.json, alike, found)
-  else if (old.text !== null && candidate.text !== null) compareTexts(old.text, candidate.text, alike, found)
-  else {
+  else if (old.text !== null && candidate.text !== null) {
+    compareTexts(old.text, candidate.text, alike, found)
+    compareLines(old, candidate, found)
+  } else {
     const [size, otherSize] = [old.body.length, candidate.body.length]
     const isResized = Math.abs(size - otherSize) > SIZE_VARIES_BY * size
     note(found, isResized ? '(body) (size)' : '(body)', `${size} bytes`, `${otherSize} other bytes`)

@@ -1,4 +1,7 @@
-/** The shape of a value is what stays the same when the value is noise: its kind, and its rough length. Pure. */
+/**
+ * The shape of a value is what stays the same when the value is noise: its kind, its rough length, and the host of a
+ * URL. Pure.
+ */
 import { areCloseTimes } from './times.ts'
 
 /** More than a copy usually waits, and less than any two time zones are apart. */
@@ -6,6 +9,7 @@ const NEAR_SECONDS = 600
 /** What templates print for a value that is missing. */
 const NOTHING = /^(|none|null|nil|undefined|nan)$/i
 const NUMBER = /^(-?)(\d+)(?:\.\d+)?$/
+const ORIGIN = /^https?:\/\/[^/?#]*/i
 /** From this length on, digits may be a random ID that happens to have no letter. */
 const ID_LENGTH = 6
 
@@ -15,6 +19,7 @@ export function haveSimilarLengths (one: string, other: string): boolean {
 
 export function haveSameShape (one: string, other: string, nowMs: number): boolean {
   if (NOTHING.test(one) || NOTHING.test(other)) return one === other
+  if (ORIGIN.exec(one)?.[0] !== ORIGIN.exec(other)?.[0]) return false
   const isTime = (value: string): boolean => areCloseTimes(value, value, 0, nowMs)
   if (isTime(one) || isTime(other)) return areCloseTimes(one, other, NEAR_SECONDS, nowMs)
   const [first, second] = [NUMBER.exec(one), NUMBER.exec(other)]
