@@ -1,5 +1,5 @@
 /** `hivemind volume promote`: shows what would be lost, asks, gives the order, and follows it. */
-import { EXIT } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
@@ -17,6 +17,7 @@ const POLL_MS = 250
 /** How long it waits for the containers, once the volumes are switched. */
 const START_MS = 180_000
 const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
+const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
 
 const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
 
@@ -32,14 +33,29 @@ function planText (plan: PromotionPlan): string {
   ].map(printable).join('\n')
 }
 
+const progressOf = async (context: Context, { volumes, containers }: PromotionPlan, left: string) =>
+  await withRetries(context, left, async () => await askHolder<PromotionProgress>(
+    context, ROLE, 'volume-promotion', { id: volumes[0]?.id, containers }, { reads: true }))
+
+/** It is never repeated, because a second order could promote the next standby. @returns the plan that is followed */
+async function sendOrder (
+  context: Context, planned: PromotionPlan, order: object, reason: string | undefined
+): Promise<PromotionPlan> {
+  try {
+    return await askHolder<PromotionPlan>(context, ROLE, ASK, order, reasonOf(reason))
+  } catch (error) {
+    if (!(error instanceof HivemindError) || error.details.changed !== 'unknown') throw error
+    if ((await progressOf(context, planned, MAY_GO_ON)).phase !== 'failed') return planned // Only the answer was lost.
+    throw new HivemindError({ ...error.details, hint: MAY_GO_ON })
+  }
+}
+
 /** @returns how far it is when it has ended, or the time is up */
 async function follow (context: Context, plan: PromotionPlan, waitMs: number): Promise<PromotionProgress> {
-  const request = { id: plan.volumes[0]?.id, containers: plan.containers }
   let endMs = performance.now() + waitMs
   for (let shown = ''; ; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, GOES_ON)
-    const progress = await withRetries(context, GOES_ON, async () =>
-      await askHolder<PromotionProgress>(context, ROLE, 'volume-promotion', request, { reads: true }))
+    const progress = await progressOf(context, plan, GOES_ON)
     if (progress.phase === 'done' || progress.phase === 'failed' || performance.now() >= endMs) return progress
     if (progress.phase === 'starting') endMs = Math.min(endMs, performance.now() + START_MS)
     const text = printable(progress.problem || progress.phase)
@@ -87,7 +103,7 @@ export const volumePromote = defineCommand({
     await confirm(context, yes, name, `promote the standby of ${name}`)
     // The node may have failed while the user was reading that nothing is lost.
     const order = { name, force, lossless: planned.losesAfter === null }
-    const plan = await askHolder<PromotionPlan>(context, ROLE, ASK, order, reasonOf(options.reason))
+    const plan = await sendOrder(context, planned, order, options.reason)
     const end = await follow(context, plan, wait)
     context.progress.clear()
     output.show({ kind: 'VolumePromotion', item: { ...plan, ...end }, text: () => endText(plan, end) })
