@@ -125,7 +125,7 @@ class Cycles {
       return set === undefined ? hasBegun : step.isReached(set)
     })
     const killed = await kill()
-    const { code } = await order
+    const { code, stderr } = await order
     await until('the end of the promotion', async () => (await sets()).length === 0)
     const isPromoted = (await standby.volume()).id !== old.id
     if (step.isCutOff) {
@@ -134,7 +134,8 @@ class Cycles {
       cluster.network.cut([])
     }
     return {
-      summary: `${killed}; the promotion ${isPromoted ? 'has ended' : 'was given up'}, exit code ${code}`,
+      summary: `${killed}; the promotion ${isPromoted ? 'has ended' : 'was given up'}, exit code ${code}` +
+        (code === 0 ? '' : ` (${/HIVE_\w+/.exec(stderr)?.[0] ?? 'no error'})`),
       lossFromMs: step.isCutOff ? old.standby.receivedAt ?? 0 : Infinity
     }
   }
