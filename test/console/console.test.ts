@@ -322,3 +322,17 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t => vis
   await appears(t, 'a killed node, from the kill', stateOfB(last), async () => true)
   for (const page of tabs) await stateOfB(page).waitFor()
 }))
+
+t.test('an application shows its standby, and what promoting it would lose', t => visit(t, async visitor => {
+  await fleet.start('b')
+  await fleet.join('c', 'a')
+  await cluster.hivemind('role', 'update', 'hypervisor', '--on', 'b,c')
+  await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
+  const page = await visitor.open(await linkOf('vera'))
+  await heading(page, 'Overview').waitFor()
+  await show(page, 'applications/shop')
+  await page.getByRole('table', { name: '1 volume' }).getByText(/^c, \d+ s old$/).waitFor()
+  await fleet.kill('b')
+  await text(page, /lose what was written after .*: hivemind volume promote shop_data$/).waitFor()
+  await text(page, /^c, .* old, behind$/).waitFor()
+}))

@@ -35,6 +35,20 @@ export interface Guest extends GuestRow {
   readonly exit?: { readonly code: number, readonly outcome: string }
 }
 
+export interface VolumeRow {
+  readonly name: string
+  readonly node: string
+  readonly size: string
+  readonly sizeMiB: number
+  readonly used: string
+  readonly usedPercent: number | null
+  readonly containers: readonly string[]
+  readonly application?: string
+  readonly standby?: { readonly receivedAt: number | null, readonly isBehind: boolean }
+  /** The node and the age of its standby, such as `b, 12 s old`. */
+  readonly copy?: string
+}
+
 export interface OutputLine { readonly time?: string, readonly text: string }
 
 export interface HypervisorRow {

@@ -83,6 +83,7 @@ export const backups = (app: string) =>
 export const guests = (filter: { readonly node?: string } = {}) =>
   ofRole<readonly answers.GuestRow[]>('placement', 'vm-list', filter, ['vm'])
 export const guest = (name: string) => ofRole<answers.Guest>('placement', 'vm-show', { name }, ['vm'], WATCHED_MS)
+export const volumes = ofRole<readonly answers.VolumeRow[]>('placement', 'volume-list', {}, ['vm'])
 export const hypervisors = ofRole<readonly answers.HypervisorRow[]>('placement', 'vm-nodes', {}, ['vm'], SETTLED_MS)
 
 /** Not a stream, which would hold a connection for each tab. */

@@ -20,6 +20,7 @@ import { Backups } from './backups.tsx'
 import { Output } from './guests.tsx'
 import { RouteChart } from './route.tsx'
 import { Shadows } from './shadows.tsx'
+import { Volumes } from './volumes.tsx'
 
 interface AppProps { readonly app: AppStatus }
 
@@ -76,6 +77,7 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
       <Shadows routes={routes.map(({ name }) => name)} />
       {route && <RouteChart route={route.name} />}
       {app && <ReplicaOutput app={app} />}
+      {app && <Volumes app={app} />}
       {app && <Backups app={app} />}
     </Columns>
   </Page>

@@ -69,12 +69,13 @@ function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
   const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
   const standby = standbyStatus(volume, view, Date.now())
+  const application = volume.tags[APPLICATION_TAG]
   return {
     name: volume.volumeName, state: state !== 'stopped' ? state : volume.installed ? 'ready' : 'empty', node,
     size: sizeText(sizeMiB), used: usedPercent === null ? '' : `${usedPercent} %`,
     containers: containersOf(volume, view).map(vm => vm.name).sort(), problem,
     id: volume.id, storage: volume.storage, sizeMiB, usedPercent, ...volume.grows === true && { grows: true },
-    ...volume.backup !== undefined && { backup: volume.backup },
+    ...application !== undefined && { application }, ...volume.backup !== undefined && { backup: volume.backup },
     ...standby !== undefined && { standby, copy: standbyText(standby, Date.now()) }
   }
 }
