@@ -12,6 +12,9 @@ export const GUEST_KINDS = { guest: 'vm', network: 'network', image: 'image' } a
 /** Has the name of the application, on its replicas, volumes, networks, routes and pools. */
 export const APPLICATION_TAG = 'hivemind-app'
 
+/** On the services of a replica that may not run beside its successor, until its program has ended. */
+export const SOLE_WRITER_TAG = 'hivemind-sole-writer'
+
 /** What a hypervisor offers that knows the field `replica`, once the upgrade from 0.1.1 is finished. */
 export const REPLICAS_FEATURE = 'replicas'
 

@@ -1,8 +1,8 @@
 /** Which guests have names, and which are instances of their services. */
-import { GUEST_NETWORKS } from '@hivemind/contracts'
+import { GUEST_NETWORKS, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { instancesOf, type ResourceRow, SERVICES } from '@hivemind/role'
 import t from 'tap'
-import { type KnownGuest, namedGuests, presentGuests, serviceFacts } from '../src/hypervisor/networks/presence.ts'
+import { type KnownGuest, namedGuests, presentGuests, serviceFacts, withDyingWriters } from '../src/hypervisor/networks/presence.ts'
 import { nameRecords } from '../src/hypervisor/networks/resolver/records.ts'
 import { hostsFile } from '../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../src/hypervisor/view.ts'
@@ -45,6 +45,17 @@ t.test('a node has several instances of one service', async t => {
     instancesOf(state, 'shop').map(({ addresses, port }) => `${addresses}:${port}`),
     ['10.20.0.1:80', '10.20.0.2:80']
   )
+})
+
+t.test('a removed replica that writes to a volume stays a failing instance until it has shut down', async t => {
+  const writer = row(1, 'a', {
+    ...replicaOf({ volumes: [{ name: 'data', path: '/data' }] }, { services: [{ name: 'db', port: 5432 }] }),
+    networks: [{ network: 'lan', address: '10.20.0.1' }]
+  })
+  const before = presentGuests([writer, row(2, 'a')].map(one => known(one, { state: 'running' })), 'a')
+  const offered = (isDying: boolean) => Object.values(serviceFacts(withDyingWriters([], before, () => isDying)))
+  t.match(offered(true), [{ address: '10.20.0.1', health: 'failing', tags: [SOLE_WRITER_TAG] }])
+  t.same([offered(true).length, offered(false)], [1, []])
 })
 
 /** The names that a guest of node a gets. @param reports - the guests that each node says it runs */

@@ -11,7 +11,8 @@ import {
   ROUTES,
   readFacts,
   readRows,
-  SHADOW_TALLIES
+  SHADOW_TALLIES,
+  SOLE_WRITER_TAG
 } from '@hivemind/contracts'
 import { addressesOf, type Context, missing, type RoleState, SERVICES } from '@hivemind/role'
 import type { Endpoint } from '@hivemind/system'
@@ -180,7 +181,8 @@ function selectPools (
     const [first] = proxied
     const pool = poolOf(proxied)
     if (first?.type === 'service') {
-      const all = byService.get(first.service)?.filter(({ udp }) => udp === (first.udp === true)) ?? []
+      const found = byService.get(first.service)?.filter(({ udp }) => udp === (first.udp === true)) ?? []
+      const all = withoutSuccessors(found, admitting.get(pool), state.self.name)
       if (grouped.has(pool)) offered[pool] = all.map(namedInstanceOf)
       const having = (wanted: Offer['state']): readonly Instance[] =>
         all.filter(({ state }) => state === wanted).map(grouped.has(pool) ? namedInstanceOf : instanceOf)
@@ -200,6 +202,17 @@ function selectPools (
   }
   for (const cluster of routes.flatMap(clustersOf)) servers[poolOf([cluster])] = serverOf(cluster)
   return { services, draining, offered, reports, servers }
+}
+
+/**
+ * A node that was cut off may still run a database that another node has taken over. Its open connections last until
+ * that has ended, so new ones must not reach the successor yet.
+ */
+function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, self: string): readonly Offer[] {
+  const own = offers.filter(({ node }) => node === self)
+  const isSuperseded = (offer: Offer): boolean =>
+    route !== undefined && offer.tags.includes(SOLE_WRITER_TAG) && membersOf(route, [namedInstanceOf(offer)]).length === 0
+  return own.some(isSuperseded) ? own : offers
 }
 
 /** An instance that was admitted by name keeps the requests until its successor is, even if its machine leaves. */

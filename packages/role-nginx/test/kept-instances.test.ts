@@ -1,5 +1,5 @@
 /** Which instances a route has while agents stop and start, and while balancers share the name of its service. */
-import { ROUTES } from '@hivemind/contracts'
+import { ROUTES, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
 import t from 'tap'
 import { KeptInstances, preferListed } from '../src/instances/kept-instances.ts'
@@ -18,11 +18,11 @@ type Nodes = Readonly<Record<string, Node>>
 const row = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow =>
   ({ id: name, kind, name, definition, tags: {}, parent: '', keys: [], version: 1 })
 
-function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = []): View {
+function viewOf (nodes: Nodes, resources: readonly ResourceRow[] = [], more: object = {}): View {
   const all = Object.entries(nodes)
   const state: RoleState = {
     self: { id: 'self', name: 'self' }, degraded: false,
-    resources: [row('route', 'r', { host: 'x.test', to: ['service:web'] }), ...resources],
+    resources: [row('route', 'r', { host: 'x.test', to: ['service:web'], ...more }), ...resources],
     members: all.map(([name, node]) => ({
       id: name, name, addresses: [`10.0.0.${name.charCodeAt(0)}:7946`], reachable: true,
       publishes: ['services', ...node.balancer === undefined ? [] : [ROUTES.name]], ...node
@@ -129,4 +129,11 @@ t.test('balancers are no instances, also those of release 0.1.1, and do not outr
   })
   t.equal(nodesIn(services), 'c,d,e')
   t.same(balancers.filter(({ isOld }) => isOld).map(({ name }) => name), ['b', 'e'])
+})
+
+t.test('a balancer sends nothing to a promoted database while its own node still runs the old one', async t => {
+  const groups = [{ name: 'r1', weight: 100, instances: ['b'] }]
+  const servedBy = (nodes: Nodes): boolean => nodesIn(viewOf({ b: {}, ...nodes }, [], { groups }).services).includes('b')
+  const old = { service: { tags: [SOLE_WRITER_TAG], health: 'failing' } }
+  t.same([{ self: old }, { self: { service: null } }, { self: {} }, { c: old }].map(servedBy), [false, true, true, true])
 })

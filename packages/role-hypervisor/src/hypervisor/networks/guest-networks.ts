@@ -14,7 +14,7 @@ import type { View } from '../view.ts'
 import { type NetworkState, NodeNetworks } from './node-networks.ts'
 import { closedPorts, type Forwards, planForwards } from './ports/forwards.ts'
 import { offeredPorts, readNodePorts } from './ports/node-ports.ts'
-import { type KnownGuest, namedGuests, type PresentGuest, presentGuests, serviceFacts } from './presence.ts'
+import { type KnownGuest, namedGuests, type PresentGuest, presentGuests, serviceFacts, withDyingWriters } from './presence.ts'
 import { chosenServers, nameRecords } from './resolver/records.ts'
 
 export interface NetworkSources {
@@ -33,6 +33,8 @@ export class GuestNetworks {
   #forwards = NO_FORWARDS
   /** From what they were planned. */
   #plannedFor = ''
+  /** The guests whose services were published last. */
+  #offered: readonly PresentGuest[] = []
 
   constructor (sources: NetworkSources) { this.#sources = sources }
 
@@ -110,7 +112,9 @@ export class GuestNetworks {
     if (!context.view.net.isUpgraded) return
     const guests = this.present
     publishFacts(context, GUEST_NETWORKS, { guests: namedGuests(guests), publicKey: this.node.publicKey })
-    context.publish(SERVICES, serviceFacts(guests))
+    const isDying = (id: string): boolean => !context.view.vms.has(id) && this.#sources.guests()?.get(id) !== undefined
+    this.#offered = withDyingWriters(guests, this.#offered, isDying)
+    context.publish(SERVICES, serviceFacts(this.#offered))
   }
 
   problems (): readonly Problem[] {

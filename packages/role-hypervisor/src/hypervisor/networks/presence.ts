@@ -1,5 +1,5 @@
 /** What this node tells others about the guests that run on it: their names, and the services that they offer. Pure. */
-import type { NamedGuest } from '@hivemind/contracts'
+import { type NamedGuest, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { labelOf } from '../../shared/exposure.ts'
 import type { GuestFact, MoveFact } from '../../shared/facts.ts'
 import { type Vm, withDefinition } from '../../shared/vm.ts'
@@ -27,7 +27,7 @@ export interface PresentGuest {
 export function presentGuests (guests: readonly KnownGuest[], self: string): readonly PresentGuest[] {
   return guests.flatMap(({ vm: logged, fact, move, startedWith }): readonly PresentGuest[] => {
     if (logged.parent !== self) return []
-    const vm = withDefinition(logged, { networks: startedWith['networks'] })
+    const vm = withDefinition(logged, { networks: startedWith['networks'], volumes: logged.volumes })
     const state = fact?.state ?? 'unknown'
     if (state === 'running' || (state === 'migrating' && move?.source === 'running'))
       return [
@@ -52,8 +52,25 @@ export const namedGuests = (guests: readonly PresentGuest[]): readonly NamedGues
   }))
   .filter(({ addresses }) => addresses.length > 0)
 
+const isSoleWriter = ({ replica, volumes = [] }: Vm): boolean =>
+  replica !== undefined && replica.concurrent !== true && volumes.some(({ readOnly }) => !readOnly)
+
+/**
+ * A node that was cut off may learn that a database was removed, and has a successor elsewhere. It stays an instance
+ * until it has shut down, so that the node's balancer does not serve both.
+ *
+ * @param before - those that were offered last
+ */
+export const withDyingWriters = (
+  present: readonly PresentGuest[], before: readonly PresentGuest[], isDying: (id: string) => boolean
+): readonly PresentGuest[] => [
+  ...present,
+  ...before.filter(({ vm }) => isSoleWriter(vm) && isDying(vm.id))
+    .map(({ vm }): PresentGuest => ({ vm, health: 'failing', isConfirmed: false }))
+]
+
 /** Facts for the topic `services`. A guest offers them at its first address. */
 export const serviceFacts = (guests: readonly PresentGuest[]): Readonly<Record<string, unknown>> =>
   Object.fromEntries(guests.flatMap(({ vm, health }) => addressesOf(vm).slice(0, 1).flatMap(address =>
     (vm.services ?? []).map(({ name, port, protocol = 'tcp' }) =>
-      [`service/${name}/${labelOf(vm.id)}`, { port, protocol, tags: [], address, health }]))))
+      [`service/${name}/${labelOf(vm.id)}`, { port, protocol, tags: isSoleWriter(vm) ? [SOLE_WRITER_TAG] : [], address, health }]))))
