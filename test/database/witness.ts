@@ -8,6 +8,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { setTimeout as delay } from 'node:timers/promises'
 import { HOSTS } from '../support/app-hosts.ts'
+import { until } from '../support/fleet.ts'
 import { type Bank, clientProgram } from './bank.ts'
 
 const PAUSE_MS = 500
@@ -31,11 +32,15 @@ class Witness {
 
   get overlaps (): readonly string[] {
     const spans = [...this.#spans.values()].sort((one, other) => one.first - other.first)
-    if (spans.length === 0) return [`no database has answered through ${this.#host}`]
     return spans.flatMap(({ last }, at) => {
       const seconds = last - (spans[at + 1]?.first ?? Infinity)
       return seconds > 0 ? [`two databases have answered through ${this.#host} for ${seconds.toFixed(1)} s`] : []
     })
+  }
+
+  async awaitAnswer (): Promise<void> {
+    const since = Date.now() / 1_000
+    await until(`a database through ${this.#host}`, async () => [...this.#spans.values()].some(({ last }) => last > since))
   }
 
   async watch (): Promise<void> {
@@ -66,11 +71,14 @@ class Witness {
   }
 }
 
-/** @returns what was wrong while the work lasted */
+/** @returns what was wrong while the work lasted, and until each balancer serves after it */
 export async function witnessed (bank: Bank, work: () => Promise<void>): Promise<readonly string[]> {
   const witnesses = HOSTS.map(host => new Witness(bank, host))
   const watches = witnesses.map(async one => await one.watch())
-  try { await work() } finally {
+  try {
+    await work()
+    await Promise.all(witnesses.map(async one => await one.awaitAnswer()))
+  } finally {
     for (const one of witnesses) one.stop()
     await Promise.all(watches)
   }

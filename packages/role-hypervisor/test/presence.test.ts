@@ -2,7 +2,13 @@
 import { GUEST_NETWORKS, SOLE_WRITER_TAG } from '@hivemind/contracts'
 import { instancesOf, type ResourceRow, SERVICES } from '@hivemind/role'
 import t from 'tap'
-import { type KnownGuest, namedGuests, presentGuests, serviceFacts, withDyingWriters } from '../src/hypervisor/networks/presence.ts'
+import {
+  type KnownGuest,
+  namedGuests,
+  presentGuests,
+  serviceFacts,
+  withDyingWriters
+} from '../src/hypervisor/networks/presence.ts'
 import { nameRecords } from '../src/hypervisor/networks/resolver/records.ts'
 import { hostsFile } from '../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../src/hypervisor/view.ts'

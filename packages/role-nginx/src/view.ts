@@ -211,7 +211,9 @@ function selectPools (
 function withoutSuccessors (offers: readonly Offer[], route: Route | undefined, self: string): readonly Offer[] {
   const own = offers.filter(({ node }) => node === self)
   const isSuperseded = (offer: Offer): boolean =>
-    route !== undefined && offer.tags.includes(SOLE_WRITER_TAG) && membersOf(route, [namedInstanceOf(offer)]).length === 0
+    route !== undefined &&
+    offer.tags.includes(SOLE_WRITER_TAG) &&
+    membersOf(route, [namedInstanceOf(offer)]).length === 0
   return own.some(isSuperseded) ? own : offers
 }
 

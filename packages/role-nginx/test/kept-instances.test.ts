@@ -133,7 +133,13 @@ t.test('balancers are no instances, also those of release 0.1.1, and do not outr
 
 t.test('a balancer sends nothing to a promoted database while its own node still runs the old one', async t => {
   const groups = [{ name: 'r1', weight: 100, instances: ['b'] }]
-  const servedBy = (nodes: Nodes): boolean => nodesIn(viewOf({ b: {}, ...nodes }, [], { groups }).services).includes('b')
+  const servedBy = (nodes: Nodes): boolean =>
+    nodesIn(viewOf({ b: {}, ...nodes }, [], { groups }).services).includes('b')
   const old = { service: { tags: [SOLE_WRITER_TAG], health: 'failing' } }
-  t.same([{ self: old }, { self: { service: null } }, { self: {} }, { c: old }].map(servedBy), [false, true, true, true])
+  t.same([{ self: old }, { self: { service: null } }, { self: {} }, { c: old }].map(servedBy), [
+    false,
+    true,
+    true,
+    true
+  ])
 })

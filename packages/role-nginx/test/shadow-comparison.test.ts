@@ -80,7 +80,9 @@ const differ = (one: unknown, other: unknown) => compareAnswers(answer(one), ans
 
 t.test('a signed URL is noise, but its host is not', async t => {
   const oddOf = (host: string): readonly string[] => {
-    const [before, after, candidate] = ['file', 'file', host].map((name, at) => ({ url: `https://${name}.test/?sig=${at}` }))
+    const [before, after, candidate] = ['file', 'file', host].map((name, at) => ({
+      url: `https://${name}.test/?sig=${at}`
+    }))
     return [...weigh(differ(before, after), differ(before, candidate), differ(after, candidate), NOW_MS).odd.keys()]
   }
   t.strictSame([oddOf('file'), oddOf('test')], [[], ['url (shape)']])

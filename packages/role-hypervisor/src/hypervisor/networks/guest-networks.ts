@@ -14,7 +14,14 @@ import type { View } from '../view.ts'
 import { type NetworkState, NodeNetworks } from './node-networks.ts'
 import { closedPorts, type Forwards, planForwards } from './ports/forwards.ts'
 import { offeredPorts, readNodePorts } from './ports/node-ports.ts'
-import { type KnownGuest, namedGuests, type PresentGuest, presentGuests, serviceFacts, withDyingWriters } from './presence.ts'
+import {
+  type KnownGuest,
+  namedGuests,
+  type PresentGuest,
+  presentGuests,
+  serviceFacts,
+  withDyingWriters
+} from './presence.ts'
 import { chosenServers, nameRecords } from './resolver/records.ts'
 
 export interface NetworkSources {

@@ -71,6 +71,15 @@ export const withDyingWriters = (
 
 /** Facts for the topic `services`. A guest offers them at its first address. */
 export const serviceFacts = (guests: readonly PresentGuest[]): Readonly<Record<string, unknown>> =>
-  Object.fromEntries(guests.flatMap(({ vm, health }) => addressesOf(vm).slice(0, 1).flatMap(address =>
-    (vm.services ?? []).map(({ name, port, protocol = 'tcp' }) =>
-      [`service/${name}/${labelOf(vm.id)}`, { port, protocol, tags: isSoleWriter(vm) ? [SOLE_WRITER_TAG] : [], address, health }]))))
+  Object.fromEntries(
+    guests.flatMap(({ vm, health }) =>
+      addressesOf(vm)
+        .slice(0, 1)
+        .flatMap(address =>
+          (vm.services ?? []).map(({ name, port, protocol = 'tcp' }) => [
+            `service/${name}/${labelOf(vm.id)}`,
+            { port, protocol, tags: isSoleWriter(vm) ? [SOLE_WRITER_TAG] : [], address, health }
+          ])
+        )
+    )
+  )
