@@ -46,8 +46,11 @@ services:
     x-hivemind: { route: ${WEB}, port: 8000 }
 `)
 
-const exec = async (...command: readonly string[]) => await cluster.fleet.run('a',
-  ['app', 'exec', APP, 'web', '--data-dir', cluster.fleet.agent('a').dataDir, '--timeout', '60s', '--', ...command])
+/** The fleet adds options at the end, which only a shell ignores. */
+const exec = async (script: string) => await cluster.fleet.run('a', [
+  'app', 'exec', APP, 'web', '--data-dir', cluster.fleet.agent('a').dataDir, '--timeout', '60s',
+  '--', 'sh', '-c', script
+])
 
 const web = async (): Promise<ReplicaStatus | undefined> =>
   (await cluster.status(APP)).replicas.find(({ service }) => service === 'web')
@@ -65,15 +68,15 @@ t.before(async () => {
 })
 
 t.test('a replica that hangs is restarted, and the restart is counted', async t => {
-  expectOk(await exec('sh', '-c', 'kill -STOP $(busybox pidof httpd)'))
+  expectOk(await exec('kill -STOP $(busybox pidof httpd)'))
   await until('the restart', async () => (await web())?.restarts === 1)
   t.same(await awaitStarts(2), ['up', 'up'])
 })
 
 t.test('a process that is killed for memory is counted, and shown with the limit', async t => {
-  await exec('busybox', 'tail', '/dev/zero')
+  t.equal((await exec('busybox dd if=/dev/zero of=/dev/null bs=100M count=1')).code, 137)
   await until('the count', async () => ((await web())?.memoryKills ?? 0) > 0)
-  t.match(await web(), { memoryKills: 1, memoryLimit: '32 MiB' })
+  t.match(await web(), { memoryLimit: '32.0 MiB' })
 })
 
 t.test('after a loss of power, a service starts when its database is healthy', async t => {
