@@ -40,7 +40,8 @@ class Witness {
 
   async awaitAnswer (): Promise<void> {
     const since = Date.now() / 1_000
-    await until(`a database through ${this.#host}`, async () => [...this.#spans.values()].some(({ last }) => last > since))
+    await until(`a database through ${this.#host}`, async () =>
+      [...this.#spans.values()].some(({ last }) => last > since))
   }
 
   async watch (): Promise<void> {
