@@ -1,14 +1,14 @@
 /** What `lua/hold.lua` needs to let requests wait while the instances of their route are being replaced. Pure. */
 import { buffersBodies } from '../routes/directive.ts'
 import type { Route } from '../routes/route.ts'
-import { admitsByName, balancedPool } from './membership.ts'
+import { balancedPool } from './membership.ts'
 
 /** Clients, and proxies in front of the balancers, rarely wait longer. */
 const HOLD_SECONDS_MAX = 60
 
 /** With `satisfy any`, nginx would take the end of the wait for a permission, and ask for no password. */
 const canHold = (route: Route): boolean =>
-  admitsByName(route) && route.maintenance === '' && !route.directives.some(([name]) => name === 'satisfy')
+  route.groups !== undefined && route.maintenance === '' && !route.directives.some(([name]) => name === 'satisfy')
 
 /** The call in Lua; empty for none. It does not depend on `hold`, so that a hold begins and ends without a reload. */
 export function holdCheck (route: Route): string {
