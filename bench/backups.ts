@@ -1,12 +1,13 @@
 /**
  * PostgreSQL under pgbench on three nodes, with backups to a real S3 server. It measures the write rate before and
  * after the volume is protected, and what clients notice of backups. Then the database's node is lost, and then all
- * nodes are. Options: --backups N (10), --scale N (10) as for pgbench.
+ * nodes are. Options: --backups N (10), --scale N (10) as for pgbench. With --growth it instead backs up and restores
+ * 2,000 files and then 20,000, which may take ten times as long, and half as much memory again in any of our processes.
  *
  * No request may fail during the backups, and no transaction may take longer than a second. After each loss, all that
  * was confirmed before the backup must be there, and pg_amcheck must pass. Needs root, and what the long tests install.
  */
-import { renameSync } from 'node:fs'
+import { readFileSync, renameSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { formatSize } from '@hivemind/system'
 import { Backups } from '../test/database/backups.ts'
@@ -19,7 +20,9 @@ import { loadAverageText } from './measure/comparison.ts'
 
 const LONGEST_MS = 1_000
 const { values } = parseArgs({
-  options: { backups: { type: 'string', default: '10' }, scale: { type: 'string', default: '10' } }
+  options: {
+    backups: { type: 'string', default: '10' }, scale: { type: 'string', default: '10' }, growth: { type: 'boolean' }
+  }
 })
 const [count, scale] = [Number(values.backups), Number(values.scale)]
 if (![count, scale].every(one => Number.isInteger(one) && one >= 1)) throw new Error('expected whole numbers from 1')
@@ -113,11 +116,48 @@ async function loseCluster (bank: Bank, backups: Backups): Promise<void> {
     await bank.audit(atMs))
 }
 
+/** The most memory that any agent or hypervisor has had, in bytes. */
+async function peakMemory ({ cluster }: Bank): Promise<number> {
+  const pids = await Promise.all([...cluster.fleet.agents.values()].map(async ({ pid, client }) =>
+    [pid, (await client.call('role-show', { params: { name: 'hypervisor' } })).item.here?.pid ?? pid]))
+  const peakKiB = (pid: number): number =>
+    Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+  return 1_024 * Math.max(...pids.flat().map(peakKiB))
+}
+
+async function withFiles (bank: Bank, backups: Backups, files: number) {
+  await bank.query(`COPY (SELECT WHERE false) TO PROGRAM 'mkdir -p files';
+    DO $$ BEGIN FOR number IN 1..${files} LOOP EXECUTE format(
+      'COPY (SELECT md5(random()::text) FROM generate_series(1, 303)) TO %L',
+      current_setting('data_directory') || '/files/' || number);
+    END LOOP; END $$`)
+  const startMs = performance.now()
+  await backups.take()
+  const backupMs = performance.now() - startMs
+  await bank.cluster.hivemind('app', 'restore', 'bank', '--yes')
+  const [restoreMs, bytes] = [performance.now() - startMs - backupMs, await peakMemory(bank)]
+  const found = await until('the files', async () => await bank.query("SELECT count(*) FROM pg_ls_dir('files')"))
+  const times = [backupMs, restoreMs].map(ms => `${(ms / 1_000).toFixed(1)} s`)
+  report(`${files} files of 10 kB: backup ${times[0]}, restore ${times[1]}, largest process ${formatSize(bytes)}`,
+    Number(found) === files ? [] : [`${found} files have come back`])
+  return { backupMs, restoreMs, bytes }
+}
+
+async function grow (bank: Bank, backups: Backups): Promise<void> {
+  await backups.take()
+  const [small, large] = [await withFiles(bank, backups, 2_000), await withFiles(bank, backups, 20_000)]
+  report(loadAverageText(), [
+    ...large.backupMs > 10 * small.backupMs ? ['the time of a backup has grown faster'] : [],
+    ...large.restoreMs > 10 * small.restoreMs ? ['the time of a restore has grown faster'] : [],
+    ...large.bytes > 1.5 * small.bytes ? ['the memory has grown'] : []
+  ])
+}
+
 enterOwnNetwork()
 const cleanup = new Cleanup()
 try {
-  const bank = await Bank.start(cleanup, {}, scale)
-  await protect(bank)
+  const bank = await Bank.start(cleanup, values.growth ? { backup: 'hourly' } : {}, values.growth ? 1 : scale)
+  if (!values.growth) await protect(bank)
   const backups = await Backups.enable(cleanup, bank.cluster)
-  for (const step of [backUpUnderLoad, loseNode, loseCluster]) await step(bank, backups)
+  for (const step of values.growth ? [grow] : [backUpUnderLoad, loseNode, loseCluster]) await step(bank, backups)
 } finally { cleanup.run() }

@@ -33,7 +33,8 @@ function cluster (resources: readonly ResourceRow[], said: Record<'A' | 'B', Fac
     feeds: nodes.map(([origin, facts]) => ({ topic: GUESTS, origin, boot: 1, seq: 1, at: 0, facts: facts ?? {} }))
   }).grant()
   t.teardown(async () => await log.revoke('stopping'))
-  return async (command: string, input: object) => await log.ask(`vm-${command}`, input, { dryRun: command !== 'disks' })
+  return async (command: string, input: object) =>
+    await log.ask(`vm-${command}`, input, { dryRun: command !== 'disks' })
 }
 
 t.test('among several kept disks of one name, the list marks those to which --undo returns', async t => {
