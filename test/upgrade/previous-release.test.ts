@@ -5,8 +5,9 @@
  *
  * Roles: all.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { commandLineOf, processIds } from '@hivemind/system'
 import t from 'tap'
 import { get } from '../support/clients.ts'
 import { run, until } from '../support/fleet.ts'
@@ -97,11 +98,21 @@ step('the other nodes are upgraded, and all data is complete', upgrade.upgradeOt
 step('secrets, people, names and users still work', upgrade.useSecretsAndUsers)
 step('roles that release 0.1.2 has enabled report their problems and metrics', upgrade.raiseProblem)
 
+const networkOf = (pid: number): number | undefined => statSync(`/proc/${pid}/ns/net`, { throwIfNoEntry: false })?.ino
+
+/** The workers of nginx on `a`, where this process runs, that are not shutting down. */
+const acceptingWorkers = (): readonly number[] => processIds().filter(pid =>
+  commandLineOf(pid).join(' ').trim() === 'nginx: worker process' && networkOf(pid) === networkOf(process.pid))
+
 step('the upgrade is finished, and clients notice nothing', async t => {
   // With the manifest of 0.1.2, a route does not say that an admin has written it.
   const local = createServer((_, answer) => answer.end('local')).listen(9_000, '127.0.0.1')
   t.teardown(() => local.close().closeAllConnections())
+  const earlier = acceptingWorkers()
+  t.not(earlier.length, 0)
   await hivemind('old', 'a', ['route', 'add', 'local.test', '--to', 'http://127.0.0.1:9000', '--https', 'off'])
+  // For a moment after a reload, workers that do not know the route accept connections beside the new ones.
+  await until('the end of the reload', async () => !acceptingWorkers().some(pid => earlier.includes(pid)))
   const request = { host: cluster.ip('a'), port: 8080, headers: { host: 'local.test' } }
   await upgrade.addClient('a route to loopback', async () => await get(request), /^200 local$/)
   await hivemind('new', 'b', ['upgrade', 'finish'])
