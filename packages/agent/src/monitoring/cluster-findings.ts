@@ -23,7 +23,7 @@ function unreachableNodes (control: Control): readonly Finding[] {
     return {
       role: '', type: 'unreachable', object: `node/${name}`, severity: isVoter ? 'critical' : 'warning', since: at,
       cause: `${isVoter ? 'voter' : 'node'} ${name} ${stopped === true ? 'was stopped' : 'is unreachable'}`,
-      remedy: `Start its agent; hivemind member why ${name} shows who misses it. If it is lost for good: ${forGood}`
+      remedy: `Start its agent, or see who misses it (hivemind member why ${name}). If it is lost for good: ${forGood}`
     }
   })
 }
@@ -32,7 +32,7 @@ function unsupportedSize ({ members: { size } }: Control): readonly Finding[] {
   return size <= LIMITS.membersSupported ? [] : [{
     role: '', type: 'cluster-size', object: 'cluster', severity: 'warning', afterMs: 0,
     cause: `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
-    remedy: 'Remove members that are gone for good (hivemind node remove), or split the cluster. It keeps working ' +
+    remedy: 'Remove members that are gone for good (hivemind node remove NODE), or split the cluster. It works ' +
       `until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} for each member: ` +
       'watch the memory and the processor time of the voters'
   }]
@@ -45,8 +45,8 @@ function unfinishedRotation (control: Control): readonly Finding[] {
   return old === 0 ? [] : [{
     role: '', type: 'rotation-unfinished', object: 'secrets', severity: 'warning',
     cause: `a rotation is unfinished: ${old} of ${size} secrets need an older key, and so does a backup`,
-    remedy: 'Run hivemind secret rotate. If hivemind secret list says that a key is lost, give it to ' +
-      'hivemind secret unlock first, or set those secrets again'
+    remedy: 'Run hivemind secret rotate. If a key is lost (hivemind secret list), first enter it ' +
+      '(hivemind secret unlock), or set those secrets again'
   }]
 }
 

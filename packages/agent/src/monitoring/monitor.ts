@@ -198,7 +198,8 @@ export class Monitor {
             severity: 'critical',
             cause: degradedReason(kernel),
             remedy:
-              'Start the voters that are down: hivemind cp peers. If they are lost for good: hivemind recover plan'
+              'Start the voters that are down: hivemind cp peers. If they are lost for good, stop the agent of ' +
+              'a survivor (hivemind agent stop), and run there: hivemind recover plan DATA_DIRECTORY'
           }
         ]
     const ofLog = this.knowsAll

@@ -16,7 +16,7 @@ export function nodeFindings (node: string, diskFull: string | null, https: Http
     } as const],
     ...https === null || https.problem === '' ? [] : [{
       ...about, type: 'https-closed', severity: 'warning', cause: `the HTTPS port is closed: ${https.problem}`,
-      remedy: `On ${node}, choose another address or certificate: hivemind agent https on`
+      remedy: `On ${node}, choose another address or certificate: hivemind agent https on OPTIONS`
     } as const]
   ]
 }
@@ -41,7 +41,7 @@ export function relayFindings (kernel: Kernel): readonly Finding[] {
   return relays === '' ? [] : [{
     role: '', type: 'log-forged', object: `node/${kernel.name}`, severity: 'critical', afterMs: 0,
     cause: `${kernel.name} got a log from ${relays} that no voter signed, and did not use it`,
-    remedy: 'One of these nodes, or a relay behind it, runs a changed program. Find it, then: hivemind node remove NAME'
+    remedy: 'One of these nodes, or a relay behind it, runs a changed program. Find it, then: hivemind node remove NODE'
   }]
 }
 
@@ -64,7 +64,7 @@ export function processFindings ({ control, feed, self }: Kernel): readonly Find
     return status?.state !== 'FAILED' ? [] : [{
       role: '', type: 'process-failed', object: `process/${name}`, severity: 'critical',
       cause: `process ${name} has failed: ${status.problem}`,
-      remedy: `See hivemind process logs ${name} on its node. Then: hivemind process start ${name}`
+      remedy: `Read its output on its node (hivemind process logs ${name}). Then: hivemind process start ${name}`
     }]
   })
 }

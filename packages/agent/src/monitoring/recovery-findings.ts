@@ -58,7 +58,7 @@ export function splitFindings (kernel: Kernel): readonly Finding[] {
       ...about, afterMs: 0,
       cause: `${other} says that the cluster went on without ${name}, and is not believed alone; what is written here ` +
         'may be lost',
-      remedy: `Run hivemind epoch show on ${other}. If it was recovered, stop the agent of ${name}: hivemind agent stop`
+      remedy: `On ${other}, run: hivemind epoch show. If it was recovered, run on ${name}: hivemind agent stop`
     }]
   }
   const returned = returnedNodes(kernel).join(', ')
