@@ -2,7 +2,7 @@
  * Check that no term had two leaders (Raft figure 3, election safety), from the traces of all voters.
  *
  * Start each agent with `hivemind agent run --trace FILE`, then: node examples/02-check-election-safety.ts FILE...
- * Without arguments, it reads the short traces in `examples/traces`. docs/checking.md describes the format.
+ * Without arguments, it reads the short traces in `examples/traces`. docs/internals/checking.md describes the format.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -4,7 +4,7 @@
  * Start a lab with `npx hivemind lab up`, then in another terminal:
  *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/03-names-and-health.ts
  *
- * docs/dns.md has the commands for the shell.
+ * docs/how-to/dns.md has the commands for the shell.
  */
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'

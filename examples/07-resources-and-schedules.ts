@@ -4,7 +4,7 @@
  * Start a lab with `npx hivemind lab up`, then in another terminal:
  *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/07-resources-and-schedules.ts
  *
- * docs/role-sdk.md explains `resources`, `before`, `every` and `schedules`.
+ * docs/reference/role-sdk.md explains `resources`, `before`, `every` and `schedules`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -5,7 +5,7 @@
  * Start a lab with `npx hivemind lab up`, then in another terminal:
  *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/08-run-a-program.ts
  *
- * docs/role-sdk.md explains `process` and `serve`.
+ * docs/reference/role-sdk.md explains `process` and `serve`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -4,7 +4,7 @@
  * Start a lab with `npx hivemind lab up`, then in another terminal:
  *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/10-use-a-secret.ts
  *
- * docs/secrets.md and docs/role-sdk.md explain it.
+ * docs/how-to/secrets.md and docs/reference/role-sdk.md explain it.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

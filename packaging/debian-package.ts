@@ -5,11 +5,12 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
-  chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
+  chmodSync, cpSync, existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { completionScript, loadAll } from '@hivemind/cli'
+import { installedRedirects } from '../scripts/docs/redirects.ts'
 import { ROOT } from './assemble.ts'
 import { readManifest } from './dependencies.ts'
 import { hivemindLitePage, hivemindPage } from './man-pages.ts'
@@ -77,8 +78,9 @@ async function addManuals (version: string, licenses: string, write: Write): Pro
   // zsh runs the file at the first completion, which defines the function and then has to answer as well.
   const zsh = `#compdef hivemind\n${completionScript('zsh', commands)}_bash_complete -F _hivemind\n`
   write('usr/share/zsh/vendor-completions/_hivemind', zsh)
-  for (const name of ['README.md', 'CHANGELOG.md', ...readdirSync(join(ROOT, 'docs')).map(name => `docs/${name}`)])
-    if (/\.(md|png)$/.test(name)) write(`${DOC}/${name}`, readFileSync(join(ROOT, name)))
+  const manual = globSync('docs/**/*.{md,png}', { cwd: ROOT })
+  for (const name of ['README.md', 'CHANGELOG.md', ...manual]) write(`${DOC}/${name}`, readFileSync(join(ROOT, name)))
+  for (const [name, text] of installedRedirects(manual)) write(`${DOC}/${name}`, text)
   write(`${DOC}/copyright`, copyright(licenses))
 }
 

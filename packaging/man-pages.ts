@@ -24,7 +24,7 @@ const page = (name: string, version: string, about: string, ...sections: readonl
 const FILES: Rows = [
   ['/var/lib/hivemind', 'Data of this node: its identity, settings and log. Only root can read it.'],
   ['/etc/hivemind/environment', 'Environment variables of the service.'],
-  ['/usr/share/doc/hivemind', 'The manual. docs/install.md is the place to start.']
+  ['/usr/share/doc/hivemind', 'The manual. docs/how-to/install.md is the place to start.']
 ]
 
 /** All commands with their options and examples. */

@@ -1,5 +1,5 @@
 /**
- * `npm run mutants`: plants one bug at a time and reports which kind of test finds it (docs/mutants.md).
+ * `npm run mutants`: plants one bug at a time and reports which kind of test finds it (docs/internals/mutants.md).
  *
  * Runs tests in temporary copies of the repository; changes the checkout only with --write.
  */

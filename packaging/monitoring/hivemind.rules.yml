@@ -1,4 +1,4 @@
-# Alert rules for the job "hivemind" of docs/monitoring.md, which says what to do about each.
+# Alert rules for the job "hivemind" of docs/how-to/monitoring.md, which says what to do about each.
 groups:
   - name: hivemind
     rules:

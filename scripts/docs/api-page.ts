@@ -1,4 +1,4 @@
-/** Makes docs/api.md from the paths, permissions and contract of the API. Pure. */
+/** Makes docs/reference/api.md from the paths, permissions and contract of the API. Pure. */
 import { API_LIMITS, API_TIMES, isOpenToDeployers, PATHS, permissionOf, type RouteName } from '@hivemind/api'
 import { contract, problem, type RouteContract } from '@hivemind/api/contract'
 import { code, page, table } from './markdown.ts'
@@ -19,7 +19,8 @@ A node that does not vote can change only what concerns itself, unless the call 
 curl --unix-socket /var/lib/hivemind/agent.sock http://agent/v1/status
 \`\`\`
 
-From another machine, use the [HTTPS port](ports.md) and an [access token](access.md). The certificate that an agent
+From another machine, use the [HTTPS port](ports.md) and an [access token](../how-to/access.md).
+The certificate that an agent
 makes for itself has the name \`hivemind\`.
 
 \`\`\`sh
@@ -48,7 +49,8 @@ document have formats of their own.
 
 const ERRORS = `## Errors
 
-An error is a document of the type \`application/problem+json\` (RFC 9457). [errors.md](errors.md) lists every code with
+An error is a document of the type \`application/problem+json\` (RFC 9457).
+[errors.md](../errors.md) lists every code with
 its HTTP status.`
 
 /** For the fields whose schema has no description. */
@@ -80,7 +82,8 @@ failed call has \`problem\` in place of \`answer\`. Streams and \`/metrics\` are
 
 const ROUTES = `## Routes
 
-The table shows the lowest [permission](access.md) for each route. An admin may do all that an operator may, and an
+The table shows the lowest [permission](../how-to/access.md) for each route.
+An admin may do all that an operator may, and an
 operator all that a viewer may. Some calls need more because of their content, such as a write to a
 [field that only admins set](kinds.md), or a [command of a role](cli.md) that is for admins.`
 

@@ -21,9 +21,9 @@ export function checkDocuments (
     ...errorsProblems(tables, pages.get('docs/errors.md') ?? ''),
     ...codeProblems(tables, texts),
     ...[...made].flatMap(([path, one]) => madeProblems(path, one, pages.get(path))),
-    ...metricProblems(texts, pages.get('docs/metrics.md') ?? ''),
-    ...portProblems(texts, roles, pages.get('docs/ports.md') ?? ''),
-    ...dependencyProblems(dependencies, pages.get('docs/dependencies.md') ?? ''),
+    ...metricProblems(texts, pages.get('docs/reference/metrics.md') ?? ''),
+    ...portProblems(texts, roles, pages.get('docs/reference/ports.md') ?? ''),
+    ...dependencyProblems(dependencies, pages.get('docs/internals/dependencies.md') ?? ''),
     ...linkProblems(pages, path => existsSync(join(root, path))),
     ...scriptProblems(pages, scripts),
     ...pathProblems(withoutHistory(pages), paths)

@@ -1,4 +1,4 @@
-/** Makes docs/docker-differences.md from the list that the conformance suite checks. */
+/** Makes docs/reference/docker-differences.md from the list that the conformance suite checks. */
 import { DIFFERENCES, DIFFERING, type Difference, RECORDED } from '../../test/docker/differences.ts'
 import { page } from './markdown.ts'
 

@@ -1,7 +1,7 @@
 /**
  * Collects what the document checks compare: pages, tables of errors, dependencies and generated pages.
  *
- * Reads the repository, loads each package's errors.ts, and runs the program that makes docs/cli.md.
+ * Reads the repository, loads each package's errors.ts, and runs the program that makes docs/reference/cli.md.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -17,6 +17,7 @@ import { dockerPage } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
+import { printedRedirects } from './redirects.ts'
 import { kindsPage, rolesPage } from './role-pages.ts'
 
 export interface Documents {
@@ -71,15 +72,16 @@ export async function generatedPages (
 ): Promise<Map<string, GeneratedPage>> {
   const made = new Map<string, GeneratedPage>([
     ['docs/errors.md', { type: 'page', text: errorsPage(tables) }],
-    ['docs/role-settings.md', { type: 'page', text: rolesPage(roles) }],
-    ['docs/kinds.md', { type: 'page', text: kindsPage(roles) }],
-    ['docs/metrics.md', { type: 'page', text: await metricsPage() }],
-    ['docs/api.md', { type: 'page', text: apiPage() }],
-    ['docs/docker-differences.md', { type: 'page', text: dockerPage() }],
+    ['docs/reference/role-settings.md', { type: 'page', text: rolesPage(roles) }],
+    ['docs/reference/kinds.md', { type: 'page', text: kindsPage(roles) }],
+    ['docs/reference/metrics.md', { type: 'page', text: await metricsPage() }],
+    ['docs/reference/api.md', { type: 'page', text: apiPage() }],
+    ['docs/reference/docker-differences.md', { type: 'page', text: dockerPage() }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
+  for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })
   const cli = join('packages', 'cli', 'src', 'framework', 'docs.ts')
-  if (existsSync(join(root, cli))) made.set('docs/cli.md', printed(root, cli))
+  if (existsSync(join(root, cli))) made.set('docs/reference/cli.md', printed(root, cli))
   return made
 }
 

@@ -1,4 +1,4 @@
-/** Makes docs/metrics.md from what `/metrics` would return, and finds metrics that the page lacks. */
+/** Makes docs/reference/metrics.md from what `/metrics` would return, and finds metrics that the page lacks. */
 import { SAMPLES_MAX } from '../../packages/role/src/definition/metrics.ts'
 import { code, page, table } from './markdown.ts'
 import { ANY, expositionWith, ROLE_METRICS } from './metric-samples.ts'
@@ -8,7 +8,7 @@ const INTRODUCTION = `# Metrics
 <!-- Made by \`npm run docs -- --fix\` from the code of the metrics and scripts/docs/metrics-page.ts; edit there. -->
 
 Each agent serves its metrics at \`/metrics\` of the [API](api.md), in the OpenMetrics format. \`/metrics?node=NAME\`
-returns those of another node. [monitoring.md](monitoring.md) sets up Prometheus, alerts and a dashboard.
+returns those of another node. [monitoring.md](../how-to/monitoring.md) sets up Prometheus, alerts and a dashboard.
 
 The metrics of a role come from the nodes that hold it. A role has two seconds to report them, and at most
 ${SAMPLES_MAX.toLocaleString('en')} samples on each node. No label names a user or a client.`
@@ -59,5 +59,5 @@ export function metricProblems (texts: ReadonlyMap<string, string>, text: string
   return [...texts].filter(([path]) => path.startsWith('packages/role-')).flatMap(([path, source]) =>
     [...source.matchAll(/\b(?:gauge|counter|histogram)\(\s*'(\w+)',\s*'([^'\\]*)/g)]
       .filter(([, name, about = '']) => !text.split('\n').some(row => row.includes(`_${name}`) && row.includes(about)))
-      .map(([, name]) => `docs/metrics.md lacks ${name} of ${path}: add it to scripts/docs/metric-samples.ts`))
+      .map(([, name]) => `docs/reference/metrics.md lacks ${name} of ${path}: add it to scripts/docs/metric-samples.ts`))
 }

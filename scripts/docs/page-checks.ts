@@ -95,10 +95,12 @@ export function dependencyProblems (dependencies: readonly string[], page: strin
   const lines = [...page.matchAll(/^\| `([^`]+)` \|/gm)].map(match => match[1] ?? '')
   const known = new Set(dependencies)
   return [
-    ...[...known].filter(name => !lines.includes(name)).map(name => `docs/dependencies.md lacks ${name}`),
+    ...[...known].filter(name => !lines.includes(name)).map(name => `docs/internals/dependencies.md lacks ${name}`),
     ...lines
       .filter(name => !known.has(name))
-      .map(name => `docs/dependencies.md lists ${name}, but no package.json does`),
-    ...lines.filter((name, at) => lines.indexOf(name) !== at).map(name => `docs/dependencies.md lists ${name} twice`)
+      .map(name => `docs/internals/dependencies.md lists ${name}, but no package.json does`),
+    ...lines
+      .filter((name, at) => lines.indexOf(name) !== at)
+      .map(name => `docs/internals/dependencies.md lists ${name} twice`)
   ]
 }

@@ -1,4 +1,4 @@
-/** Checks that the tables of docs/ports.md name the same ports as the code. Pure. */
+/** Checks that the tables of docs/reference/ports.md name the same ports as the code. Pure. */
 import type { ShippedRole } from '@hivemind/catalogue'
 
 const CONSTANT = /const (?!FIRST_)(?:[A-Z]+_)*PORTS? = ([\d'[{].*)/g
@@ -29,10 +29,12 @@ export function portProblems (
   const listed = rows.flatMap(portsOf)
   return [
     ...constants.filter(({ port }) => !listed.includes(port))
-      .map(({ path, port }) => `docs/ports.md lacks port ${port} of ${path}`),
+      .map(({ path, port }) => `docs/reference/ports.md lacks port ${port} of ${path}`),
     ...settings.filter(({ role, name, ports }) => !rows.some(row =>
       row.includes(`\`${name}\` of \`${role}\``) && ports.every(port => portsOf(row).includes(port))))
-      .map(({ role, name }) => `docs/ports.md lacks a row with \`${name}\` of \`${role}\` and its default`),
-    ...listed.filter(port => !declared.has(port)).map(port => `docs/ports.md lists port ${port}, but no code does`)
+      .map(({ role, name }) => `docs/reference/ports.md lacks a row with \`${name}\` of \`${role}\` and its default`),
+    ...listed
+      .filter(port => !declared.has(port))
+      .map(port => `docs/reference/ports.md lists port ${port}, but no code does`)
   ]
 }

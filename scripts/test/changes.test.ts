@@ -28,7 +28,7 @@ for (const [path, reached] of [
   ['packages/raft/test/text/new.txt', 'checks raft'],
   ['test/ssh/ssh-clients.ts', 'checks ssh'],
   ['test/dns/dns.test.ts', 'checks dns'],
-  ['docs/dns.md', 'checks manual'],
+  ['docs/how-to/dns.md', 'checks manual'],
   ['package-lock.json', Object.keys(TESTS).join(' ')]
 ] as const) {
   t.test(`a change of ${path} reaches: ${reached}`, async t => {

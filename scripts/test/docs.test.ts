@@ -57,9 +57,9 @@ t.test('unknown npm scripts are reported', async t => {
 
 t.test('the list of dependencies is complete and has no extra entries', async t => {
   t.same(dependencyProblems(['libp2p', 'zod', 'zod'], '| `libp2p` | x |\n| `left-pad` | y |\n| `libp2p` | z |\n'), [
-    'docs/dependencies.md lacks zod',
-    'docs/dependencies.md lists left-pad, but no package.json does',
-    'docs/dependencies.md lists libp2p twice'
+    'docs/internals/dependencies.md lacks zod',
+    'docs/internals/dependencies.md lists left-pad, but no package.json does',
+    'docs/internals/dependencies.md lists libp2p twice'
   ])
 })
 
@@ -81,7 +81,7 @@ t.test('a repeated heading has a numbered anchor', async t => {
 t.test('a metric of a role that the page lacks is reported', async t => {
   const texts = new Map([['packages/role-a/src/b.ts', "gauge('up', 'Is up.', 1), counter(\n  'hits', 'Hits.', 2)"]])
   t.same(metricProblems(texts, '| `hivemind_a_up` | gauge | | Is up. |'), [
-    'docs/metrics.md lacks hits of packages/role-a/src/b.ts: add it to scripts/docs/metric-samples.ts'
+    'docs/reference/metrics.md lacks hits of packages/role-a/src/b.ts: add it to scripts/docs/metric-samples.ts'
   ])
 })
 
@@ -92,8 +92,8 @@ t.test('ports on which code and page differ are reported', async t => {
   const ports = '| TCP 7400 |\n| TCP 9000 to 9009 |\n| UDP 7453 | `listen` of `dns` |'
   t.same(portProblems(texts, roles, ports), [])
   t.same(portProblems(texts, roles, ports.replace('7400', '7401').replace('`dns`', '`host`')), [
-    'docs/ports.md lacks port 7400 of a.ts',
-    'docs/ports.md lacks a row with `listen` of `dns` and its default',
-    'docs/ports.md lists port 7401, but no code does'
+    'docs/reference/ports.md lacks port 7400 of a.ts',
+    'docs/reference/ports.md lacks a row with `listen` of `dns` and its default',
+    'docs/reference/ports.md lists port 7401, but no code does'
   ])
 })

@@ -1,5 +1,5 @@
 /**
- * The dependencies between packages that docs/architecture.md shows, as data, and the list of pure packages.
+ * The dependencies between packages that docs/internals/architecture.md shows, as data, and the list of pure packages.
  *
  * Pure.
  */

@@ -34,7 +34,7 @@ function forbiddenImport (packageName: string | undefined, { specifier }: Import
   const other = specifier.slice(SCOPE.length).split('/')[0] ?? ''
   if (other === packageName) return undefined
   const below = allowedImports(packageName)
-  if (below === undefined) return `${packageName} is not in scripts/tidy/package-graph.ts: add it there and to docs/architecture.md`
+  if (below === undefined) return `${packageName} is not in scripts/tidy/package-graph.ts: add it there and to docs/internals/architecture.md`
   return below.includes(other) ? undefined : `${packageName} may not import ${other} (scripts/tidy/package-graph.ts)`
 }
 

@@ -1,4 +1,4 @@
-/** The accepted differences from Docker. `npm run fix` writes docs/docker-differences.md from this list. */
+/** The accepted differences from Docker. `npm run fix` writes docs/reference/docker-differences.md from this list. */
 import { readFileSync } from 'node:fs'
 import type { Observations } from './observations.ts'
 
@@ -13,9 +13,10 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'In an update, new replicas start before the old ones stop.',
-    why: `That way no request is lost, and a broken release is [rolled back](rollouts.md#going-back). A service that
+    why: `That way no request is lost, and a broken release is [rolled back](../concepts/rollouts.md#going-back).
+      A service that
       writes to a volume stops first, as under Docker, unless the volume is
-      [concurrent](rollouts.md#services-with-volumes).`,
+      [concurrent](../concepts/rollouts.md#services-with-volumes).`,
     observed: { 'update: order without a volume': 'built starts, built starts, built stops' }
   },
   {
@@ -32,7 +33,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'An unchanged file does not run its jobs again.',
     why: `Applying the same file changes nothing, so a script can safely repeat the command. A
-      [job](rollouts.md#migrations) runs when it or a service that depends on it has changed.`,
+      [job](../concepts/rollouts.md#migrations) runs when it or a service that depends on it has changed.`,
     observed: { 'update: an unchanged file runs a job again': 'no' }
   },
   {
@@ -43,7 +44,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'A replica that was healthy and has become unhealthy is restarted, and then replaced.',
     why: `Docker only marks it, and a service that hangs would wait for a person. \`restart: "no"\` turns
-      [healing](healing.md) off.`
+      [healing](../concepts/healing.md) off.`
   },
   {
     what: 'The first health check runs before `interval` if an exposed port accepts connections.',
@@ -80,14 +81,14 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'A passing health check does not count while an entry point runs a temporary server.',
-    why: 'A migration would otherwise start before its database accepts connections ([containers](containers.md)).'
+    why: 'A migration would otherwise start before its database accepts connections ([containers](../how-to/containers.md)).'
   },
   {
-    what: '[Addresses change](rollouts.md#steps) with each update.',
+    what: '[Addresses change](../concepts/rollouts.md#steps) with each update.',
     why: 'Old and new replicas run at the same time. Docker promises no address either, but often reuses one.'
   },
   {
-    what: 'Short names of other machines [do not resolve](guest-networks.md#the-resolver-of-a-replica).',
+    what: 'Short names of other machines [do not resolve](../how-to/guest-networks.md#the-resolver-of-a-replica).',
     why: 'The name of a service that is down should not lead to another machine. Write the whole name.'
   },
   {
@@ -95,11 +96,11 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'A file that was written for a laptop should not open its database to the internet.'
   },
   {
-    what: 'Networks have a [smaller MTU](guest-networks.md#encryption) than their node.',
+    what: 'Networks have a [smaller MTU](../how-to/guest-networks.md#encryption) than their node.',
     why: 'Their packets travel between the nodes in a tunnel.'
   },
   {
-    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](containers.md#limits).',
+    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](../how-to/containers.md#limits).',
     why: 'Few programs need them, and they expose more of the kernel that all services of a node share.'
   },
   {

@@ -38,7 +38,7 @@ async function awaitGuest (): Promise<void> {
 
 const pid = (): string => node.run('pidof qemu-system-x86_64')
 
-/** The files of the tarball, as docs/install.md describes it for systems without the Debian package. */
+/** The files of the tarball, as docs/how-to/install.md describes it for systems without the Debian package. */
 function install (): void {
   const [programs, command] = [join(folder, 'package'), join(folder, 'hivemind')]
   assemble(programs)

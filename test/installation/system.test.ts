@@ -1,7 +1,7 @@
 /**
- * Goal: the Debian package and its service do what docs/install.md says, from the installation to the purge. Method:
- * a container that boots systemd and sshd, which `setup` installs and `upgrade run` upgrades. Its steps build on each
- * other. `npm run torture -- --setup` has the same with several machines and with faults.
+ * Goal: the Debian package and its service do what docs/how-to/install.md says, from the installation to the purge.
+ * Method: a container that boots systemd and sshd, which `setup` installs and `upgrade run` upgrades. Its steps build
+ * on each other. `npm run torture -- --setup` has the same with several machines and with faults.
  *
  * Roles: all.
  */

@@ -16,7 +16,7 @@ t.test('every how-to page is in a session', async t => {
 })
 
 t.test('each command of the workflow for GitHub Actions is also typed on its page', async t => {
-  const page = readFileSync(join(import.meta.dirname, '../../docs/previews.md'), 'utf8')
+  const page = readFileSync(join(import.meta.dirname, '../../docs/how-to/previews.md'), 'utf8')
   const commands = [...page.matchAll(/ run: (hivemind .*)/g)].map(([, command = '']) => command)
   const typed = stepsOf(page).flatMap(step => step.type === 'commands' ? step.code.split('\n') : [])
   t.ok(commands.length >= 4)

@@ -1,7 +1,7 @@
 /** The pages that one reader follows on one set of machines, in order. A page says which earlier ones it needs. */
 
 const installed = (...names: readonly string[]): readonly string[] =>
-  ['install', ...names].map(name => name === 'README' ? 'README.md' : `docs/${name}.md`)
+  ['install', ...names].map(name => name === 'README' ? 'README.md' : `docs/how-to/${name}.md`)
 
 export const SESSIONS = {
   cluster: [
@@ -12,7 +12,7 @@ export const SESSIONS = {
     installed('write-a-role', 'roles', 'tasks', 'processes')
   ],
   applications: [
-    ['docs/tutorial.md', 'docs/setup.md'],
+    ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
     installed('applications', 'releases', 'README', 'restores', 'standbys', 'previews', 'fencing')
   ],
   guests: [
@@ -25,6 +25,6 @@ export const SESSIONS = {
       'wildcard-certificates', 'floating-ip', 'clusters'
     ),
     installed('dns', 'ssh-proxy'),
-    installed('fleet', 'capacity', 'autoscaling')
+    installed('machine-pools', 'capacity', 'grow-a-web-service')
   ]
 } as const satisfies Readonly<Record<string, ReadonlyArray<readonly string[]>>>

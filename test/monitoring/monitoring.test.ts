@@ -1,6 +1,6 @@
 /**
  * Goal: problems and metrics of a team's role, and what the agents find themselves, reach every node, the commands, a
- * web hook and Prometheus as docs/monitoring.md says; and Ansible reads the inventory.
+ * web hook and Prometheus as docs/how-to/monitoring.md says; and Ansible reads the inventory.
  * Method: three voters, a node that does not vote, the real Prometheus and the real Ansible.
  *
  * Roles: host, notifier.

@@ -1,5 +1,5 @@
 /**
- * Debian's Prometheus for tests, set up as docs/monitoring.md says, with the shipped rules and short intervals.
+ * Debian's Prometheus for tests, set up as docs/how-to/monitoring.md says, with the shipped rules and short intervals.
  *
  * Starts a process, and uses a temporary directory and 127.0.0.1.
  */
@@ -44,7 +44,7 @@ async function configure (fleet: Fleet, voters: readonly string[], directory: st
   write('hivemind.pem', certificates.join(''))
   write('hivemind.token', expectOk(await fleet.run(voters[0] ?? '', ['access-token', 'create', 'prometheus'])).stdout)
   write('hivemind.rules.yml', read('packaging/monitoring/hivemind.rules.yml').replace(/for: 1m/g, 'for: 1s'))
-  const [, configuration = ''] = /^```yaml\n([\s\S]*?)^```/m.exec(read('docs/monitoring.md')) ?? []
+  const [, configuration = ''] = /^```yaml\n([\s\S]*?)^```/m.exec(read('docs/how-to/monitoring.md')) ?? []
   write('prometheus.yml', configuration.replace(/15s/g, '3s').replaceAll('10.0.0.1:7443', addresses[0] ?? '')
     .replaceAll('/etc/prometheus', directory))
   return join(directory, 'prometheus.yml')

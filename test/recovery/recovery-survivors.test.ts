@@ -1,6 +1,6 @@
 /**
  * Goal: after the only voter is lost and a member with an older log is recovered, the other members follow as the plan
- * says, and no acknowledged write vanishes silently. Method: real agents, and the commands of docs/recovery.md.
+ * says, and no acknowledged write vanishes silently. Method: real agents, and the commands of docs/how-to/recovery.md.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

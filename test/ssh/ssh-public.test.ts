@@ -145,7 +145,7 @@ await t.test('a client that does not log in is closed, and the filter of the man
   await configure({ loginSeconds: 1 }, 'sshd_config', /LoginGraceTime 1\n/)
   const [socket] = await openIdle('127.0.0.11', 1)
   await until('its end', async () => socket?.closed === true && read('logins.log').includes('127.0.0.11'))
-  const manual = readFileSync(new URL('../../docs/ssh-proxy.md', import.meta.url), 'utf8')
+  const manual = readFileSync(new URL('../../docs/how-to/ssh-proxy.md', import.meta.url), 'utf8')
   const filter = new RegExp(/^failregex = (.*)/m.exec(manual)?.[1]?.replace('<ADDR>', '(\\S+)') ?? '')
   // fail2ban removes the time before it compares a line.
   const found = new Set(read('logins.log').split('\n').map(line => filter.exec(line.replace(/^\S+/, ''))?.[1]))

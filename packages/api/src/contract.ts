@@ -224,7 +224,7 @@ export const contract = {
     errors: waits
   },
   'backup-save': {
-    about: 'Download a backup of this agent (docs/backups.md).',
+    about: 'Download a backup of this agent (docs/how-to/backups.md).',
     response: z.string(),
     stream: { media: 'application/octet-stream', row: z.string(), when: 'always' },
     errors: waits

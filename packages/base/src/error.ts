@@ -4,7 +4,7 @@
  * Pure. Pure packages return `ErrorDetails` as data; I/O adapters throw them as a `HivemindError`.
  */
 
-/** Exit codes of the command line; docs/cli.md lists them. */
+/** Exit codes of the command line; docs/reference/cli.md lists them. */
 export const EXIT = {
   ok: 0, failure: 1, usage: 2, unreachable: 3, permission: 4, notFound: 5, conflict: 6, degraded: 7,
   timeout: 8, policy: 9, partial: 10, configuration: 78, fenced: 79, interrupted: 130

@@ -1,6 +1,7 @@
 /**
- * Providers that teams add as modules of their own; docs/providers.md has the interface. All that a module returns is
- * checked, and each call has a time limit, so that a mistake in it does not stop the fleet at other providers.
+ * Providers that teams add as modules of their own; docs/reference/providers.md has the interface. All that a module
+ * returns is checked, and each call has a time limit, so that a mistake in it does not stop the fleet at other
+ * providers.
  */
 import { isAbsolute } from 'node:path'
 import { pathToFileURL } from 'node:url'

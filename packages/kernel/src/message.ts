@@ -11,7 +11,7 @@ import type { Accusation, SwimMessage } from '@hivemind/swim'
 
 /**
  * Fences a frame: Raft checks cluster and lineage (the recovery generation), other protocols cluster and epoch
- * (docs/architecture.md).
+ * (docs/internals/architecture.md).
  */
 export interface Stamp { readonly cluster: ClusterId, readonly lineage: number, readonly epoch: Epoch }
 

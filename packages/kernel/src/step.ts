@@ -1,5 +1,5 @@
 /**
- * The entry point of a node: takes one input, changes the state, returns effects (docs/architecture.md).
+ * The entry point of a node: takes one input, changes the state, returns effects (docs/internals/architecture.md).
  *
  * Pure.
  */

@@ -120,7 +120,7 @@ export function foundingDisk (founder: NodeId, now: number, version: string = RE
   return { ...emptyDisk(), entries: [...entries], commit: index(entries.length), version }
 }
 
-/** Continue after a lost quorum with one voter, as `hivemind recover apply` does (docs/recovery.md). */
+/** Continue after a lost quorum with one voter, as `hivemind recover apply` does (docs/how-to/recovery.md). */
 export function recoverDisk (disk: Disk, survivor: NodeId, others: readonly NodeId[], lost: readonly NodeId[]): void {
   const last = disk.entries.at(-1)
   if (last === undefined) throw new Error(`the log of ${survivor} is empty`)

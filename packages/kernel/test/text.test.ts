@@ -1,5 +1,6 @@
 /**
- * Text tests of the whole node: the request flows of docs/architecture.md and their failures. The files are in `text/`.
+ * Text tests of the whole node: the request flows of docs/internals/architecture.md and their failures. The files are
+ * in `text/`.
  */
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

@@ -1,4 +1,6 @@
-/** The network: carries frames and bulk data between nodes over libp2p. Start with `net.ts`; docs/network.md. */
+/**
+ * The network: carries frames and bulk data between nodes over libp2p. Start with `net.ts`; docs/internals/network.md.
+ */
 
 export { splitAddress } from './addresses.ts'
 export { errorOf as netErrorOf } from './errors.ts'

@@ -1,8 +1,8 @@
 /**
  * Every output of a Raft node.
  *
- * Pure. There are two lanes (docs/architecture.md). Effects in the `log` lane are performed in order, each after every
- * earlier `persist` is durable. Effects in the `early` lane may be performed at once.
+ * Pure. There are two lanes (docs/internals/architecture.md). Effects in the `log` lane are performed in order, each
+ * after every earlier `persist` is durable. Effects in the `early` lane may be performed at once.
  */
 import type { ErrorCode, Index, NodeId, Term } from '@hivemind/base'
 import type { Message } from './input.ts'

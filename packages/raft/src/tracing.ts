@@ -1,8 +1,8 @@
 /**
  * Tracing: each step as rows for external checkers, with the state after it.
  *
- * Pure. docs/checking.md specifies the format, so fields and event names must not change. Event names are those of
- * etcd's `state_trace.go`, with our own where etcd has none.
+ * Pure. docs/internals/checking.md specifies the format, so fields and event names must not change. Event names are
+ * those of etcd's `state_trace.go`, with our own where etcd has none.
  */
 import type { Index, NodeId, Term } from '@hivemind/base'
 import type { Effect } from './effect.ts'
@@ -43,7 +43,7 @@ export interface TraceRow {
   /** Index of the last entry. */
   readonly log: Index
   readonly lastTerm: Term
-  /** The role; docs/checking.md fixes the name. */
+  /** The role; docs/internals/checking.md fixes the name. */
   readonly 'standing': RaftRole
   readonly leader: NodeId | null
   /** In force, committed or not. */

@@ -1,4 +1,7 @@
-/** A trace has a row for each event, named as docs/checking.md specifies. Each test reads the rows of single steps. */
+/**
+ * A trace has a row for each event, named as docs/internals/checking.md specifies. Each test reads the rows of single
+ * steps.
+ */
 import { index, nodeId, prng, term, ticks } from '@hivemind/base'
 import t from 'tap'
 import {

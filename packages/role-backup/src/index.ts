@@ -1,4 +1,6 @@
-/** The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/backups.md. */
+/**
+ * The role `hivemind-backup`: orders backups on their schedules, records them, and prunes. See docs/how-to/backups.md.
+ */
 import { BACKUP_JOB, BACKUP_RECORD, BACKUP_ROLE, logSchemas, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { asksOf } from './commands.ts'

@@ -60,7 +60,7 @@ function * subjectProblems (worker: Worker, now: number): Generator<Problem, voi
     if (isDamage) {
       yield {
         ...about, type: 'backup-damaged', cause: `even new backups of ${object} may not be restorable: ${cause}`,
-        remedy: 'Bring its files back, or repair it: docs/backups.md#repair-a-repository'
+        remedy: 'Bring its files back, or repair it: docs/how-to/backups.md#repair-a-repository'
       }
       continue
     }

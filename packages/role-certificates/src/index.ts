@@ -1,6 +1,6 @@
 /**
  * The role `certificates`: one node orders and renews certificates by ACME (RFC 8555). Their keys are secrets, which
- * balancers read. See docs/https.md.
+ * balancers read. See docs/how-to/https.md.
  */
 
 import { existsSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See docs/applications.md. */
+/**
+ * The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See
+ * docs/how-to/applications.md.
+ */
 import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'

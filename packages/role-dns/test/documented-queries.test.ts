@@ -6,7 +6,7 @@ import { config } from '../src/config.ts'
 
 const root = join(import.meta.dirname, '../../..')
 
-for (const page of ['README.md', 'docs/dns.md']) {
+for (const page of ['README.md', 'docs/how-to/dns.md']) {
   t.test(`dig asks the right port in ${page}`, t => {
     const blocks = readFileSync(join(root, page), 'utf8').split('```').filter((_, place) => place % 2 === 1)
     // A zone transfer asks another name server, whose records are imported.

@@ -1,6 +1,6 @@
 /**
  * The role `fleet`: provisioning and scaling. It creates machines at a provider when free connections run low, and
- * deletes them when nobody needs them. See docs/fleet.md.
+ * deletes them when nobody needs them. See docs/how-to/machine-pools.md.
  */
 import {
   BOOT_REPORTS, CONNECTIONS, KEPT_DISKS, logSchemas, PACKAGE, ROUTE, SERVED_PACKAGE, WAITS

@@ -1,6 +1,6 @@
 /**
  * The role `floating-ip`: IP addresses that one node has at a time, and another one when it fails. See
- * docs/floating-ip.md.
+ * docs/how-to/floating-ip.md.
  */
 
 import { TOKEN_SECRETS } from '@hivemind/clouds'

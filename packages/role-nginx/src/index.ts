@@ -1,6 +1,6 @@
 /**
  * The role `nginx`: each node runs an nginx of its own, which sends requests to the services of the cluster. See
- * docs/traffic.md.
+ * docs/how-to/traffic.md.
  */
 
 import { fileURLToPath } from 'node:url'

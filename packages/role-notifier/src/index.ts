@@ -1,4 +1,7 @@
-/** The role `hivemind-notifier`: tells people about problems that last, and about their end. See docs/monitoring.md. */
+/**
+ * The role `hivemind-notifier`: tells people about problems that last, and about their end. See
+ * docs/how-to/monitoring.md.
+ */
 import { logSchemas } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { asks, commands } from './commands.ts'

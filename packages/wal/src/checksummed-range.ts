@@ -1,6 +1,6 @@
 /**
  * Reads all records that one checksum covers: a sealed segment, or the newest one up to its last copy of the state. If
- * the checksum matches, the records need no check of their own. docs/wal-format.md
+ * the checksum matches, the records need no check of their own. docs/internals/wal-format.md
  *
  * Pure.
  */

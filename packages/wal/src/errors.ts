@@ -33,7 +33,7 @@ export const errors = defineErrors({
   },
   HIVE_WAL_LIMIT: {
     about: 'An entry, a vote or a batch is larger than the log format allows.',
-    hint: 'Make it smaller. docs/wal-format.md lists the limits.',
+    hint: 'Make it smaller. docs/internals/wal-format.md lists the limits.',
     exit: EXIT.usage, status: 413, changed: 'no', retry: 'no'
   },
   HIVE_WAL_FOREIGN: {

@@ -1,5 +1,6 @@
 /**
- * Encoding and decoding of a segment file: superblock, header slots, records. docs/wal-format.md has every offset.
+ * Encoding and decoding of a segment file: superblock, header slots, records. docs/internals/wal-format.md has every
+ * offset.
  *
  * Pure. All numbers are little-endian; golden tests fix the bytes. Decoders return null for invalid input.
  */

@@ -1,6 +1,6 @@
 /**
- * The write-ahead log: Raft log, term and vote in segment files. Start with types.ts; docs/wal-format.md has the
- * format.
+ * The write-ahead log: Raft log, term and vote in segment files. Start with types.ts; docs/internals/wal-format.md has
+ * the format.
  */
 export { chainAfter, chainsAfter, NO_CHAIN, sameChain } from './chain.ts'
 export { commitThread } from './commit-thread.ts'

@@ -1,6 +1,6 @@
 /**
  * Fixes the bytes on disk. If this test must change, increase the format version and describe the change in
- * CHANGELOG.md. Offsets: docs/wal-format.md.
+ * CHANGELOG.md. Offsets: docs/internals/wal-format.md.
  */
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'

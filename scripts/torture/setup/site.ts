@@ -18,7 +18,7 @@ const WITH_LOOP_DEVICES = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 99
 const REPLICA_ADDRESS = `for pid in $(grep -lsx nginx /proc/[0-9]*/comm | cut -d / -f 3); do
   [ /proc/$pid/ns/net -ef /proc/1/ns/net ] || nsenter -t $pid -n ip -4 address show scope global || :
 done`
-const TUTORIAL = join(import.meta.dirname, '../../../docs/tutorial.md')
+const TUTORIAL = join(import.meta.dirname, '../../../docs/start/tutorial.md')
 
 export const visit = async (name: string): Promise<string> =>
   await get({ host: addressOf(name), headers: { host: 'shop.example.com' }, signal: AbortSignal.timeout(30_000) })

@@ -1,5 +1,5 @@
 /**
- * The Raft trace: a file with one JSON line per transition, for external checkers (docs/checking.md).
+ * The Raft trace: a file with one JSON line per transition, for external checkers (docs/internals/checking.md).
  *
  * Lines of one event loop turn are written together, without a sync: they survive the process, not the host. When the
  * file cannot be written, tracing stops and the agent continues.

@@ -1,5 +1,5 @@
 /**
- * Secrets of the cluster (docs/secrets.md). Only voters encrypt and decrypt; every other agent calls one.
+ * Secrets of the cluster (docs/how-to/secrets.md). Only voters encrypt and decrypt; every other agent calls one.
  *
  * Values are in memory only. They reach neither the kernel nor its trace, which get encrypted ones.
  */

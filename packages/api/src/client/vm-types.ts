@@ -30,7 +30,7 @@ export interface VmMetadata extends Omit<VmStatus, 'name'> {
   readonly exit?: { readonly code: number, readonly outcome: 'finished' | 'failed' | 'out-of-memory' | 'asked' }
 }
 
-/** What was ordered. docs/kinds.md describes all fields. */
+/** What was ordered. docs/reference/kinds.md describes all fields. */
 export interface VmDefinition {
   readonly driver: string
   readonly image: string

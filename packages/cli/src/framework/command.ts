@@ -1,6 +1,6 @@
 /**
  * A command as data: its name, arguments, options, help texts and `run`. The parser, `--help`, the completion scripts
- * and docs/cli.md are all made from it.
+ * and docs/reference/cli.md are all made from it.
  */
 
 import type { ExitCode } from '@hivemind/base'

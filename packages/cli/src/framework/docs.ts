@@ -1,4 +1,4 @@
-/** Makes docs/cli.md from the tables of the commands. Run as a program, it prints the page. */
+/** Makes docs/reference/cli.md from the tables of the commands. Run as a program, it prints the page. */
 
 import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
 import { aboutWord, commandNames, firstWords, loadAll } from './catalogue.ts'

@@ -1,7 +1,7 @@
 /**
  * Secrets: encrypted values, who may read them, and which keys the voters need.
  *
- * Pure. The state has IDs of keys only; the voters keep the keys outside the log (docs/secrets.md).
+ * Pure. The state has IDs of keys only; the voters keep the keys outside the log (docs/how-to/secrets.md).
  *
  * Invariants: (1) the last key in the table is the present one, and new values are encrypted with it; (2) every other
  * key in the table still encrypts a secret.

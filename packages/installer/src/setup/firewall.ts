@@ -1,4 +1,4 @@
-/** The rules that a node needs in ufw; docs/ports.md explains the ports. Pure. */
+/** The rules that a node needs in ufw; docs/reference/ports.md explains the ports. Pure. */
 import { AGENT_PORT } from '../machine/reachability.ts'
 import { quoted } from '../machine/ssh.ts'
 

@@ -1,5 +1,6 @@
 /**
- * Ended grants: who held a role until lately. A new holder waits for the leases of these members (docs/roles.md).
+ * Ended grants: who held a role until lately. A new holder waits for the leases of these members
+ * (docs/how-to/roles.md).
  *
  * Pure. Compares the grants after each entry, so that none is missed when many entries are applied at once. After a
  * snapshot it is unknown who held a role in between.

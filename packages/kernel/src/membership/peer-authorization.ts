@@ -1,5 +1,5 @@
 /**
- * Peer authorization: which nodes are admitted, and which frames are accepted (docs/architecture.md).
+ * Peer authorization: which nodes are admitted, and which frames are accepted (docs/internals/architecture.md).
  *
  * Pure.
  */

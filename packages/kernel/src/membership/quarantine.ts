@@ -4,7 +4,7 @@
  *
  * Pure. It asks the leader to take its vote away. That entry is committed without this node, so a majority of all
  * voters has the leader's history. Only then does it archive its disk, and join again as a learner that becomes a
- * voter. Without a majority the agent ends after a while, and people decide (docs/recovery.md).
+ * voter. Without a majority the agent ends after a while, and people decide (docs/how-to/recovery.md).
  */
 import { drawHex, type ErrorDetails, type Index, type NodeId, type Ticks, ticks } from '@hivemind/base'
 import { type Draft, stalePolicy } from '@hivemind/control'

@@ -1,6 +1,6 @@
 /**
  * Split clusters: voters that a recovery gave up may return together, and are a quorum in their own log. The members of
- * the recovered cluster ignore their frames, so these voters have to ask (docs/recovery.md).
+ * the recovered cluster ignore their frames, so these voters have to ask (docs/how-to/recovery.md).
  *
  * Pure. Two members that answer stop such a voter (eviction.ts). Where only one does, both sides report it.
  */

@@ -2,7 +2,7 @@
  * Leader discovery: greets peers after a start and without a leader, and asks connected peers who leads.
  *
  * Pure. A node that was removed or returns from an earlier epoch learns it from the answers and stops
- * (docs/architecture.md).
+ * (docs/internals/architecture.md).
  */
 import { draw, type NodeId, TIMES, ticks } from '@hivemind/base'
 import { leaderOf, status as raftStatus } from '@hivemind/raft'

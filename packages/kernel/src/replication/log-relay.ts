@@ -1,7 +1,7 @@
 /**
  * Log relays: a node that reaches no voter gets the log through other members, which may run a changed program. A relay
  * can compute a hash chain itself, so it only passes the request on to a voter, who signs the answer
- * (docs/membership.md).
+ * (docs/internals/membership.md).
  *
  * Pure. This file decides whose log counts, and where a request goes; agent/replication/signed-frames.ts signs and
  * verifies. All follows from this node's own state: nothing that a relay says about itself has an effect.

@@ -1,6 +1,6 @@
 /**
  * Recovery after a lost majority: compares the logs of the survivors, chooses one, and lists exactly what may be lost
- * (docs/recovery.md).
+ * (docs/how-to/recovery.md).
  *
  * Pure. The plan follows from the survivors' reports only. Raft 5.4.1: if any survivor has all committed entries, it is
  * the one with the highest last term and index.

@@ -1,7 +1,8 @@
 /**
  * Upstream selection: the member from which this node pulls the log, and when to use another one.
  *
- * Pure. Voters first, chosen by rendezvous hash, which also gives the replacement of a failed one (docs/membership.md).
+ * Pure. Voters first, chosen by rendezvous hash, which also gives the replacement of a failed one
+ * (docs/internals/membership.md).
  */
 import { fingerprint, type NodeId, type Ticks, ticks } from '@hivemind/base'
 import { isRecovered } from '../membership/eviction.ts'

@@ -29,7 +29,7 @@ export class Timers {
   }
 }
 
-/** All times of rollouts. docs/rollouts.md names most of them. */
+/** All times of rollouts. docs/concepts/rollouts.md names most of them. */
 export const LIMITS_MS = {
   /** Without a word from its node, a replica is replaced. */
   silent: 8_000,

@@ -1,4 +1,4 @@
-/** The role `hypervisor`: runs virtual machines and containers on this node. See docs/vms.md. */
+/** The role `hypervisor`: runs virtual machines and containers on this node. See docs/how-to/vms.md. */
 
 import {
   BACKUP_JOB,

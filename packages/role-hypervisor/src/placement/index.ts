@@ -1,6 +1,6 @@
 /**
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and writes `vm`
- * resources, except that the deployer creates and removes its replicas. See docs/vms.md.
+ * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
 
 import { POWER_SECRETS } from '@hivemind/clouds'

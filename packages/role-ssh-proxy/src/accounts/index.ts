@@ -1,6 +1,6 @@
 /**
  * The role `accounts`: one node of the cluster manages the users of the proxies, which only read them. It runs their
- * commands, and compares what they have moved with their quotas. See docs/ssh-proxy.md.
+ * commands, and compares what they have moved with their quotas. See docs/how-to/ssh-proxy.md.
  *
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */

@@ -1,6 +1,6 @@
 /**
  * The role `ssh-proxy`: each node runs an sshd of its own, through which the users of the cluster forward connections
- * to permitted targets. See docs/ssh-proxy.md.
+ * to permitted targets. See docs/how-to/ssh-proxy.md.
  */
 
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'

@@ -1,7 +1,7 @@
 /**
- * The one case in which Raft needs an operator (docs/raft.md): a voter's disk lost entries that no other voter has, and
- * there is no quorum without its vote. These entries may have been committed, so only `hivemind recover` may give them
- * up.
+ * The one case in which Raft needs an operator (docs/internals/raft.md): a voter's disk lost entries that no other
+ * voter has, and there is no quorum without its vote. These entries may have been committed, so only `hivemind recover`
+ * may give them up.
  *
  * Pure.
  */

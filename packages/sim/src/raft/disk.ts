@@ -1,8 +1,8 @@
 /**
  * A disk of records that loses pending writes in a power cut, with the queue of effects that wait for it.
  *
- * Pure. The queue is the log lane of docs/architecture.md: effects run in order, each after the writes before it are
- * durable. A crash keeps some prefix of the pending writes and drops every effect behind them.
+ * Pure. The queue is the log lane of docs/internals/architecture.md: effects run in order, each after the writes before
+ * it are durable. A crash keeps some prefix of the pending writes and drops every effect behind them.
  */
 import { draw, type Index, invariant, type Term, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { Entry, HardState, Repair } from '@hivemind/raft'

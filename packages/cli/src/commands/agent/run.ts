@@ -22,7 +22,7 @@ export const agentRun = defineCommand({
     },
     trace: {
       kind: 'text', value: 'FILE',
-      about: 'Write all Raft state transitions to FILE as NDJSON, for the checkers in docs/checking.md.'
+      about: 'Write all Raft state transitions to FILE as NDJSON, for the checkers in docs/internals/checking.md.'
     }
   },
   async run ({ options: { standby, trace } }, { location: { dataDir } }) {

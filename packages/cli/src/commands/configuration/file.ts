@@ -1,4 +1,4 @@
-/** Reads configuration files, and checks what needs no cluster. Pure. See docs/configuration.md. */
+/** Reads configuration files, and checks what needs no cluster. Pure. See docs/how-to/configuration.md. */
 import { didYouMean, NAMES } from '@hivemind/base'
 import { RefusedFile, type Remark, readYaml } from '@hivemind/compose'
 import type * as z from 'zod'

@@ -1,4 +1,4 @@
-/** `hivemind plan` and `hivemind apply` for the configuration of a cluster. See docs/configuration.md. */
+/** `hivemind plan` and `hivemind apply` for the configuration of a cluster. See docs/how-to/configuration.md. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { readText } from '@hivemind/compose'
 import { errorOf } from '../../errors.ts'

@@ -40,7 +40,7 @@ export const debugTrace = defineCommand({
   name: 'debug trace',
   about: 'Show or switch the Raft trace of a running agent.',
   details: 'The agent writes each Raft state transition to trace.ndjson in its data directory, or to the file of ' +
-    'agent run --trace, beginning with the present state (docs/checking.md). It keeps two files of 64 MiB, and ends ' +
+    'agent run --trace, beginning with the present state (docs/internals/checking.md). It keeps two files of 64 MiB, and ends ' +
     `the trace when the disk has less than 256 MiB free. Only voters and learners have anything to trace. ${RIGHTS}`,
   examples: ['hivemind debug trace on --for 10m', 'hivemind debug trace off --on b', 'hivemind debug trace'],
   operands: [{ name: 'STATE', optional: true, about: 'on or off. Without it, show the state.' }],

@@ -132,6 +132,6 @@ class Keeper implements SetupKeeper {
 async function checkContext (context: Context, name: string, destination: string): Promise<void> {
   await askCluster(context, locateContext(context.io.env, name)).catch(({ message }: Error) => {
     context.progress.print(`warning: the context does not work from here: ${message}. Open its port in your provider's ` +
-      `firewall, or type commands on ${destination}. docs/setup.md shows a tunnel through a jump host.`)
+      `firewall, or type commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`)
   })
 }

@@ -1,4 +1,4 @@
-/** The driver `container`: runs containers with runc. See docs/containers.md. */
+/** The driver `container`: runs containers with runc. See docs/how-to/containers.md. */
 
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
