@@ -20,14 +20,19 @@ export async function readShippedRoles (root: string): Promise<readonly ShippedR
   return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages', folder))))).flat()
 }
 
+interface RoleModule extends Pick<ShippedRole, 'monitoring'> {
+  readonly role?: Role
+  readonly kinds?: readonly object[]
+}
+
 async function rolesOf (folder: string): Promise<readonly ShippedRole[]> {
   const { name, exports } =
     JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { name: string, exports: object }
   const modules = Object.keys(exports).filter(path => !path.startsWith('./lab-')).map(path => name + path.slice(1))
-  const loaded = await Promise.all(modules.map(async module =>
-    ({ module, ...await import(module) as { readonly role?: Role, readonly kinds?: readonly object[] } })))
-  const [main, companion] = loaded.flatMap(({ module, role, kinds = [] }) =>
-    role === undefined ? [] : [entryOf(module, role, [...Object.values(contracts), ...kinds])])
+  const loaded = await Promise.all(modules.map(async module => ({ module, ...await import(module) as RoleModule })))
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring }) => role === undefined
+    ? []
+    : [{ ...entryOf(module, role, [...Object.values(contracts), ...kinds]), ...monitoring && { monitoring } }])
   if (main === undefined) throw new Error(`${name} exports no "role"`)
   return companion === undefined ? [main] : [{ ...main, companion: companion.name }, companion]
 }

@@ -125,6 +125,8 @@ export const PATHS = {
   'openapi': get('/v1/openapi.json'),
   'change-follow': get('/v1/changes'),
   'problem-list': get('/v1/problems'),
+  'problem-mute': post('/v1/problems/mute'),
+  'problem-unmute': post('/v1/problems/unmute'),
   'prometheus-nodes': get('/v1/prometheus/nodes'),
   'prometheus-services': get('/v1/prometheus/services'),
   'livez': get('/livez', 'probe'),

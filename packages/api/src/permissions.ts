@@ -8,7 +8,7 @@ export type RoutePermission = 'none' | 'viewer' | 'operator' | 'admin'
 const OPERATED: ReadonlySet<RouteName> = new Set([
   'member-drain', 'resource-create', 'resource-change', 'resource-remove', 'resource-batch', 'role-ask', 'task-add',
   'task-retry', 'task-cancel', 'cron-add', 'cron-remove', 'cron-pause', 'cron-run', 'process-add', 'process-want',
-  'process-remove', 'key-claim', 'key-release', 'broadcast-send', 'log-append'
+  'process-remove', 'key-claim', 'key-release', 'broadcast-send', 'log-append', 'problem-mute', 'problem-unmute'
 ])
 
 /** Their callers have no token yet. */

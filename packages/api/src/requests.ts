@@ -70,6 +70,8 @@ const requests = {
   'livez': { query: health.healthQuery },
   'readyz': { query: health.healthQuery },
   'healthz': { query: health.healthQuery },
+  'problem-mute': { body: health.muteBody },
+  'problem-unmute': { body: health.unmuteBody },
   'metrics': { query: health.metricsQuery },
   'prometheus-services': { query: health.serviceTargetsQuery },
   'process-list': { query: processes.processQuery },

@@ -1,4 +1,3 @@
-export * from './acknowledgement.ts'
 export * from './backoff.ts'
 export * from './command-names.ts'
 export * from './error.ts'

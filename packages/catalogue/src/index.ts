@@ -8,7 +8,7 @@ import { SHIPPED_ROLES } from './generated/roles.ts'
 import type { ShippedRole } from './shipped-role.ts'
 
 export { type CommandPermission, commandPermission, permissionText, shippedPermission } from './permissions.ts'
-export type { Property, ShippedRole } from './shipped-role.ts'
+export type { Property, Served, ShippedRole } from './shipped-role.ts'
 export { SHIPPED_ROLES }
 
 /** The shipped role whose code a source names; undefined for a team's role. */

@@ -13,6 +13,16 @@ export interface Property {
   readonly default?: string
 }
 
+/** Resources that are of no use while no node holds a role. */
+export interface Served {
+  readonly kind: string
+  /** Only those whose fields have these values. */
+  readonly where?: Readonly<Record<string, string>>
+  /** What users call one, and the command that lists them. */
+  readonly noun: string
+  readonly list: string
+}
+
 export interface ShippedRole {
   readonly name: string
   readonly about: string
@@ -24,6 +34,12 @@ export interface ShippedRole {
    */
   readonly companion?: string
   readonly holders: 'one' | 'every' | number
+  /** What the agents must know to judge a role that does not run. Its module exports this beside the role. */
+  readonly monitoring?: {
+    readonly serves?: readonly Served[]
+    /** Only an admin may mute its problems, and those that the agents find with it. */
+    readonly adminOnly?: boolean
+  }
   /** Debian's packages that it needs. */
   readonly systemPackages: readonly string[]
   readonly topics: readonly string[]

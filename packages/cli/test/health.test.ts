@@ -1,4 +1,4 @@
-/** `status`, `doctor` and `hivemind-lite health` agree about a cluster: in their words and in their exit codes. */
+/** `status`, `doctor`, `problems` and `hivemind-lite health` agree about a cluster, in their words and exit codes. */
 import type { Status } from '@hivemind/api'
 import t from 'tap'
 import { answering, problem, status } from './answering.ts'
@@ -34,6 +34,11 @@ const CASES: ReadonlyArray<readonly [name: string, item: Status, expected: Expec
   ],
   [
     'a critical problem of a role', status({ problems: { ...NO_PROBLEMS, critical: 1, worst: [leak] } }),
+    { word: 'CRITICAL', status: 0, health: 2, doctor: 0 }
+  ],
+  [
+    'a warning of a role',
+    status({ problems: { ...NO_PROBLEMS, warning: 1, worst: [{ ...leak, severity: 'warning' }] } }),
     { word: 'WARNING', status: 0, health: 1, doctor: 0 }
   ],
   [
@@ -63,7 +68,7 @@ for (const [name, item, expected] of CASES) {
   t.test(`all commands agree about ${name}`, async t => {
     const agent = await answering({
       'status': () => ({ item }),
-      'problem-list': () => ({ items: item.problems?.worst ?? [], complete: true })
+      'problem-list': () => ({ items: item.problems?.worst ?? [], complete: item.problems?.complete ?? true })
     })
     t.teardown(agent.close)
     const shown = await ran(['status', '--addr', agent.addr])
@@ -76,6 +81,9 @@ for (const [name, item, expected] of CASES) {
       { status: expected.status, health: expected.health, doctor: expected.doctor }
     )
     t.equal(lite?.exit, shown.exit)
+    t.match(doctor.out, new RegExp(`health +${expected.word}`))
+    const { out } = await ran(['problems', '--addr', agent.addr])
+    t.equal(/^critical/m.test(out) ? 2 : /^(warning|no voter)/m.test(out) ? 1 : 0, expected.health, out)
   })
 }
 

@@ -1,4 +1,4 @@
-export { adminsPartOf, kindIn, protectionsToLog } from './access/protected-kinds.ts'
+export { adminsPartOf, kindIn, MUTE_KIND, protectionsToLog } from './access/protected-kinds.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {
   type Authority,

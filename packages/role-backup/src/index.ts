@@ -38,3 +38,6 @@ export const role = defineRole({
   metrics: () => backupMetrics(holder),
   asks: asksOf(holder)
 })
+
+/** For the catalogue: nobody but an admin may hide that backups fail. */
+export const monitoring = { adminOnly: true }

@@ -46,3 +46,6 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
 })
 
 export const role = deployerRole(new OrderDesk(Date.now))
+
+/** For the catalogue: what is wanted in vain while no node holds this role. */
+export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }

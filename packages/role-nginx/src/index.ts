@@ -145,3 +145,6 @@ export const role = defineRole({
   },
   commands: { ...commands, ...shadowCommands }
 })
+
+/** For the catalogue: what is wanted in vain while no node holds this role. */
+export const monitoring = { serves: [{ kind: ROUTE.name, noun: 'route', list: 'route list' }] }

@@ -36,7 +36,7 @@ export function unsent (
 ): readonly Notice[] {
   if (problems === null) return []
   const isNews = (problem: ClusterProblem): boolean => {
-    if (problem.acknowledged !== undefined) return false
+    if (problem.muted !== undefined) return false
     const before = sent.get(keyOf(problem))
     return RANKS[problem.severity] >= (before === undefined ? RANKS[least] : RANKS[before.severity] + 1)
   }

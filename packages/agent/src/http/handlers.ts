@@ -19,6 +19,7 @@ import { followLog } from './routes/log-stream.ts'
 import { signIn, signOut } from './routes/login.ts'
 import * as members from './routes/members.ts'
 import * as monitoring from './routes/monitoring.ts'
+import * as mutes from './routes/mutes.ts'
 import { showDocument } from './routes/openapi.ts'
 import * as processes from './routes/processes.ts'
 import { writeResources } from './routes/resource-batch.ts'
@@ -147,6 +148,8 @@ export const handlers: Handlers = {
   'metrics': monitoring.showMetrics,
   'change-follow': followChanges,
   'problem-list': monitoring.listProblems,
+  'problem-mute': mutes.muteProblem,
+  'problem-unmute': mutes.unmuteProblem,
   'prometheus-nodes': monitoring.listNodeTargets,
   'prometheus-services': monitoring.listServiceTargets
 }

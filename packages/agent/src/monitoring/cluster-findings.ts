@@ -1,5 +1,6 @@
-/** What is wrong according to the log: nodes that are down, roles that nobody can hold, updates that stopped. Pure. */
+/** What is wrong according to the log: nodes that are down, work that nobody does, updates that stopped. Pure. */
 import { LIMITS, type NodeId } from '@hivemind/base'
+import { enableCommandOf, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
   type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey, type Role, runsOn
 } from '@hivemind/control'
@@ -7,6 +8,7 @@ import type { Finding } from './finding.ts'
 
 export const clusterFindings = (control: Control): readonly Finding[] => [
   ...unreachableNodes(control), ...unfinishedRotation(control), ...unsupportedSize(control),
+  ...SHIPPED_ROLES.flatMap(role => unserved(control, role)),
   ...[...control.roles.values()].flatMap(role =>
     [...missingHolder(control, role), ...stoppedUpdate(control, role), ...missingProviders(control, role)])
 ]
@@ -52,7 +54,7 @@ function unfinishedRotation (control: Control): readonly Finding[] {
 
 const NAMES_SHOWN = 3
 
-/** A role whose tags no node has waits for one, such as a machine of a pool: that is no problem. */
+/** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
 function missingHolder (control: Control, role: Role): readonly Finding[] {
   if (holdersOf(control, role).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
@@ -63,11 +65,40 @@ function missingHolder (control: Control, role: Role): readonly Finding[] {
       : mayHold(control, role, id) ? 'has not got it yet' : 'is no voter, which this role needs'
   const reasons = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
   const more = matching.length > NAMES_SHOWN ? `, and ${matching.length - NAMES_SHOWN} more cannot take it` : ''
+  const away = matching.filter(id => isUnreachable(control, id) || isDraining(control, id))
+    .sort((one, other) => Number(isDraining(control, one)) - Number(isDraining(control, other)))
   return [{
     role: '', type: 'no-holder', object: `role/${role.id}`, severity: 'critical',
+    dependsOn: away.slice(0, NAMES_SHOWN).map(id => `node/${nameOf(control, id)}`),
     cause: `no node holds role ${role.id}: ${isOrphan ? 'the nodes that were chosen for it are gone' : reasons.join(', ')}${more}`,
     remedy: `${isOrphan ? 'Give' : 'Bring one of these nodes back, or give'} it to another node: hivemind node add NODE --role ${role.id}`
   }]
+}
+
+/** Resources need a shipped role that is disabled, or whose tags no node has. Other reasons give `no-holder`. */
+function unserved (control: Control, { name, monitoring: { serves = [] } = {} }: ShippedRole): readonly Finding[] {
+  const role = control.roles.get(name)
+  if (role !== undefined && [...holdersOf(control, role), ...missingHolder(control, role)].length > 0) return []
+  const wanted = serves.map(one => ({ ...one, count: wantedCount(control, one) })).find(({ count }) => count > 0)
+  if (wanted === undefined) return []
+  const { noun, count, list } = wanted
+  const [why, repair] = role === undefined
+    ? [`role ${name} is disabled`, `enable it, with the nodes and settings that it had: ${enableCommandOf(name)}`]
+    : [`no node has the tags of role ${name}`, `give it to a node: hivemind node add NODE --role ${name}`]
+  return [{
+    role: '', type: 'unserved', object: `role/${name}`, severity: 'critical',
+    cause: `${why}, so nobody serves ${count} ${noun}${count === 1 ? '' : 's'}`,
+    remedy: `Remove the ${noun}s if you no longer need them (hivemind ${list}). Otherwise ${repair}`,
+    dependsOn: SHIPPED_ROLES.filter(({ companion }) => companion === name).map(main => `role/${main.name}`)
+  }]
+}
+
+/** A team may have a kind of the same name, which no shipped role has defined and none needs to serve. */
+function wantedCount ({ kinds, resources }: Control, { kind, where = {} }: Served): number {
+  if (!SHIPPED_ROLES.some(({ name }) => name === kinds.get(kind)?.role)) return 0
+  const conditions = Object.entries(where)
+  return [...resources.values()]
+    .filter(one => one.kind === kind && conditions.every(([field, value]) => one.definition[field] === value)).length
 }
 
 function stoppedUpdate (control: Control, { id, update }: Role): readonly Finding[] {
@@ -84,6 +115,8 @@ function missingProviders (control: Control, role: Role): readonly Finding[] {
   const missing = role.requires.length === 0 ? [] : missingCapabilities(control, role)
   return missing.length === 0 ? [] : [{
     role: '', type: 'capability-missing', object: `role/${role.id}`, severity: 'warning',
+    dependsOn: [...control.roles.values()].filter(({ performs }) => performs.some(one => missing.includes(one)))
+      .map(({ id }) => `role/${id}`),
     cause: `role ${role.id} requires ${missing.join(', ')}, which no node provides`,
     remedy: 'Enable a role with that capability, or start the nodes that hold one: hivemind role list'
   }]

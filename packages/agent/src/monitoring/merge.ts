@@ -4,6 +4,7 @@
  * What a non-voter reports about other nodes, or about roles that it does not hold, is ignored.
  */
 import type { NodeId } from '@hivemind/base'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { type Control, fenceOf } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { byUrgency, keyOf, type NodeProblem } from './finding.ts'
@@ -35,6 +36,14 @@ export function mayReport (
     : kind !== 'node' || name === control.members.get(node)?.name
 }
 
+/** The agents' own problems of security and backups. */
+const ADMIN_TYPES: ReadonlySet<string> =
+  new Set(['log-forged', 'split-cluster', 'unknown-voters', 'rotation-unfinished', 'recovery-key-unseen'])
+
+const isAdminOnly = ({ role, type, object, adminOnly }: NodeProblem): boolean =>
+  adminOnly === true || (role === '' && ADMIN_TYPES.has(type)) ||
+  SHIPPED_ROLES.some(({ name, monitoring }) => monitoring?.adminOnly && (role === name || object === `role/${name}`))
+
 /** Of equal problems the worst one gives the cause, and its node is named first. */
 export function mergeProblems (reports: readonly Report[]): readonly ClusterProblem[] {
   const all = reports.flatMap(({ node, problems }) => problems.map(problem => ({ node, problem })))
@@ -42,8 +51,9 @@ export function mergeProblems (reports: readonly Report[]): readonly ClusterProb
     const sorted = equal.toSorted((one, other) => byUrgency(one.problem, other.problem))
     const nodes = [...new Set(sorted.flatMap(({ node }) => node ?? []))]
     const since = equal.reduce((first, { problem }) => Math.min(first, problem.since), Infinity)
+    const rights = equal.some(({ problem }) => isAdminOnly(problem)) && { adminOnly: true }
     return sorted.slice(0, 1).map(({ problem }) =>
-      ({ ...problem, since, nodes: nodes.slice(0, NAMES_MAX), nodeCount: nodes.length }))
+      ({ ...problem, ...rights, since, nodes: nodes.slice(0, NAMES_MAX), nodeCount: nodes.length }))
   }).sort(byUrgency)
   const next = merged[CLUSTER_PROBLEMS_MAX]
   return next === undefined ? merged : [...merged.slice(0, CLUSTER_PROBLEMS_MAX), {

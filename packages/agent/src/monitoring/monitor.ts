@@ -18,11 +18,11 @@ import type { LocalNode } from '../http/local-node.ts'
 import type { Logger } from '../logging.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { draftOf, WRITE_MS } from '../secrets/writes.ts'
-import { acknowledgementsIn, endedAcknowledgements, withAcknowledgements } from './acknowledgements.ts'
 import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
+import { drainsIn, endedMutes, mutesIn, withCausesAndMutes } from './mutes.ts'
 import { cutOffFindings, nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
@@ -109,14 +109,13 @@ export class Monitor {
   /** The problems of the cluster. Never rejects. */
   async problems (deadlineMs = Infinity): Promise<ClusterProblems> {
     const told = this.knowsAll ? null : await this.#askVoters(Math.min(VOTER_MS, deadlineMs / 2))
-    // A voter of an earlier release applies no acknowledgements.
-    const problems = told === null ? await this.knownProblems() : this.#acknowledged(told)
+    const problems = told ?? await this.knownProblems()
     return { problems, complete: this.knowsAll || told !== null }
   }
 
   /** All problems on a voter; on another node its own. */
   async knownProblems (): Promise<readonly ClusterProblem[]> {
-    const { kernel } = this.#needs
+    const { kernel, runtime } = this.#needs
     const reports: Report[] = [
       { node: null, problems: this.#checkCluster() }, { node: kernel.name, problems: this.#withNotices() }
     ]
@@ -125,7 +124,10 @@ export class Monitor {
       const problems = fact === undefined ? [] : (await import('./problem-fact.ts')).decodeProblems(fact)
       reports.push({ node: name, problems: problems.filter(problem => mayReport(kernel.control, id, problem)) })
     }
-    return this.#acknowledged(mergeProblems(reports))
+    const merged = mergeProblems(reports)
+    if (merged.length === 0) return merged
+    const mutes = mutesIn(kernel.control.resources.values())
+    return withCausesAndMutes(merged, mutes, drainsIn(kernel.control), runtime.wallClock.now())
   }
 
   /** The metrics of the roles that this node holds. */
@@ -155,26 +157,16 @@ export class Monitor {
     return new Map([['hosts', feed] as const, ...topics].map(([name, { sums }]) => [name, sums.join()]))
   }
 
-  #acknowledged (problems: readonly ClusterProblem[]): readonly ClusterProblem[] {
-    const { kernel, runtime } = this.#needs
-    if (problems.length === 0) return problems
-    return withAcknowledgements(
-      problems,
-      acknowledgementsIn(kernel.control.resources.values()),
-      runtime.wallClock.now()
-    )
-  }
-
   /** The leader removes them, so that they cover no later problem. One that is refused is tried at the next check. */
-  async #removeEndedAcknowledgements (): Promise<void> {
+  async #removeEndedMutes (): Promise<void> {
     const { kernel, runtime } = this.#needs
     this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
     if (this.#informedChecks * CHECK_MS < RESTORED_MS || clusterStatus(kernel).leader?.id !== kernel.self) return
-    const stored = acknowledgementsIn(kernel.control.resources.values())
+    const stored = mutesIn(kernel.control.resources.values())
     if (stored.length === 0) return
     const down = [...kernel.control.members.values()].filter(({ id }) => isUnreachable(kernel.control, id))
       .map(({ name }) => name)
-    const drafts = endedAcknowledgements(stored, await this.knownProblems(), down, runtime.wallClock.now())
+    const drafts = endedMutes(stored, await this.knownProblems(), down, runtime.wallClock.now())
       .slice(0, CHUNK.problems).map(({ resource: { id, version }, reason }) =>
         draftOf('resource-removed', { id, from: version }, { actor: 'leader', reason }))
     if (drafts.length > 0) await runtime.request({ type: 'propose', drafts }, WRITE_MS)
@@ -223,7 +215,7 @@ export class Monitor {
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
       await this.#publish()
       if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, node())
-      await this.#removeEndedAcknowledgements()
+      await this.#removeEndedMutes()
     } catch (error) { log.warn({ error: String(error) }, 'cannot check this node for problems; trying again later') }
   }
 

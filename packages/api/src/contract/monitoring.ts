@@ -1,9 +1,10 @@
 import * as z from 'zod'
 import type { RouteContract } from '../contract.ts'
 import { METRICS_MEDIA } from '../paths.ts'
+import { one, written } from '../schemas/envelope.ts'
 import { health } from '../schemas/health.ts'
 import { changes, problemList, targetGroup } from '../schemas/monitoring.ts'
-import { found } from './route-errors.ts'
+import { found, waits } from './route-errors.ts'
 
 export const monitoringContract = {
   'change-follow': {
@@ -13,6 +14,14 @@ export const monitoringContract = {
     errors: []
   },
   'problem-list': { about: 'List the problems of the cluster, worst first.', response: problemList, errors: [] },
+  'problem-mute': {
+    about: 'Mute a listed problem for a time. One of security or backups needs an admin.',
+    response: one('ProblemMuted', written),
+    errors: [...waits, ...found]
+  },
+  'problem-unmute': {
+    about: 'Let a muted problem count again.', response: one('ProblemUnmuted', written), errors: [...waits, ...found]
+  },
   'livez': { about: 'Liveness probe: the process runs and responds.', response: health, errors: [] },
   'readyz': { about: 'Readiness probe: the agent is a working member.', response: health, errors: [] },
   'healthz': { about: 'Health check with all results of a level; 503 when one fails.', response: health, errors: [] },

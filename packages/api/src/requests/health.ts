@@ -1,5 +1,6 @@
-/** Health checks, metrics and service discovery. */
+/** Health checks, mutes, metrics and service discovery. */
 import * as z from 'zod'
+import { reason } from '../schemas/primitive.ts'
 
 export const healthLevel = z.enum(['agent', 'data', 'control'])
 export const healthQuery = z.strictObject({
@@ -19,3 +20,13 @@ export const metricsQuery = z.object({
 export const serviceTargetsQuery = z.strictObject({
   service: z.string().max(63).optional().meta({ description: 'Only the instances of this service.' })
 })
+
+/** A year. */
+const MUTE_MS_MAX = 365 * 24 * 3_600_000
+
+const problem = z.strictObject({ role: z.string().max(63), type: z.string().max(48), object: z.string().max(160) })
+export const muteBody = problem.extend({
+  forMs: z.int().min(1_000).max(MUTE_MS_MAX, 'expected at most 365 days'),
+  reason: reason.refine(text => text.trim() !== '', 'is empty')
+})
+export const unmuteBody = problem.extend({ reason: reason.optional() })

@@ -28,5 +28,6 @@ export const hivemindBackup: ShippedRole = {
     {"name":"app-backup","reads":false,"permission":{"needs":"operator"}}
   ],
   actions: [],
-  commands: []
+  commands: [],
+  monitoring: {"adminOnly":true}
 }

@@ -46,5 +46,6 @@ export const sshProxy: ShippedRole = {
     {"name":"user sessions","ask":"user-sessions","reads":true,"permission":{"needs":"viewer"},"fields":[],"about":"List the sessions on a node.","examples":["hivemind user sessions --on all"],"arguments":[],"columns":["user","from","since"]},
     {"name":"user sync","ask":"user-sync","reads":true,"permission":{"needs":"viewer"},"fields":[],"about":"Show which nodes have applied all users.","examples":["hivemind user sync"],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
   ],
+  monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list"}]},
   companion: "accounts"
 }

@@ -11,10 +11,8 @@ export const commands = {
   'leave': () => import('./cluster/leave.ts').then(({ leave }) => any(leave)),
   'status': () => import('./cluster/status.ts').then(({ status }) => any(status)),
   'problems': () => import('./cluster/problems.ts').then(({ problems }) => any(problems)),
-  'problems acknowledge': () =>
-    import('./cluster/acknowledge.ts').then(({ problemsAcknowledge }) => any(problemsAcknowledge)),
-  'problems unacknowledge': () =>
-    import('./cluster/acknowledge.ts').then(({ problemsUnacknowledge }) => any(problemsUnacknowledge)),
+  'problems mute': () => import('./cluster/mute.ts').then(({ problemsMute }) => any(problemsMute)),
+  'problems unmute': () => import('./cluster/mute.ts').then(({ problemsUnmute }) => any(problemsUnmute)),
   'ui': () => import('./ui.ts').then(({ ui }) => any(ui)),
   'why': () => import('./log/why.ts').then(({ why }) => any(why)),
   'inventory': () => import('./cluster/inventory.ts').then(({ inventory }) => any(inventory)),

@@ -1,6 +1,6 @@
 /** Health check in the format of monitoring plugins: one line, a level and an exit code. */
 import type { Meta, Status } from '@hivemind/api'
-import { healthOf } from '../output/health.ts'
+import { verdictOf } from '@hivemind/api/health'
 
 export const LEVELS = ['ok', 'warning', 'critical', 'unknown'] as const
 export type Level = (typeof LEVELS)[number]
@@ -10,13 +10,12 @@ export const exitOf = (level: Level): 0 | 1 | 2 | 3 => LEVELS.indexOf(level) as 
 
 export interface LiteHealth { readonly level: Level, readonly reasons: readonly string[], readonly line: string }
 
-/** One line about the cluster: critical without a quorum, a warning for anything else that needs attention. */
+/** One line about the cluster. */
 export function healthLine (status: Status, meta: Meta): LiteHealth {
-  const { critical, warnings } = healthOf(status, meta)
-  const level = critical.length > 0 ? 'critical' : warnings.length > 0 ? 'warning' : 'ok'
+  const { level, reasons: found } = verdictOf(status, meta)
   const leader = status.leader === null ? 'no leader' : `leader ${status.leader.name}`
   const cluster = `${status.cluster?.name ?? 'no cluster'} epoch ${status.epoch}`
-  const reasons = [...critical, ...warnings]
+  const reasons = found.map(({ text }) => text)
   const { alive, total } = status.members
   const words = [...new Set([`${cluster}, ${leader}, ${alive} of ${total} up`, ...reasons])].join('; ')
     .replaceAll('|', '/') // A bar begins the performance data.

@@ -1,5 +1,6 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
 import type { LogRow, Member, Meta } from '@hivemind/api'
+import { verdictOf } from '@hivemind/api/health'
 import { EXIT } from '@hivemind/base'
 import type { DnsAnswer } from '../agent/role-queries.ts'
 import { dnsAnswerText } from '../output/dns-text.ts'
@@ -53,9 +54,10 @@ const withAge =
 async function showStatus (reader: Reader): Promise<LiteResult> {
   const [{ kind, item, meta }, peers] = await Promise.all([reader.read('status'), reader.read('control-plane-list')])
   const text = withAge(meta, style => statusText(item, peers.items, { ...meta, stale: false }, style))
+  const verdict = verdictOf(item, meta)
   return {
-    shown: { kind, item: { ...item, controlPlane: peers.items }, meta, text },
-    exit: exitOfStatus(item, meta)
+    shown: { kind, item: { ...item, verdict, controlPlane: peers.items }, meta, text },
+    exit: exitOfStatus(verdict)
   }
 }
 

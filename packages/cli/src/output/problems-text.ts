@@ -1,5 +1,6 @@
 /** The problems of the cluster as text. */
 import type { ClusterProblem } from '@hivemind/api'
+import { type Reason, underCauses } from '@hivemind/api/health'
 import { ageText } from './reply.ts'
 import { type Paint, paint, printable, type Style, sign } from './terminal.ts'
 
@@ -12,30 +13,45 @@ export function placeText ({ nodes, nodeCount }: ClusterProblem): string {
   return nodeCount === 0 ? '' : `on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
 }
 
-/** The cause, with a mark if an admin has acknowledged it. */
-export const causeText = ({ cause, acknowledged }: ClusterProblem): string =>
-  acknowledged === undefined ? cause : `acknowledged: ${cause}`
+/** The cause, with a mark if the problem is muted. */
+export const causeText = ({ cause, muted }: ClusterProblem): string => muted === undefined ? cause : `muted: ${cause}`
 
 /** The object and the cause, with the nodes that report it. */
 export const problemLine = (problem: ClusterProblem): string =>
   `${problem.object}: ${causeText(problem)}${problem.nodeCount === 0 ? '' : ` (${placeText(problem)})`}`
 
-export const severityText = ({ severity }: ClusterProblem, style: Style): string =>
+export const severityText = ({ severity }: Pick<ClusterProblem, 'severity'>, style: Style): string =>
   paint(style, PAINTS[severity], severity.padEnd(8))
 
-/** Three lines for each: what and where, why, and what to do. A fourth tells of an acknowledgement. */
-export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => problems.map(problem => {
-  const { role, type, object, cause, remedy, since, acknowledged } = problem
+const INDENT = ' '.repeat(10)
+
+/** Each problem that has no known cause, and below it what follows from it. */
+export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => underCauses(problems)
+  .flatMap(({ problem, effects }) => [...problemLines(problem, style), ...effectLines(effects, style)]).join('\n')
+
+/** Three lines: what and where, why, and what to do. A fourth tells of a mute. */
+function problemLines (problem: ClusterProblem, style: Style): readonly string[] {
+  const { role, type, object, cause, remedy, since, muted } = problem
   const facts = [role === '' ? type : `${type} of role ${role}`, placeText(problem), `since ${ageText(style, since)}`]
-  const indent = ' '.repeat(10)
   return [
     `${severityText(problem, style)}  ${paint(style, 'bold', printable(object))}  ` +
       paint(style, 'dim', printable(facts.filter(fact => fact !== '').join(', '))),
-    `${indent}${printable(cause)}`,
-    `${indent}${sign(style, 'arrow')} ${printable(remedy)}`,
-    ...acknowledged === undefined ? [] : [
-      `${indent}acknowledged as ${acknowledged.severity}, until ${acknowledged.until}` +
-        (acknowledged.reason === '' ? '' : `: ${printable(acknowledged.reason)}`)
-    ]
-  ].join('\n')
-}).join('\n')
+    `${INDENT}${printable(cause)}`,
+    remedyLine(remedy, style),
+    ...muted ? [`${INDENT}${muted.severity}, but muted until ${muted.until}: ${printable(muted.reason)}`] : []
+  ]
+}
+
+/** A critical effect keeps its remedy, since users cannot always wait until the cause is repaired. */
+const effectLines = (effects: readonly ClusterProblem[], style: Style): readonly string[] => [
+  ...effects.length === 0 ? [] : ['This causes:'],
+  ...effects.flatMap(effect => [
+    `${severityText(effect, style)}  ${printable(problemLine(effect))}  ${paint(style, 'dim', `[${effect.type}]`)}`,
+    ...effect.severity === 'critical' ? [remedyLine(effect.remedy, style)] : []
+  ])
+].map(line => INDENT + line)
+
+const remedyLine = (remedy: string, style: Style): string => `${INDENT}${sign(style, 'arrow')} ${printable(remedy)}`
+
+export const reasonText = (reason: Reason, style: Style): string =>
+  `${severityText(reason, style)}  ${printable(reason.text)}\n${remedyLine(reason.remedy, style)}`

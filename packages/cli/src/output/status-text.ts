@@ -1,18 +1,11 @@
 /** The text form of `hivemind status`. */
 import type { ControlPlaneLoad, ControlPlanePeer, Joining, Meta, Status } from '@hivemind/api'
+import { groupsOf, INCOMPLETE, verdictOf } from '@hivemind/api/health'
 import { formatSize } from '@hivemind/base'
-import { hasNoQuorum, healthOf, INCOMPLETE, isOnlyListed } from './health.ts'
+import { isOnlyListed, stateText } from './health.ts'
 import { problemLine, severityText } from './problems-text.ts'
-import { type Paint, paint, printable, type Style, sign } from './terminal.ts'
+import { paint, printable, type Style, sign } from './terminal.ts'
 import { formatCount, formatDuration } from './units.ts'
-
-const HEALTH_PAINT: Readonly<Record<Status['health'], Paint>> = {
-  healthy: 'green',
-  degraded: 'red',
-  repairing: 'yellow',
-  joining: 'yellow',
-  fenced: 'red'
-}
 
 /** A summary of the cluster that fits on one screen. */
 export function statusText (
@@ -33,17 +26,10 @@ export function statusText (
 }
 
 function clusterLine (status: Status, meta: Meta, style: Style): string {
-  const health = healthWord(status, meta, style)
+  const health = stateText(verdictOf(status, meta), style)
   const leader = status.leader === null ? paint(style, 'red', 'no leader') : `leader ${printable(status.leader.name)}`
   return `${printable(status.cluster?.name ?? '(none yet)')}  epoch ${status.epoch}  ${health}  ${leader} (term ` +
     `${status.term})  index ${status.appliedIndex}`
-}
-
-/** HEALTHY only when nothing needs attention. */
-function healthWord (status: Status, meta: Meta, style: Style): string {
-  const health = hasNoQuorum(status) ? 'degraded' : status.health
-  if (health === 'healthy' && healthOf(status, meta).warnings.length > 0) return paint(style, 'yellow', 'WARNING')
-  return paint(style, HEALTH_PAINT[health], health.toUpperCase())
 }
 
 function controlLine (status: Status, peers: readonly ControlPlanePeer[], style: Style): string {
@@ -108,13 +94,16 @@ function joiningText ({ step, request, lacks }: NonNullable<Status['joining']>):
   return request === '' ? step : `${step}, request ${printable(request)}`
 }
 
-/** The worst problems, except for those that have lines of their own. */
+/** The worst problems under their causes, except for those that have lines of their own. */
 function problemRows ({ problems, phase }: Status, style: Style): Array<readonly [string, string]> {
   if (problems === undefined || phase !== 'member') return []
-  const { critical, warning, info, worst, complete } = problems
-  const lines = worst.filter(one => isOnlyListed(one) || one.type === 'unreachable')
-    .map(one => `${severityText(one, style)} ${printable(problemLine(one))}`)
-  const more = critical + warning + info - worst.length
+  const { critical, warning, info, complete } = problems
+  const groups = groupsOf(problems)
+  const lines = groups.filter(({ problem }) => isOnlyListed(problem)).flatMap(({ problem, effects }) => [
+    `${severityText(problem, style)} ${printable(problemLine(problem))}`,
+    ...effects.map(effect => `${severityText(effect, style)}   so ${printable(problemLine(effect))}`)
+  ])
+  const more = critical + warning + info - groups.reduce((sum, { effects }) => sum + 1 + effects.length, 0)
   if (lines.length + more > 0)
     lines.push(`${more > 0 ? `and ${more} more ` : ''}${sign(style, 'arrow')} hivemind problems`)
   if (!complete) lines.push(paint(style, 'yellow', INCOMPLETE))

@@ -4,7 +4,7 @@
  *
  * Pure.
  */
-import { ACKNOWLEDGEMENT_KIND, canonical } from '@hivemind/base'
+import { canonical } from '@hivemind/base'
 import type { Draft, EntryBodies, ResourceSpec, RoleSpec } from '../entries/envelope.ts'
 import { SHIPPED_PROTECTIONS } from '../generated/shipped-protections.ts'
 import { isClaimAboutSecrets } from '../secrets/secrets.ts'
@@ -16,9 +16,12 @@ type Roles = Pick<Control, 'roles'>
 type Registry = Pick<Control, 'roles' | 'resources'>
 type Entry = Pick<Draft, 'type' | 'body'>
 
-/** People, their tokens and acknowledgements; and the records by which `apply --prune` removes cron jobs. */
+/** The mute of a problem. It is a resource, so every release keeps it. */
+export const MUTE_KIND = 'hivemind-mute'
+
+/** People, their tokens and mutes; and the records by which `apply --prune` removes cron jobs. */
 const CORE: Protections =
-  { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, ACKNOWLEDGEMENT_KIND] }
+  { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND] }
 
 /** During an update, those of both versions hold. */
 export function declared ({ roles }: Roles, level: keyof Protections): readonly string[] {

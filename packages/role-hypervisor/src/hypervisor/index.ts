@@ -83,3 +83,11 @@ export const role = defineRole({
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }
   }
 })
+
+/** For the catalogue: what is wanted in vain while no node holds this role. */
+export const monitoring = {
+  serves: [
+    { kind: 'hivemind-app', noun: 'application', list: 'app list' },
+    { kind: 'vm', where: { wanted: 'running' }, noun: 'guest', list: 'vm list' }
+  ]
+}

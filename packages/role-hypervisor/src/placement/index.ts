@@ -108,3 +108,6 @@ export const role = defineRole({
     ...consoleCommands, ...snapshotCommands, ...keptCommands, ...volumeCommands, ...restoreCommands
   }
 })
+
+/** For the catalogue: what is wanted in vain while no node holds this role. */
+export const monitoring = { serves: [{ kind: 'hivemind-app', noun: 'application', list: 'app list' }] }

@@ -70,3 +70,6 @@ export const role = defineRole({
   asks: reportAsks,
   commands: reportCommands
 })
+
+/** For the catalogue: what is wanted in vain while no node holds this role. */
+export const monitoring = { serves: [{ kind: 'user', noun: 'user', list: 'user list' }] }

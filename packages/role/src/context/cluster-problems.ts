@@ -1,5 +1,5 @@
 /** `context.problems`: the problems of the whole cluster, as `hivemind problems` lists them. */
-import type { Problem } from '../definition/problems.ts'
+import type { Problem, Severity } from '../definition/problems.ts'
 
 export interface ClusterProblem extends Problem {
   /** The role that reports it; empty for a problem that an agent has found. */
@@ -8,8 +8,18 @@ export interface ClusterProblem extends Problem {
   /** Names of the nodes that report it, at most 16; none for a problem that follows from the log. */
   readonly nodes: readonly string[]
   readonly nodeCount: number
-  /** While an admin has acknowledged it, its severity is `info`, and this has the real one. `until` is in RFC 3339. */
-  readonly acknowledged?: { readonly severity: 'critical' | 'warning', readonly until: string, readonly reason: string }
+  /** The listed problem from which this one follows. */
+  readonly causedBy?: { readonly role: string, readonly type: string, readonly object: string }
+  /** A muted problem sends no notices. Its severity is `info`, unless it is critical and follows from a drain. */
+  readonly muted?: {
+    /** The severity that it would have. */
+    readonly severity: Severity
+    /** In RFC 3339. */
+    readonly until: string
+    readonly reason: string
+    /** Whether somebody has muted this problem, has muted its cause, or has drained the node that it misses. */
+    readonly by: 'order' | 'cause' | 'drain'
+  }
 }
 
 export interface ClusterProblems {

@@ -24,11 +24,19 @@ export interface Problem {
   readonly remedy: string
   /** When it began, as a Date or in milliseconds since 1970; by default when it was first reported. */
   readonly since?: Date | number
+  /**
+   * Objects whose problem would explain this one, which is then shown under it; the first eight count. Name a node, as
+   * `node/NAME`, only if its absence is the reason: while that node is drained, this problem sends no notices.
+   */
+  readonly dependsOn?: readonly string[] | undefined
+  /** It is about security or backups, so only an admin may mute it. */
+  readonly adminOnly?: boolean | undefined
 }
 
 /** Longer texts are cut. */
 const PROBLEM_TEXT_MAX = 400
 const OBJECT_MAX = 160
+const DEPENDENCIES_MAX = 8
 /** The worst so many of a role on one node are listed, and the others counted. */
 export const ROLE_PROBLEMS_MAX = 100
 /** The last time that ISO 8601 writes with four digits. */
@@ -51,7 +59,9 @@ const problem = z.object({
   severity: z.enum(SEVERITIES),
   cause: line(PROBLEM_TEXT_MAX),
   remedy: line(PROBLEM_TEXT_MAX),
-  since: time.optional()
+  since: time.optional(),
+  dependsOn: z.array(line(OBJECT_MAX)).transform((all): readonly string[] => all.slice(0, DEPENDENCIES_MAX)).optional(),
+  adminOnly: z.boolean().optional()
 })
 export type CheckedProblem = z.output<typeof problem>
 

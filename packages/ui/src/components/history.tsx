@@ -67,17 +67,17 @@ const PROBLEMS_STEP = 6
 export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
   const [count, setCount] = useState(PROBLEMS_STEP)
   return <ul class='items'>
-    {problems.slice(0, count).map(({ role, type, object, severity, cause, remedy, since, acknowledged }) =>
+    {problems.slice(0, count).map(({ role, type, object, severity, cause, remedy, since, muted }) =>
       <li key={`${role} ${type} ${object}`}>
         <div class='line'>
-          <State state={acknowledged === undefined ? severity : 'acknowledged'} />
+          <State state={muted === undefined ? severity : 'muted'} />
           <ObjectLink object={object} /><small class='muted push'><Age at={since} /></small>
         </div>
         <p>{cause}</p>
         <p class='muted'>{remedy}</p>
-        {acknowledged !== undefined && <p class='muted'>
-          Acknowledged as {acknowledged.severity} until {new Date(acknowledged.until).toLocaleString()}.
-          {' '}{acknowledged.reason}
+        {muted !== undefined && <p class='muted'>
+          Muted as {muted.severity} until {new Date(muted.until).toLocaleString()}.
+          {' '}{muted.reason}
         </p>}
       </li>)}
     {problems.length > count && <li>

@@ -1,5 +1,6 @@
 /** Routes for monitoring: problems, metrics, and service discovery in the format of Prometheus's `http_sd_configs`. */
 import { type ClusterProblem, errorOf, METRICS_MEDIA, type ProblemSummary, type TargetGroup } from '@hivemind/api'
+import { underCauses } from '@hivemind/api/health'
 import { HivemindError } from '@hivemind/base'
 import { type ClusterProblem as KnownProblem, SERVICES } from '@hivemind/role/protocol'
 import { exposition } from '../../monitoring/metrics.ts'
@@ -9,11 +10,12 @@ import { accepts, type Call, type Handler, list, timeText } from '../service.ts'
 import { memberNamed } from '../write-commands.ts'
 
 const WORST_MAX = 5
+const EFFECTS_MAX = 2
 /** After its start a voter has the facts of all nodes within two rounds of anti-entropy. */
 const FACTS_KNOWN_MS = 10_000
 
-const shown = ({ since, nodes, ...rest }: KnownProblem): ClusterProblem =>
-  ({ ...rest, since: timeText(since), nodes: [...nodes] })
+const shown = ({ since, nodes, dependsOn, ...rest }: KnownProblem): ClusterProblem =>
+  ({ ...rest, since: timeText(since), nodes: [...nodes], ...dependsOn && { dependsOn: [...dependsOn] } })
 
 export const listProblems: Handler<'problem-list'> = async call => {
   const { problems, complete } = await call.node.monitor.problems(call.deadlineMs)
@@ -21,14 +23,19 @@ export const listProblems: Handler<'problem-list'> = async call => {
 }
 
 /** The part of `status` about problems. */
-export async function problemSummary ({ node, deadlineMs }: Call<'status'>): Promise<ProblemSummary> {
+export async function problemSummary (
+  { node, deadlineMs }: Pick<Call<'status'>, 'node' | 'deadlineMs'>
+): Promise<ProblemSummary> {
   const { problems, complete } = await node.monitor.problems(deadlineMs)
   const count = (wanted: string): number => problems.filter(({ severity }) => severity === wanted).length
-  const acknowledged = problems.filter(one => one.acknowledged !== undefined)
-    .map(({ role, type, object }) => ({ role, type, object }))
+  const muted = problems.filter(one => one.muted !== undefined).map(({ role, type, object }) => ({ role, type, object }))
+  const all = problems.map(shown)
+  const groups = underCauses(all).slice(0, WORST_MAX)
+    .map(({ problem, effects }) => ({ problem, effects: effects.slice(0, EFFECTS_MAX) }))
   return {
     critical: count('critical'), warning: count('warning'), info: count('info'), complete,
-    worst: problems.slice(0, WORST_MAX).map(shown), ...acknowledged.length > 0 && { acknowledged }
+    worst: all.slice(0, WORST_MAX), ...all.some(({ causedBy }) => causedBy !== undefined) && { groups },
+    ...muted.length > 0 && { muted }
   }
 }
 

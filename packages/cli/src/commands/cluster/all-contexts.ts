@@ -2,13 +2,14 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Status } from '@hivemind/api'
+import { type Verdict, verdictOf } from '@hivemind/api/health'
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { readContexts } from '../../agent/contexts.ts'
 import { type Credentials, credentialsFor } from '../../agent/credentials.ts'
 import { defaultDataDir, type Environment, findAgent } from '../../agent/discovery.ts'
 import { type Context, dial, pause, throwIfInterrupted } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
-import { exitOfStatus, hasNoQuorum, healthOf } from '../../output/health.ts'
+import { exitOfStatus, STATE_PAINTS } from '../../output/health.ts'
 import type { Result } from '../../output/output.ts'
 import { type Cell, renderTable } from '../../output/table.ts'
 import type { Paint, Style } from '../../output/terminal.ts'
@@ -23,7 +24,7 @@ interface Cluster { readonly context: string | null, readonly addr: string, read
 
 interface Row extends Pick<Cluster, 'context' | 'addr'> {
   /** `unknown` without an answer. */
-  readonly health: Status['health'] | 'warning' | 'unknown'
+  readonly health: Verdict['state'] | 'unknown'
   /** The worst that is wrong. */
   readonly note: string
   /** That of `hivemind status` for this cluster alone. */
@@ -63,11 +64,9 @@ async function ask ({ context, addr, credentials }: Cluster, { globals, io }: Co
   try {
     const client = await dial(addr, globals.timeout, { token: '', ...credentials })
     const { item: status, meta } = await client.call('status', {}, { signal: io.stop }).finally(() => client.close())
-    const { critical, warnings } = healthOf(status, meta)
-    const health = hasNoQuorum(status) ? 'degraded'
-      : status.health === 'healthy' && warnings.length > 0 ? 'warning' : status.health
-    const note = critical[0] ?? warnings[0] ?? ''
-    return { context, addr, health, note, exit: exitOfStatus(status, meta), status, error: null }
+    const verdict = verdictOf(status, meta)
+    const note = verdict.reasons[0]?.text ?? ''
+    return { context, addr, health: verdict.state, note, exit: exitOfStatus(verdict), status, error: null }
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     const { details, code, message } = error
@@ -133,7 +132,7 @@ function exitOf (rows: readonly Row[]): ExitCode {
 }
 
 const PAINTS: Readonly<Record<Row['health'], Paint>> = {
-  healthy: 'green', warning: 'yellow', repairing: 'yellow', joining: 'yellow', degraded: 'red', fenced: 'red',
+  ...STATE_PAINTS,
   unknown: 'red'
 }
 

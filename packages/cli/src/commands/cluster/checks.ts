@@ -2,9 +2,9 @@
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Meta, Status } from '@hivemind/api'
+import { hasNoQuorum, type Reason, verdictOf } from '@hivemind/api/health'
 import { formatSize, HivemindError } from '@hivemind/base'
 import { lastError, readSettings, runningPid } from '../../agent/data-directory.ts'
-import { hasNoQuorum } from '../../output/health.ts'
 import { formatDuration } from '../../output/units.ts'
 import { VERSION } from '../../version.ts'
 import { joinRemedy, quorumRemedy } from './remedies.ts'
@@ -155,7 +155,7 @@ function lastErrorCheck (dataDir: string): Row[] {
 
 /** Check the status of an agent and its cluster. */
 export function clusterChecks (status: Status, meta: Meta, now: number): Check[] {
-  return [...quorumChecks(status, meta), ...memberChecks(status), ...agentChecks(status, now)]
+  return [...quorumChecks(status, meta), ...memberChecks(status, meta), ...agentChecks(status, now)]
     .map(row => check('cluster', row))
 }
 
@@ -188,7 +188,9 @@ function quorumChecks (status: Status, meta: Meta): Row[] {
 }
 
 /** Voters, nodes, roles and pending joins. */
-function memberChecks (status: Status): Row[] {
+function memberChecks (status: Status, meta: Meta): Row[] {
+  const { reasons } = verdictOf(status, meta)
+  const byRule = (name: Reason['rule']): Verdict => reasons.some(({ rule }) => rule === name) ? 'warning' : 'ok'
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
   const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
   const rows: Row[] = [
@@ -206,7 +208,7 @@ function memberChecks (status: Status): Row[] {
     ],
     [
       'members',
-      members.unreachable > 0 ? 'warning' : 'ok',
+      byRule('unreachable'),
       members.unreachable > 0 ? `unreachable: ${members.names.join(', ')}` : `all ${members.total} reachable`,
       `Check them with: hivemind member list.${hasNoQuorum(status)
         ? ''
@@ -220,7 +222,7 @@ function memberChecks (status: Status): Row[] {
   }
   for (const { role, capability } of unmet) {
     const remedy = 'Enable a role with that capability, or start the nodes that hold one: hivemind role list.'
-    rows.push([`role ${role}`, 'warning', `requires ${capability}, which no node provides`, remedy])
+    rows.push([`role ${role}`, byRule('capability-missing'), `requires ${capability}, which no node provides`, remedy])
   }
   if (joinsWaiting > 0) {
     rows.push(['joins', 'warning', `${joinsWaiting} waiting for approval`,

@@ -1,11 +1,12 @@
 /** `hivemind doctor`. */
-import type { Client, Setting, Status } from '@hivemind/api'
+import type { Client, ClusterProblem, Setting, Status } from '@hivemind/api'
+import { hasNoQuorum, INCOMPLETE, underCauses, type Verdict, verdictOf } from '@hivemind/api/health'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { isLocal } from '../../agent/discovery.ts'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
 import { checksText } from '../../output/checks-text.ts'
-import { hasNoQuorum, INCOMPLETE, isOnlyListed } from '../../output/health.ts'
+import { isOnlyListed } from '../../output/health.ts'
 import { causeText, placeText } from '../../output/problems-text.ts'
 import { type Check, check, clusterChecks, localChecks, type Row } from './checks.ts'
 import { hypervisorWarnings } from './hypervisor-warnings.ts'
@@ -16,7 +17,7 @@ export const doctor = defineCommand({
   name: 'doctor',
   about: 'Check the agent of this node and its cluster, and show how to fix problems.',
   details: 'This changes nothing. Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
-    'do not affect the exit code.',
+    'and problems do not affect the exit code. The last check, health, has the word that hivemind status shows.',
   examples: ['hivemind doctor', 'hivemind doctor -o json'],
   operands: [],
   options: {},
@@ -47,19 +48,23 @@ function rightsCheck (settings: readonly Setting[]): Check {
 async function problemRows (client: Client, { problems, phase }: Status): Promise<readonly Row[]> {
   if (problems === undefined || phase !== 'member') return []
   const { items, complete } = await client.call('problem-list')
-  const rows = items.filter(isOnlyListed).map((problem): Row => {
-    const { object, severity, remedy, nodeCount } = problem
-    const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}`
-    return [
-      object,
-      severity === 'info' ? 'ok' : 'warning',
-      nodeCount === 0 ? found : `${found} (${placeText(problem)})`,
-      remedy
-    ]
-  })
+  const rows = underCauses(items).flatMap(({ problem, effects }) => [problem, ...effects]).filter(isOnlyListed)
+    .map(problemRow)
   if (!complete) rows.push(['problems', 'warning', INCOMPLETE, 'Run doctor on a voter.'])
   return items.length === 0 && complete ? [['problems', 'ok', 'none']] : rows
 }
+
+function problemRow (problem: ClusterProblem): Row {
+  const { object, severity, remedy, nodeCount, causedBy } = problem
+  const found = `${severity === 'critical' ? 'critical: ' : ''}${causeText(problem)}` +
+    `${nodeCount === 0 ? '' : ` (${placeText(problem)})`}${causedBy ? `; this follows from ${causedBy.object}` : ''}`
+  return [object, severity === 'info' ? 'ok' : 'warning', found, remedy]
+}
+
+/** The last row has the word that `status` shows. Warnings above a healthy verdict are advice. */
+const verdictRow = ({ state, reasons: [worst] }: Verdict): Row => worst === undefined
+  ? ['health', 'ok', state.toUpperCase()]
+  : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
 
 async function checkCluster (context: Context): Promise<{ checks: Check[], degraded: boolean }> {
   try {
@@ -72,7 +77,8 @@ async function checkCluster (context: Context): Promise<{ checks: Check[], degra
       .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...nameServerRows(roles.items), ...unlisted, ...problems].map(row => check('cluster', row))
+      ...[...nameServerRows(roles.items), ...unlisted, ...problems].map(row => check('cluster', row)),
+      check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }
   } catch (error) {

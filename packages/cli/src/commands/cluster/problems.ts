@@ -1,8 +1,8 @@
 /** `hivemind problems`. */
+import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
-import { INCOMPLETE } from '../../output/health.ts'
-import { problemsText } from '../../output/problems-text.ts'
+import { problemsText, reasonText } from '../../output/problems-text.ts'
 import { resultOf } from '../../output/reply.ts'
 import { showOrWatch } from '../../output/watch.ts'
 
@@ -23,16 +23,16 @@ export const problems = defineCommand({
     return await showOrWatch(
       context,
       async () => {
-        const reply = await client.call('problem-list').catch(explainOldAgent)
+        const [reply, status] =
+          await Promise.all([client.call('problem-list').catch(explainOldAgent), client.call('status')])
         const { items, complete } = reply
         exit = complete ? EXIT.ok : EXIT.degraded
-        const shown = resultOf(
-          reply,
-          style =>
-            [problemsText(items, style), complete ? '' : INCOMPLETE].filter(text => text !== '').join('\n') ||
-            'no problems'
-        )
-        return { ...shown, more: { complete } }
+        const verdict = verdictOf(status.item, status.meta)
+        const unlisted = verdict.reasons.filter(({ rule, listed }) => !listed && rule !== 'incomplete')
+        const shown = resultOf(reply, style => [
+          problemsText(items, style), ...unlisted.map(reason => reasonText(reason, style)), complete ? '' : INCOMPLETE
+        ].filter(text => text !== '').join('\n') || 'no problems')
+        return { ...shown, more: { complete, verdict } }
       },
       () => exit
     )

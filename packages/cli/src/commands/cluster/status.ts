@@ -1,4 +1,5 @@
 /** `hivemind status`. */
+import { verdictOf } from '@hivemind/api/health'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import { type Context, isWide } from '../../framework/context.ts'
@@ -10,8 +11,9 @@ import { showOrWatch } from '../../output/watch.ts'
 export const status = defineCommand({
   name: 'status',
   about: 'Show a summary of the cluster.',
-  details: 'HEALTHY means that nothing needs attention, WARNING that the cluster works and has problems, of which ' +
-    'it lists the worst. Exit code 7 means that there is no quorum or no leader; the output is then the last ' +
+  details: 'HEALTHY means that nothing needs attention, WARNING that something does, and CRITICAL that users are ' +
+    'affected or a voter is down. All three have exit code 0. ' +
+    'Exit code 7 means that there is no quorum or no leader; the output is then the last ' +
     'known state. -o wide also shows how nodes are distributed over the voters. With --all-contexts, the exit ' +
     'code is 7 if any cluster has no quorum, 10 if some do not answer, and 3 if none does.',
   examples: [
@@ -43,13 +45,14 @@ export async function readStatus (
     client.call('status'), rowsOrNone(() => client.call('control-plane-list')),
     all ? rowsOrNone(() => client.call('control-plane-load')) : []
   ])
+  const verdict = verdictOf(reply.item, reply.meta)
   const shown: Result = {
     kind: reply.kind,
-    item: { ...reply.item, controlPlane: peers, ...all ? { controlPlaneLoad: load } : {} },
+    item: { ...reply.item, verdict, controlPlane: peers, ...all ? { controlPlaneLoad: load } : {} },
     meta: reply.meta,
     text: style => statusText(reply.item, peers, reply.meta, style, load)
   }
-  return { shown, exit: exitOfStatus(reply.item, reply.meta) }
+  return { shown, exit: exitOfStatus(verdict) }
 }
 
 /** The rows, or none while the agent has not joined and knows no control plane. */

@@ -1,0 +1,119 @@
+/**
+ * What mutes and drains do to problems, and when a mute is over. Pure.
+ *
+ * A muted problem is listed as `info`, so that clients and alert rules of every release let it pass. A mute covers what
+ * its author saw: no worse severity, no more nodes, and no later problem of the same name.
+ */
+import { type Control, isDraining, isUnreachable, MUTE_KIND, type Resource } from '@hivemind/control'
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import { isNode, withCauses } from './causes.ts'
+import { byUrgency, keyOf, RANKS } from './finding.ts'
+
+/** The definition of its resource: the problem as it was when somebody muted it. */
+export interface Mute
+  extends Pick<ClusterProblem, 'role' | 'type' | 'object' | 'severity' | 'nodes' | 'nodeCount' | 'adminOnly'> {
+  /** How long it lasts at most, from the last change of the resource. */
+  readonly forMs: number
+  readonly reason: string
+}
+
+type Row = Pick<Resource, 'id' | 'kind' | 'version' | 'definition'> & { readonly changedAt: number }
+
+export interface StoredMute extends Mute { readonly resource: Row }
+
+/** The drained nodes as `node/NAME`, each with the time since when it is away; null if it is there. */
+export type Drains = ReadonlyMap<string, number | null>
+
+/** A drained node that stays away for longer has probably not come through its maintenance. */
+const DRAIN_MS = 3_600_000
+/** The voter that listed a problem to a person may have seen it two checks before the leader does. */
+const SPREAD_MS = 10_000
+/** The last time that RFC 3339 can write. */
+const TIME_MS_MAX = Date.UTC(9999, 11, 31)
+/** While a role, a node or the cluster has one of these, its other problems may last without being listed. */
+const SILENCING: ReadonlySet<string> =
+  new Set(['no-holder', 'role-failing', 'role-not-ready', 'problems-unknown', 'more-problems'])
+
+export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] => [...resources]
+  .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))
+  .map(resource => ({ ...resource.definition as unknown as Mute, resource }))
+
+/** An admin may have written the resource by hand. */
+const isMute = ({ role, type, object, severity, nodes, nodeCount, forMs, reason }: Row['definition']): boolean =>
+  Array.isArray(nodes) && [role, type, object, severity, reason, ...nodes].every(one => typeof one === 'string') &&
+  Object.hasOwn(RANKS, String(severity)) && [nodeCount, forMs].every(Number.isSafeInteger)
+
+/** Only the API drains a node. A pool retires its machines in another way, which mutes nothing. */
+export const drainsIn = (control: Control): Drains => new Map([...control.members.values()]
+  .filter(({ id }) => isDraining(control, id))
+  .map(({ id, name }) => [`node/${name}`, isUnreachable(control, id) ? control.failures.get(id)?.at ?? null : null]))
+
+const untilOf = ({ resource, forMs }: StoredMute): number => Math.min(resource.changedAt + forMs, TIME_MS_MAX)
+
+/** @returns the same problems with `causedBy` and `muted`, worst first */
+export function withCausesAndMutes (
+  problems: readonly ClusterProblem[], mutes: readonly StoredMute[], drains: Drains, now: number
+): readonly ClusterProblem[] {
+  const ordered = new Map(mutes.filter(one => now < untilOf(one)).map(one => [keyOf(one), one]))
+  const linked = withCauses(problems.map(problem =>
+    byOrder(problem, ordered.get(keyOf(problem))) ?? byDrain(problem, drains, now) ?? problem))
+  const effects = Map.groupBy(linked, ({ causedBy }) => causedBy && keyOf(causedBy))
+  const withEffects = (cause: ClusterProblem): readonly ClusterProblem[] =>
+    [cause, ...(effects.get(keyOf(cause)) ?? []).flatMap(effect => withEffects(byCause(effect, cause) ?? effect))]
+  return (effects.get(undefined) ?? []).flatMap(withEffects).sort(byUrgency)
+}
+
+function byOrder (problem: ClusterProblem, seen: StoredMute | undefined): ClusterProblem | null {
+  if (seen === undefined || (problem.adminOnly === true && seen.adminOnly !== true)) return null
+  if (problem.nodeCount > seen.nodeCount || RANKS[problem.severity] < RANKS[seen.severity]) return null
+  return muted(problem, { by: 'order', until: new Date(untilOf(seen)).toISOString(), reason: seen.reason })
+}
+
+const isAbsence = ({ role, type }: ClusterProblem): boolean => role === '' && type === 'unreachable'
+
+/** The effects of an absence may be listed before it and after it, so they do not wait for it to be their cause. */
+function byDrain (problem: ClusterProblem, drains: Drains, now: number): ClusterProblem | null {
+  const missed = isAbsence(problem) ? [problem.object] : (problem.dependsOn ?? []).filter(isNode)
+  if (problem.adminOnly === true || missed.length === 0 || !missed.every(node => drains.has(node))) return null
+  const until = Math.min(...missed.map(node => drains.get(node) ?? problem.since)) + DRAIN_MS
+  const reason = `${missed[0]} is drained`
+  return now < until ? muted(problem, { by: 'drain', until: new Date(until).toISOString(), reason }) : null
+}
+
+/** A mute may last for weeks, so it does not cover an outage that its author has not named. */
+function byCause (effect: ClusterProblem, { muted: ofCause }: ClusterProblem): ClusterProblem | null {
+  if (ofCause === undefined || effect.muted !== undefined || effect.adminOnly === true) return null
+  if (ofCause.by === 'drain') return muted(effect, ofCause)
+  return effect.severity === 'critical' ? null : muted(effect, { ...ofCause, by: 'cause' })
+}
+
+/** A drain stops notices, but the cluster is not healthy while its users get no service. */
+function muted (problem: ClusterProblem, how: Omit<NonNullable<ClusterProblem['muted']>, 'severity'>): ClusterProblem {
+  const { severity } = problem
+  const staysCritical = how.by === 'drain' && severity === 'critical' && !isAbsence(problem)
+  return { ...problem, severity: staysCritical ? severity : 'info', muted: { ...how, severity } }
+}
+
+/**
+ * Those whose time is up, or whose problem is known to have ended.
+ *
+ * @param problems - all that the cluster has
+ * @param down - names of the unreachable nodes, whose problems are not listed
+ */
+export function endedMutes (
+  mutes: readonly StoredMute[], problems: readonly ClusterProblem[], down: readonly string[], now: number
+): ReadonlyArray<{ readonly resource: Row, readonly reason: string }> {
+  const listed = new Set(problems.map(keyOf))
+  const silent = new Set([
+    ...problems.filter(({ type }) => SILENCING.has(type)).map(({ object }) => object),
+    ...down.map(name => `node/${name}`)
+  ])
+  const mayLast = ({ role, nodes }: Mute): boolean =>
+    ['cluster', `role/${role}`, ...nodes.map(name => `node/${name}`)].some(object => silent.has(object))
+  return mutes.flatMap(one => {
+    const { resource, type, object } = one
+    if (now >= untilOf(one)) return [{ resource, reason: `the time for ${type} of ${object} is up` }]
+    const hasEnded = now - resource.changedAt >= SPREAD_MS && !listed.has(keyOf(one)) && !mayLast(one)
+    return hasEnded ? [{ resource, reason: `the problem ${type} of ${object} has ended` }] : []
+  })
+}

@@ -1,0 +1,110 @@
+/** Problems are listed under their causes. A mute covers the problem that its author saw, and a drain an absence. */
+import { MUTE_KIND } from '@hivemind/control'
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import t from 'tap'
+import { mergeProblems } from '../../src/monitoring/merge.ts'
+import { type Drains, endedMutes, mutesIn, withCausesAndMutes } from '../../src/monitoring/mutes.ts'
+
+const SEEN = {
+  role: 'nginx',
+  type: 'no-instance',
+  object: 'route/shop',
+  severity: 'warning',
+  nodes: ['b'],
+  nodeCount: 1
+} as const
+const PROBLEM: ClusterProblem = { ...SEEN, cause: 'it has none', remedy: 'Start one.', since: 0 }
+const ROW = {
+  id: 'R1',
+  kind: MUTE_KIND,
+  version: 1,
+  changedAt: 0,
+  definition: { ...SEEN, forMs: 60_000, reason: 'known' }
+}
+const STORED = mutesIn([ROW])
+const mutedAt = (problems: readonly ClusterProblem[], now: number) =>
+  withCausesAndMutes(problems, STORED, new Map(), now)
+
+t.test('a muted problem is info, and comes after the others', async t => {
+  const other = { ...PROBLEM, object: 'route/blog', since: 5 }
+  const muted = { severity: 'warning', until: '1970-01-01T00:01:00.000Z', reason: 'known', by: 'order' }
+  t.same(mutedAt([PROBLEM, other], 1), [other, { ...PROBLEM, severity: 'info', muted }])
+})
+
+t.test('another, a worse or a wider problem counts, and so does the same one when the time is up', async t => {
+  for (const change of [{ role: 'dns' }, { type: 'test-fails' }, { severity: 'critical' }, { nodeCount: 2 }] as const)
+    t.same(mutedAt([{ ...PROBLEM, ...change }], 1), [{ ...PROBLEM, ...change }])
+  t.same(mutedAt([PROBLEM], 60_000), [PROBLEM])
+})
+
+t.test('a resource of another kind or form mutes nothing', async t => {
+  t.same(
+    mutesIn([
+      { ...ROW, kind: 'note' },
+      { ...ROW, definition: { ...ROW.definition, forMs: 'ever' } }
+    ]),
+    []
+  )
+})
+
+t.test('a mute ends with its time or its problem, but not while that may last unseen', async t => {
+  const failing = { ...PROBLEM, role: '', type: 'role-failing', object: 'role/nginx' }
+  for (const [what, problems, down, now, ends] of [
+    ['it lasts', [PROBLEM], [], 30_000, false],
+    ['it has ended', [], ['c'], 30_000, true],
+    ['the time is up', [PROBLEM], [], 60_000, true],
+    ['the leader may not have heard of it yet', [], [], 5_000, false],
+    ['its node is down', [], ['b'], 30_000, false],
+    ['its role fails', [failing], [], 30_000, false]
+  ] as const) t.equal(endedMutes(STORED, problems, down, now).length, Number(ends), what)
+})
+
+const HOUR_MS = 3_600_000
+const about = (object: string, dependsOn: string[], more: Partial<ClusterProblem> = {}): ClusterProblem =>
+  ({ ...PROBLEM, object, dependsOn, ...more })
+const absent = (node: string) => about(`node/${node}`, [], { role: '', type: 'unreachable', severity: 'critical' })
+const INCIDENT = [
+  absent('c'), about('vm/web', ['node/c']), about('route/shop', ['vm/web'], { severity: 'critical' }),
+  about('backup/shop', ['node/c'], { adminOnly: true })
+]
+const DRAINED: Drains = new Map([['node/c', 0]])
+
+/** For each problem its object, severity, cause, and what has muted it. */
+const judged = (...given: Parameters<typeof withCausesAndMutes>): string[] => withCausesAndMutes(...given)
+  .map(({ object, severity, causedBy, muted }) => `${object} ${severity} ${causedBy?.object ?? '-'} ${muted?.by ?? '-'}`)
+  .sort()
+
+t.test('a drain mutes an absence and its effects for an hour, but an outage stays critical', async t => {
+  t.same(judged(INCIDENT, [], DRAINED, HOUR_MS - 1), [
+    'backup/shop warning node/c -', 'node/c info - drain', 'route/shop critical vm/web drain', 'vm/web info node/c drain'
+  ])
+  t.same(judged(INCIDENT, [], DRAINED, HOUR_MS), [
+    'backup/shop warning node/c -', 'node/c critical - -', 'route/shop critical vm/web -', 'vm/web warning node/c -'
+  ])
+})
+
+t.test('a drain does not mute what another dead node explains too, nor other faults of the drained node', async t => {
+  t.same(judged([absent('c'), absent('d'), about('vm/web', ['node/c', 'node/d'])], [], DRAINED, 1),
+    ['node/c info - drain', 'node/d critical - -', 'vm/web warning node/d -'])
+  t.same(judged([{ ...absent('c'), type: 'disk-full' }], [], DRAINED, 1), ['node/c critical - -'])
+})
+
+t.test('the mute of a cause covers its warnings, but no outage and no problem for admins', async t => {
+  const definition = { ...ROW.definition, role: '', type: 'unreachable', object: 'node/c', severity: 'critical' }
+  t.same(judged(INCIDENT, mutesIn([{ ...ROW, definition }]), new Map(), 1), [
+    'backup/shop warning node/c -', 'node/c info - order', 'route/shop critical vm/web -', 'vm/web info node/c cause'
+  ])
+})
+
+t.test('problems that name each other or themselves as their cause all stay listed', async t => {
+  t.same(judged([about('vm/a', ['vm/b']), about('vm/b', ['vm/a']), about('vm/c', ['vm/c'])], [], new Map(), 1),
+    ['vm/a warning vm/b -', 'vm/b warning - -', 'vm/c warning - -'])
+})
+
+t.test('problems of security and backups are for admins, and the mute of an operator does not cover them', async t => {
+  for (const change of [
+    { adminOnly: true }, { role: 'hivemind-backup' }, { role: '', type: 'log-forged' },
+    { role: '', type: 'role-failing', object: 'role/hivemind-backup' }
+  ]) t.match(mergeProblems([{ node: 'b', problems: [{ ...PROBLEM, ...change }] }]), [{ adminOnly: true }])
+  t.equal(mutedAt([{ ...PROBLEM, adminOnly: true }], 1)[0]?.muted, undefined)
+})

@@ -1,0 +1,172 @@
+/**
+ * The rules that say how a cluster is. `status`, `doctor`, `problems`, `hivemind-lite` and the console all show their
+ * verdict, so they agree. The rules run in the client, so that they also judge the agents of earlier releases.
+ *
+ * Pure, and without imports at run time, because a browser loads it too.
+ */
+import type { Meta } from './schemas/envelope.ts'
+import type { ClusterProblem, ProblemGroup, ProblemSummary } from './schemas/monitoring.ts'
+import type { Status } from './schemas/status.ts'
+
+/** Why a cluster is not healthy. */
+export interface Reason {
+  readonly rule: RuleName | 'problems'
+  readonly severity: 'critical' | 'warning'
+  readonly text: string
+  readonly remedy: string
+  /** Whether the list of problems tells of it too. */
+  readonly listed: boolean
+}
+
+export interface Verdict {
+  readonly level: 'ok' | 'warning' | 'critical'
+  /** The word to show. */
+  readonly state: Status['health'] | 'warning' | 'critical'
+  /** Worst first. */
+  readonly reasons: readonly Reason[]
+}
+
+type Age = Pick<Meta, 'stale' | 'ageMs'>
+
+interface Rule {
+  readonly severity: Reason['severity']
+  /** @returns a text for each thing that is wrong */
+  readonly find: (status: Status, age: Age) => readonly string[]
+  readonly remedy: string
+  /** The type of the problem that agents list when it lasts. */
+  readonly listedAs?: string
+}
+
+/** Without a leader nothing can be changed, even if the election takes only a moment. */
+export const hasNoQuorum = ({ phase, degraded, leader }: Status): boolean =>
+  degraded || (phase === 'member' && leader === null)
+
+export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
+const JOIN_AGAIN = 'Run hivemind agent reset, and join again.'
+
+const when = (isSo: boolean, text: string): readonly string[] => isSo ? [text] : []
+
+/** The objects whose problem of a type that agents find is muted. */
+const mutedAs = ({ problems }: Status, wanted: string): readonly string[] =>
+  (problems?.muted ?? []).filter(({ role, type }) => role === '' && type === wanted).map(({ object }) => object)
+
+/** What the status of an agent shows at once. All else must last for some seconds, and is then a listed problem. */
+const RULES = {
+  'fenced': {
+    severity: 'critical', remedy: JOIN_AGAIN,
+    find: ({ phase }) => when(phase === 'fenced', 'this agent is fenced')
+  },
+  'join-refused': {
+    severity: 'critical', remedy: JOIN_AGAIN,
+    find: ({ joining }) =>
+      when(joining?.step === 'refused', `the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`)
+  },
+  'no-quorum': {
+    severity: 'critical', listedAs: 'no-quorum', remedy: 'Start the voters that are down: hivemind cp peers',
+    find: status => when(hasNoQuorum(status), status.degradedReason || 'no leader')
+  },
+  'joining': {
+    severity: 'warning', remedy: 'See what it waits for: hivemind status',
+    find: ({ phase, health, joining }) =>
+      when((phase === 'joining' || health === 'joining') && joining?.step !== 'refused', 'this agent is still joining')
+  },
+  'repairing': {
+    severity: 'warning', remedy: 'Wait until it has fetched the missing entries from other nodes.',
+    find: ({ repair }) => when(repair !== null, 'this agent is repairing its log')
+  },
+  'disk': {
+    severity: 'warning', listedAs: 'disk-full', remedy: 'Check the disk of this node: hivemind doctor',
+    find: ({ agent }) => agent.diskNotes
+  },
+  'capability-missing': {
+    severity: 'warning', listedAs: 'capability-missing',
+    remedy: 'Enable a role with that capability, or start the nodes that hold one: hivemind role list',
+    find: status => status.unmet.filter(({ role }) => !mutedAs(status, 'capability-missing').includes(`role/${role}`))
+      .map(({ role, capability }) => `role ${role} lacks ${capability}`)
+  },
+  'unreachable': {
+    severity: 'warning', listedAs: 'unreachable', remedy: 'Start the nodes that are down: hivemind node list',
+    find (status) {
+      const { unreachable, names } = status.members
+      return when(unreachable > mutedAs(status, 'unreachable').length, `${unreachable} unreachable: ${names.join(', ')}`)
+    }
+  },
+  'few-voters': {
+    severity: 'warning', listedAs: 'unreachable',
+    remedy: 'Start the voters that are down (hivemind cp peers). If there are only two, add one: hivemind cp add NODE',
+    find (status) {
+      const { voters, reachable, tolerates } = status.quorum
+      const isAtRisk = !hasNoQuorum(status) && voters > 1 && (tolerates === 0 || reachable < voters)
+      return when(isAtRisk, `${reachable} of ${voters} voters, tolerates ${tolerates}`)
+    }
+  },
+  'incomplete': {
+    severity: 'warning', remedy: 'Ask on a voter.',
+    find: ({ problems, phase }) => when(phase === 'member' && problems?.complete === false, INCOMPLETE)
+  },
+  'stale': {
+    severity: 'warning', remedy: 'Check the network between this node and the voters: hivemind doctor',
+    find: (status, { stale, ageMs }) =>
+      when(stale && !hasNoQuorum(status), `last contact with a leader ${Math.round(ageMs / 1_000)} s ago`)
+  }
+} satisfies Readonly<Record<string, Rule>>
+type RuleName = keyof typeof RULES
+
+const RANKS = { critical: 0, warning: 1, info: 2 } as const
+
+export function verdictOf (status: Status, age: Age): Verdict {
+  const { problems } = status
+  const shown = problems === undefined ? [] : [...problems.worst, ...groupsOf(problems).map(({ problem }) => problem)]
+  const isListed = (wanted: string | undefined): boolean =>
+    shown.some(({ role, type, muted }) => role === '' && type === wanted && muted === undefined)
+  const found = (Object.entries(RULES) as Array<[RuleName, Rule]>).flatMap(([rule, { find, listedAs, ...rest }]) =>
+    find(status, age).map((text): Reason => ({ rule, ...rest, text, listed: isListed(listedAs) })))
+  const reasons = [...found, ...problems === undefined ? [] : problemReasons(problems)]
+    .sort((one, other) => RANKS[one.severity] - RANKS[other.severity])
+  const level = reasons[0]?.severity ?? 'ok'
+  return { level, state: stateOf(status, level), reasons }
+}
+
+/** The state of the agent says more than the level, but it must not hide a critical problem. */
+function stateOf (status: Status, level: Verdict['level']): Verdict['state'] {
+  if (hasNoQuorum(status)) return 'degraded'
+  if (status.phase !== 'member' || level === 'ok') return status.health
+  return level === 'critical' || status.health === 'healthy' ? level : status.health
+}
+
+/** How many problems need attention, and the cause of the worst one. */
+function problemReasons (summary: ProblemSummary): readonly Reason[] {
+  const count = summary.critical + summary.warning
+  if (count === 0) return []
+  const first = groupsOf(summary).flatMap(({ problem, effects }) => [problem, ...effects])
+    .find(({ severity }) => severity !== 'info')
+  return [{
+    rule: 'problems', severity: summary.critical > 0 ? 'critical' : 'warning', listed: true,
+    text: `${count} ${count === 1 ? 'problem' : 'problems'}${first ? `: ${first.object}: ${first.cause}` : ''}`,
+    remedy: 'See the causes and what to do: hivemind problems'
+  }]
+}
+
+/** The worst groups of a status. An agent of release 0.1.2 knows no causes, so each of its problems stands alone. */
+export const groupsOf = ({ groups, worst }: ProblemSummary): readonly ProblemGroup[] =>
+  groups ?? underCauses(worst)
+
+type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>
+
+export const problemKey = ({ role, type, object }: Identity): string => `${role} ${type} ${object}`
+
+/**
+ * Put each problem under its first cause.
+ *
+ * @param problems - worst first. The groups then come in the order of their worst problems.
+ */
+export function underCauses (problems: readonly ClusterProblem[]): ProblemGroup[] {
+  const byKey = new Map(problems.map(one => [problemKey(one), one]))
+  const firstCauseOf = (problem: ClusterProblem): ClusterProblem => {
+    const chain = new Set([problem])
+    for (const { causedBy } of chain) chain.add((causedBy && byKey.get(problemKey(causedBy))) ?? problem)
+    return [...chain].at(-1) ?? problem
+  }
+  return [...Map.groupBy(problems, firstCauseOf)]
+    .map(([problem, all]) => ({ problem, effects: all.filter(one => one !== problem) }))
+}
