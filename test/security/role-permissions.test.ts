@@ -64,7 +64,7 @@ const SCOPED: Readonly<Record<string, object | null>> = {
   'placement vm-logs': OTHER
 }
 
-/** What docs/concepts/security.md promises. */
+/** What docs/reference/security.md promises. */
 function isAllowed ({ needs, ownNode = false, scoped }: AskPermission, caller: TestCaller, on: NodeName): boolean {
   if (caller.permission === 'deployer') return scoped !== undefined && (!scoped.grant || caller.isGranted === true)
   const isVoterRoot = caller.isRoot && caller.node === 'a'
