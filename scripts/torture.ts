@@ -28,7 +28,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
-       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--seed N]
+       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--healing] [--seed N]
        npm run torture -- --setup PARTS
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
@@ -48,6 +48,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --updates N   instead: update an application N times under load, then apply three bad versions
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
+  --healing     instead: replicas hang, break, lose their power, and lose their database for five minutes
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
   --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
 examples:
@@ -79,6 +80,7 @@ const { values } = parseArgs({
     updates: { type: 'string' },
     uploads: { type: 'string' },
     rollouts: { type: 'string' },
+    healing: { type: 'boolean' },
     backups: { type: 'string' },
     standbys: { type: 'string' },
     help: { type: 'boolean' }
@@ -98,7 +100,8 @@ function misused (): never {
   process.exit(2)
 }
 
-const isForApplications = [values.updates, values.uploads, values.rollouts].some(text => text !== undefined)
+const isForApplications =
+  [values.updates, values.uploads, values.rollouts, values.healing].some(value => value !== undefined)
 const seedOf = (): number => whole(values.seed, Date.now() % 1_000_000)
 
 async function hurt (): Promise<number> {
@@ -117,7 +120,8 @@ async function broken (): Promise<number> {
     const [updates = 0, volumeUpdates = 0, rollouts = 0] = [values.updates, values.uploads, values.rollouts].map(text =>
       text === undefined ? 0 : whole(text, 1)
     )
-    return await tortureApplications(say, { updates, volumeUpdates, rollouts, seed: seedOf() })
+    const { healing = false } = values
+    return await tortureApplications(say, { updates, volumeUpdates, rollouts, healing, seed: seedOf() })
   }
   if (values.requests !== undefined)
     return await tortureTraffic(say, { requests: whole(values.requests, 200_000), seed: seedOf() })
