@@ -5,7 +5,7 @@
  *
  * Roles: certificates, deployer, hypervisor, nginx.
  */
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Explanation, resourceIn } from '@hivemind/api'
 import t from 'tap'
@@ -154,4 +154,22 @@ t.test('each replica that there ever was goes back to who applied its release, o
     told.filter(({ object }) => object === `vm/${name}`).flatMap(endsOf).at(-1)
   t.match(createdBy('shop.web.1.1'), /root on node \w+ created hivemind-app\/shop: release 1 \(apply\)/)
   t.match(createdBy('shop.web.3.1'), /the token laptop changed hivemind-app\/shop .*: release 3 \(apply\)/)
+})
+
+t.test('a global service on each node reaches another application by name, and its own names come first', async t => {
+  const deploy = async (name: string, keys: string, network: string): Promise<void> => {
+    writeFileSync(shop.file, `name: ${name}
+services:
+  web: { build: image, mem_limit: 32M, storage_opt: { size: 64M }, init: true, ${keys} }
+networks: { default: ${network} }`)
+    t.match(await cluster.apply(shop.file), { code: 0, rollout: { outcome: 'serving' } })
+  }
+  const serve = (text: string): string => `command: [sh, -c, "echo ${text} > index.html; exec httpd -f"]`
+  await deploy('stock', `${serve('stock')}, container_name: inventory`, '{ name: backend }')
+  const check = 'wget -q -O - http://inventory | grep stock && ' +
+    'for nth in 1 2 3 4 5 6 7 8; do wget -q -O - http://web | grep till || exit 1; done'
+  const keys = `${serve('till')}, deploy: { mode: global }, healthcheck: { test: "${check}", start_period: 5m }`
+  await deploy('till', keys, '{ name: backend, external: true }')
+  t.same((await cluster.status('till')).replicas.map(({ node }) => node).sort(), HOSTS)
+  t.match((await cluster.run(['app', 'remove', 'stock', '--yes'])).stderr, /have left it: till/)
 })

@@ -262,3 +262,17 @@ t.test('an alias holds only in the networks that list it', async t => {
   const file = web('networks: { a: { aliases: [Both, one, web] }, b: { aliases: [both] } }', 'networks: { a: , b: }')
   t.same(read(file).services[0]?.spec.runtime, { aliasNetworks: { one: ['a'] } })
 })
+
+t.test('a network with a name is offered to other applications, and an external one is joined', async t => {
+  const networks = 'networks: { a: { name: my_net }, b: { external: true }, c: { external: true, name: x }, d: }'
+  const { spec } = read(web('networks: [a, b, c, d]', networks)).services[0] ?? {}
+  t.same(spec?.runtime, { networkNames: { a: 'my_net' } })
+  t.same(spec?.networks.map(({ external }) => external?.name), [undefined, 'b', 'x', undefined])
+  t.match(refusal(web('networks: [b, c]', networks.replace('name: x', 'name: b'))), /an external network twice/)
+})
+
+t.test('a global service has no volume and no number of replicas, and is no job', async t => {
+  t.same(read(web('deploy: { mode: global }')).services[0]?.spec.runtime, { global: true })
+  for (const keys of ['volumes: [/data]', 'scale: 2', 'x-hivemind: { job: true }'])
+    t.match(refusal(web(`deploy: { mode: global }\n${keys}`)), /a global service/, keys)
+})

@@ -9,7 +9,7 @@ import { backupSchedule } from './backup.ts'
 import { isStream, matchProblem } from './route-match.ts'
 import { checkedSettings, settingsConflict } from './route-settings.ts'
 import { parseTestRequest } from './route-test.ts'
-import { adminOptionsOf, runtimeOptions } from './runtime-options.ts'
+import { adminOptionsOf, runtimeOptions, sharedNetworkName } from './runtime-options.ts'
 import { standbySeconds } from './standby.ts'
 
 export const APPLICATION_LIMITS = {
@@ -176,6 +176,13 @@ const httpRoute = z.strictObject({
   }
 })
 
+const network = z.strictObject({
+  name: applicationName,
+  internal: z.boolean().default(false),
+  /** It is that of another application. The deployer looks up its `resource`, and whether it is internal. */
+  external: z.strictObject({ name: sharedNetworkName, resource: z.string().max(63).optional() }).optional()
+})
+
 export const DEPENDENCY_CONDITIONS = ['started', 'healthy', 'completed'] as const
 
 /** All of a spec that the Compose files say. The images have their names only once they are in the cluster. */
@@ -189,8 +196,7 @@ export const serviceDraft = z.strictObject({
     service: applicationName, condition: z.enum(DEPENDENCY_CONDITIONS), restart: z.literal(true).optional()
   })).max(64).default([]),
   /** Services reach each other only if they share one. An internal one has no way out. */
-  networks: z.array(z.strictObject({ name: applicationName, internal: z.boolean().default(false) })).max(8)
-    .default([{ name: 'default', internal: false }]),
+  networks: z.array(network).max(8).default([{ name: 'default', internal: false }]),
   volumes: z.array(volume).max(16).default([]),
   files: z.array(file).max(32).default([]),
   secrets: z.array(secretFile).max(32).default([]),
@@ -246,8 +252,11 @@ export const compiledApplication = z.strictObject({
 })
 export type CompiledApplication = z.output<typeof compiledApplication>
 
-/** What its volumes and routes have that release 0.1.2 does not know. */
-export const newVolumeAndRouteOptions = ({ volumes, routes }: Pick<ServiceDraft, 'volumes' | 'routes'>): string[] => [
+/** What its volumes, networks and routes have that release 0.1.2 does not know. */
+export const newResourceOptions = (
+  { volumes, networks, routes }: Pick<ServiceDraft, 'volumes' | 'networks' | 'routes'>
+): string[] => [
+  ...networks.some(({ external }) => external) ? ['external networks'] : [],
   ...volumes.some(({ concurrent }) => concurrent) ? ['concurrent'] : [],
   ...routes.some(({ settings }) => settings !== undefined) ? ['settings of routes'] : []
 ]
@@ -289,10 +298,23 @@ export function applicationProblems (services: readonly Named[]): readonly Servi
     if (spec.job && spec.replicas > 1) add('replicas', 'a job has one replica')
     const sharing = networkSharingProblem(one, byName)
     if (sharing !== null) add('runtime', sharing)
+    const global = globalProblem(spec)
+    if (global !== null) add('replicas', global)
+    const joined = spec.networks.flatMap(({ external }) => external?.name ?? [])
+    if (!areDistinct(joined)) add('networks', 'it joins an external network twice')
     for (const secret of spec.secrets)
       if (!Object.hasOwn(one.private.secrets, secret.name)) add('secrets', `the secret ${secret.name} has no content`)
     return problems
   })
+}
+
+function globalProblem ({ runtime, job, replicas, volumes, pool }: ServiceDraft): string | null {
+  if (runtime?.global !== true) return null
+  if (volumes.length > 0) return 'a volume is on one node, so a global service has none; mount a path of the node'
+  if (replicas > 1) return 'a global service has one replica on each node, so it takes no number of replicas'
+  return job || pool !== undefined || runtime.networkOf !== undefined
+    ? 'a global service cannot be a job, have a pool, or share the network namespace of a service'
+    : null
 }
 
 function networkSharingProblem ({ name, spec }: Named, services: ReadonlyMap<string, Named>): string | null {

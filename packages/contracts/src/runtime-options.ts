@@ -33,6 +33,10 @@ export const isSafeSysctl = (name: string): boolean => SAFE_SYSCTLS.some(pattern
 
 export const TMPFS_OPTION = /^(ro|(no)?(exec|suid)|nodev|noatime|mode=[0-7]{1,5}|[ug]id=\d{1,9})$/
 
+/** The name under which other applications find a network. */
+export const sharedNetworkName = z.string()
+  .regex(/^[A-Za-z0-9][\w.-]{0,127}$/, 'expected up to 128 letters, digits, ".", "-" and "_"')
+
 const flag = z.literal(true).optional()
 const limit = z.int().min(UNLIMITED)
 const ulimit = z.strictObject({ soft: limit, hard: limit }).refine(
@@ -63,6 +67,10 @@ export const runtimeOptions = z.strictObject({
    * a replica the names of their resources.
    */
   aliasNetworks: z.record(z.string().max(63), z.array(z.string().max(63)).max(8)).optional(),
+  /** Those of its networks that other applications may join, each with its name in the cluster. */
+  networkNames: z.record(z.string().max(63), sharedNetworkName).optional(),
+  /** Whether the service has a replica on each eligible node. Such a replica runs only on the node of its `hint`. */
+  global: flag,
   /** Names that /etc/hosts gives the address of its node. */
   gatewayHosts: z.array(z.string().regex(/^[\w.-]{1,253}$/, 'expected a host name')).max(8).optional(),
   /** By the path of a tmpfs, its mount options besides the size. */
@@ -96,9 +104,11 @@ const FORMERLY_IGNORED_SYSCTL = /\.(somaxconn|ip_unprivileged_port_start|ping_gr
 
 /** The options whose keys release 0.1.2 refused. It ignored the others, so an unchanged file may have them. */
 export function formerlyRefused (
-  { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} }: RuntimeOptions = {}
+  { dns, gatewayHosts, global, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} }: RuntimeOptions = {}
 ): RuntimeOptions {
   const hasNewSysctl = Object.keys(sysctls).some(name => !FORMERLY_IGNORED_SYSCTL.test(name))
-  const options = { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, ...hasNewSysctl && { sysctls } }
+  const options = {
+    dns, gatewayHosts, global, groupAdd, hostNetwork, networkOf, unconfined, ...hasNewSysctl && { sysctls }
+  }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
 }

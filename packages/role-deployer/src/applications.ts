@@ -80,7 +80,8 @@ export function servicesOf ({ row, app, releases, revisions }: Application, rele
  * @param service - with the replicas of its file
  */
 export const scaleMaxOf = ({ spec, replicas }: Pick<ReleasedService, 'spec' | 'replicas'>): number =>
-  spec.runtime?.networkOf !== undefined || (replicas <= 1 && spec.volumes.some(({ readOnly }) => !readOnly))
+  spec.runtime?.networkOf !== undefined || spec.runtime?.global === true ||
+  (replicas <= 1 && spec.volumes.some(({ readOnly }) => !readOnly))
     ? 1
     : Infinity
 

@@ -112,3 +112,14 @@ t.test('what runs without a limit gets no default, and the token is refused unti
 t.test('a token orders nothing until the upgrade is finished', async t => {
   await t.rejects(new Deployer().apply({ web: {} }, {}, CI), /upgrade finish/)
 })
+
+t.test('a global service counts against the quota once for each eligible node', async t => {
+  const deployer = start()
+  const members = ['ams', 'ams', 'fra'].map((zone, at) =>
+    ({ id: `n${at}`, name: `n${at}`, addresses: [], reachable: true, publishes: ['guests'], tags: { zone } }))
+  deployer.role.apply({ members })
+  const global = (container = {}) => web({ runtime: { global: true }, container: { memoryMiB: 512, ...container } })
+  await t.rejects(deployer.apply(global(), {}, CI), /needs 1.50? GiB of memory/)
+  await deployer.deploy(global({ nodeTags: 'zone=ams' }), CI)
+  await t.rejects(deployer.order('scale', { replicas: { web: 2 } }, CI), /web is global/)
+})

@@ -229,3 +229,10 @@ t.test('nobody moves a volume away from under a job', async t => {
   for (const name of ['db', 'job', 'volume.data'])
     await t.rejects(cluster.run('migrate', { names: [name] }), { message: /the job job would move/ }, name)
 })
+
+t.test('a replica of a global service gets its own node or none', async t => {
+  const cluster = new Replicas()
+  await cluster.drain('c')
+  for (const hint of ['b', 'c']) await cluster.add(hint, { ...replicaOf({ runtime: { global: true } }), hint })
+  t.same(Object.fromEntries(cluster.rows.map(({ name, parent }) => [name, parent])), { b: 'b', c: '' })
+})

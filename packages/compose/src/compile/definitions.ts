@@ -15,8 +15,8 @@ export interface Surroundings {
   readonly configs: Definitions
 }
 
+/** For the sections whose entries cannot be external. */
 const REMEDIES: Readonly<Record<string, string>> = {
-  networks: 'remove this key; instead of the network of a proxy, give a service a route under x-hivemind',
   secrets: 'give it a "file" or an "environment"',
   configs: 'give it a "file" or a "content"'
 }
@@ -24,6 +24,13 @@ const REMEDIES: Readonly<Record<string, string>> = {
 export function isExternal (definition: Value): boolean {
   const external = definition.get('external')
   return external.kind === 'mapping' || external.flag() === true
+}
+
+/** The name in the cluster of an external volume or network. Older files have it below `external`. */
+export function externalNameOf (key: string, definition: Value): string {
+  const external = definition.get('external')
+  const older = external.kind === 'mapping' ? external.get('name').text() : undefined
+  return definition.get('name').text() ?? older ?? key
 }
 
 /** The entries of a key at the top of the file, which services refer to by name. */
@@ -45,7 +52,7 @@ export class Definitions {
     if (definition === undefined)
       return from.reject(`"${name.slice(0, 80)}" is missing under "${this.#section}:" at the top of the file`)
     this.#used.add(definition)
-    if (this.#section === 'volumes' || !isExternal(definition)) return definition
+    if (!(this.#section in REMEDIES) || !isExternal(definition)) return definition
     definition.settle()
     return definition.get('external')
       .reject(`an application has only its own ${this.#section}; ${REMEDIES[this.#section]}`)

@@ -15,7 +15,7 @@ import {
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/quantities.ts'
-import { isExternal, type Surroundings, sha256 } from './definitions.ts'
+import { externalNameOf, isExternal, type Surroundings, sha256 } from './definitions.ts'
 import type { SecretFiles } from './private-part.ts'
 import { present, type Value } from './value.ts'
 
@@ -229,9 +229,7 @@ function addVolume ({ volumes }: Mounts, target: Target, name: string, settings:
 function addExternalVolume (
   { volumes }: Mounts, { item, path, readOnly }: Target, key: string, definition: Value
 ): void {
-  const external = definition.get('external')
-  const older = external.kind === 'mapping' ? external.get('name').text() : undefined
-  const name = definition.get('name').text() ?? older ?? key
+  const name = externalNameOf(key, definition)
   for (const own of [definition.get('driver'), definition.get('x-hivemind')])
     if (own.isGiven) own.reject('an external volume is used as it is; remove this key')
   volumes.push(...item.checked(serviceDraft.shape.volumes, [{ name, path, readOnly, external: true }]) ?? [])

@@ -46,7 +46,7 @@ const NOTED: Table = {
   },
   'services.*.deploy.placement': { 'preferences max_replicas_per_node': 'not used: replicas are spread over nodes' },
   'networks.*': {
-    'name': OWN_NAME, 'labels': NO_LABELS,
+    'labels': NO_LABELS,
     'ipam driver_opts attachable': 'not used: the cluster chooses the subnet and the devices',
     'enable_ipv4 enable_ipv6': 'not used: containers have IPv4 addresses only'
   },
@@ -63,7 +63,7 @@ const REFUSED: Table = {
   'services.*': {
     'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has namespaces and a control group of its own',
     'volumes_from': 'name the same volume under "volumes" of both services',
-    'external_links': 'services reach only those of their application by name; use a route or a published port',
+    'external_links': 'join a network of the other application, which you declare "external"',
     'mac_address': 'each replica gets addresses of its own',
     'runtime': 'containers run with runc',
     'gpus': NO_GPUS,

@@ -1,6 +1,6 @@
 /** How the services of a project stand to each other: which wait for which, their networks, and their names there. */
-import { containerSpec, type ServiceDraft } from '@hivemind/contracts'
-import { type Definitions, labelsOf } from './definitions.ts'
+import { containerSpec, type ServiceDraft, sharedNetworkName } from '@hivemind/contracts'
+import { type Definitions, externalNameOf, isExternal, labelsOf } from './definitions.ts'
 import type { NetworkOptions } from './runtime.ts'
 import type { Value } from './value.ts'
 
@@ -20,6 +20,18 @@ const withText = (value: Value): readonly [string, Value] => [value.text() ?? ''
 
 const networkOwnerOf = (service: Value): string | undefined =>
   /^service:(.*)/.exec(service.get('network_mode').text() ?? '')?.[1]
+
+const hasNoNetworks = (service: Value): boolean =>
+  /^(none$|host$|service:)/.test(service.get('network_mode').text() ?? '')
+
+function externalOf (key: string, definition: Value | undefined): Pick<ServiceDraft['networks'][number], 'external'> {
+  if (definition === undefined || !isExternal(definition)) return {}
+  const name = definition.checked(sharedNetworkName, externalNameOf(key, definition))
+  if (name === undefined) return {}
+  definition.get('external').note(`another application must have a network with "name: ${name}"; ` +
+    'instead of the network of a proxy, give a service a route under x-hivemind')
+  return { external: { name } }
+}
 
 export class Relations {
   /** The names in the cluster of the services that run. */
@@ -84,7 +96,22 @@ export class Relations {
   optionsOf (name: string, service: Value): NetworkOptions {
     if (service.get('network_mode').text() === 'host') return { hostNetwork: true }
     const owner = networkOwnerOf(service) ?? (this.#networkOwners.has(name) ? name : undefined)
-    return { networkOf: owner && this.labels.get(owner), aliasNetworks: this.#aliasNetworksOf(name, service) }
+    return {
+      networkOf: owner && this.labels.get(owner), aliasNetworks: this.#aliasNetworksOf(name, service),
+      networkNames: hasNoNetworks(service) ? undefined : this.#networkNamesOf(service)
+    }
+  }
+
+  #networkNamesOf (service: Value): NetworkOptions['networkNames'] {
+    const names = membershipsOf(service).flatMap(([key, value]) => {
+      const definition = this.#networks.has(key) ? this.#networks.use(key, value) : undefined
+      const name = definition === undefined || isExternal(definition) ? undefined : definition.get('name')
+      if (name?.isGiven !== true) return []
+      if (sharedNetworkName.safeParse(name.text()).success) return [[this.#networkLabels.get(key), name.text()]]
+      name.note('not used: other applications can join only a name of letters, digits, ".", "-" and "_"')
+      return []
+    })
+    return names.length === 0 ? undefined : Object.fromEntries(names)
   }
 
   #aliasNetworksOf (name: string, service: Value): NetworkOptions['aliasNetworks'] {
@@ -113,7 +140,7 @@ export class Relations {
   networksOf (service: Value): ServiceDraft['networks'] {
     const mode = service.get('network_mode')
     if (mode.isGiven && service.get('networks').entries().length > 0) mode.reject('expected it or "networks"')
-    else if (/^(none$|host$|service:)/.test(mode.text() ?? '')) return []
+    else if (hasNoNetworks(service)) return []
     else if (/^(bridge|default)$/.test(mode.text() ?? ''))
       mode.note('not used: it is in the network of the application')
     else if (mode.isGiven) mode.reject('expected bridge, none, host or service:NAME')
@@ -122,7 +149,8 @@ export class Relations {
       const driver = definition?.get('driver')
       if (!/^(bridge|overlay|default)$/.test(driver?.text() ?? 'bridge'))
         driver?.reject('the networks of an application span the nodes, and are its own; expected bridge or overlay')
-      return { name: this.#networkLabels.get(name) ?? 'default', internal: definition?.get('internal').flag() ?? false }
+      const internal = definition?.get('internal').flag() ?? false
+      return { name: this.#networkLabels.get(name) ?? 'default', internal, ...externalOf(name, definition) }
     }).sort((one, other) => one.name < other.name ? -1 : 1)
   }
 

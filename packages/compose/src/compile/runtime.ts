@@ -11,7 +11,7 @@ import { firstGiven, present, type Value } from './value.ts'
 
 const { shape } = runtimeOptions
 
-export type NetworkOptions = Pick<RuntimeOptions, 'hostNetwork' | 'networkOf' | 'aliasNetworks'>
+export type NetworkOptions = Pick<RuntimeOptions, 'hostNetwork' | 'networkOf' | 'aliasNetworks' | 'networkNames'>
 
 export function compileRuntime (service: Value, network: NetworkOptions): RuntimeOptions {
   const limits = service.get('deploy').get('resources').get('limits')

@@ -72,13 +72,14 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   if (label === undefined || service.kind === 'scalar' || service.kind === 'list') return undefined
   if (label !== name) service.note(`in the cluster its name is ${label}; other services reach it by both`)
   const image = compileImage(service, surroundings)
-  const { job, replicas } = countOf(service, relations.isAwaited(name))
+  const { job, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
   const { secrets, contents, plainFiles } = compileSecrets(service, surroundings)
   const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
   const runtime = {
     ...compileRuntime(service, relations.optionsOf(name, service)),
+    ...isGlobal && { global: true },
     ...tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }
   }
   const draft = {
@@ -94,16 +95,14 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   return image && spec && hidden && { name: label, image, pack, spec, private: hidden }
 }
 
-function countOf (service: Value, isAwaited: boolean): { job: boolean, replicas: number | undefined } {
+function countOf (service: Value, isAwaited: boolean): { job: boolean, replicas: number | undefined, isGlobal: boolean } {
   const mode = service.get('deploy').get('mode')
-  const isJobMode = mode.text()?.startsWith('global') === true
-    ? mode.reject('there is no replica for each node; give a number under "replicas"')
-    : mode.choice({ 'replicated': false, 'replicated-job': true })
+  const isJobMode = mode.choice({ 'replicated': false, 'global': false, 'replicated-job': true })
   const flag = service.get('x-hivemind').get('job')
   if (flag.flag() === false && isAwaited) flag.reject('another service waits for its end, so it is a job')
   const count = firstGiven(service.get('deploy').get('replicas'), service.get('scale'))
   const replicas = count.checked(serviceDraft.shape.replicas, count.number())
-  return { job: flag.flag() ?? (isAwaited || isJobMode === true), replicas }
+  return { job: flag.flag() ?? (isAwaited || isJobMode === true), replicas, isGlobal: mode.text() === 'global' }
 }
 
 function * otherProblems (services: readonly ProjectService[]): Generator<ServiceProblem> {

@@ -15,6 +15,7 @@ import { someOf } from './plan/changes.ts'
 import { hashesOf, imageRefusals, scaleRefusals } from './plan/checks.ts'
 import type { WantedService } from './plan/draft.ts'
 import { listed } from './plan/notes.ts'
+import { SharedNetworks } from './plan/shared-networks.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { carryOut, orderRelease, type ReleaseRequest, stateRefusals, withReplicas } from './release-order.ts'
 import { adminReasons } from './rights.ts'
@@ -164,6 +165,8 @@ export async function scale (
 }
 
 function sharingRefusal ({ name, spec }: ReleasedService, replicas: number, { app, releases }: Application): string[] {
+  if (replicas > 1 && spec.runtime?.global)
+    return [`${name} is global: 1 runs a replica on each eligible node, and 0 stops them all`]
   if (replicas > 1 && spec.runtime?.networkOf !== undefined)
     return [`${name} shares a network namespace with another service, so it has one replica`]
   return replicas > scaleMaxOf({ spec, replicas: releases.get(currentOf(app))?.services[name]?.replicas ?? 0 })
@@ -188,10 +191,12 @@ export async function remove ({ name }: { readonly name: string }, context: Orde
   const inventory = inventoryOf(context.view)
   const application = findApplication(name, inventory.applications)
   const plan = planOf(application, inventory, application.app.removing !== true)
-  const { deleted, kept: volumes } = volumesAtRemoval(name, new Cluster(context.view))
+  const cluster = new Cluster(context.view)
+  const { deleted, kept: volumes } = volumesAtRemoval(name, cluster)
+  const refusals = new SharedNetworks(name, cluster, context.caller.scope).refusals([], inventory.running)
   const kept = `these volumes keep their data, and the next apply of ${name} uses them again: ${someOf(volumes)}`
   return await carryOut({
-    ...plan, exposed: [], refusals: [],
+    ...plan, exposed: [], refusals,
     services: plan.services.map(({ service }) => ({ service, action: 'remove', replicas: 0, changes: [] })),
     notes: [
       ...listed('it is a preview, so these volumes are deleted with it', deleted),

@@ -17,6 +17,7 @@ import {
 import { type Draft, draftOf, type PrivateParts, type WantedService } from './plan/draft.ts'
 import { imageVolumeRefusals, lossesOf, withImageVolumes } from './plan/image-volumes.ts'
 import { imageVolumeNotes, notesOf, shadowNotes } from './plan/notes.ts'
+import { SharedNetworks } from './plan/shared-networks.ts'
 import { spreadStandbys, standbyNotes } from './plan/standbys.ts'
 import { readPrivateParts } from './private-parts.ts'
 import { adminReasons } from './rights.ts'
@@ -62,7 +63,8 @@ export async function orderRelease (
   const isLimited = scope !== undefined || app?.limited === true
   const limited = isLimited ? withDefaultLimits(head.app, mounted, present, new Cluster(view)) : mounted
   const marks = { ...preview && { preview }, ...isLimited && { limited: true } }
-  const services = limited.map(one => ({ ...one, spec: withSchedules(one.spec, schedules) }))
+  const networks = new SharedNetworks(head.app, new Cluster(view), scope)
+  const services = limited.map(one => networks.resolve({ ...one, spec: withSchedules(one.spec, schedules) }))
   const parts = await readPrivateParts(context, servicesIn(application, app => [app.wanted, app.serving]))
   const draft = draftFor({ ...request, services, schedules }, application, parts)
   const number = draft.changed || app === undefined ? nextNumber(head.app, inventory) : app.wanted
@@ -73,6 +75,7 @@ export async function orderRelease (
   const refusals = [
     ...stateRefusals(head.app, inventory),
     ...draft.changed ? scopeRefusals(scope, request, draft, view) : [],
+    ...draft.changed ? networks.refusals(services, inventory.running) : [],
     ...head.restores === undefined && draft.changed ? hiddenVolumeRefusals(present, services) : [],
     // An order that is repeated because its answer was lost changes nothing, and succeeds.
     ...changed && version !== undefined && version !== (app?.version ?? 0) ? [overtaken(head.app)] : [],
@@ -89,6 +92,7 @@ export async function orderRelease (
       ...preview === undefined ? [] : previewNotes(head.app, preview, view), ...limitNotes(mounted, limited),
       ...preview ?? app?.preview ? [] : backupNotes(services, schedules, present, presentSchedules(application)),
       ...standbyNotes(head.app, services, asked.standbys, presentSchedules(application).standbys, context.view),
+      ...networks.notes(services),
       ...notesOf(draft, application, context.view.members, canaryPercent !== undefined)
     ]
   }, context, async () => {

@@ -216,6 +216,21 @@ export class Cluster {
       freeMiBOf(node.id) >= neededMiB && selectors.every(selector => selects(selector, node.tags ?? {})))
   }
 
+  /**
+   * The nodes on which a global service belongs, also those that are drained or unreachable for now. A guest would keep
+   * a pool's machine from ending.
+   */
+  eligibleNodes ({ container: { nodeTags } }: ServiceSpec): MemberRow[] {
+    const selector = nodeTags ? parseSelector(nodeTags) : undefined
+    return this.view.members.filter(node => !this.isOfPool(node) &&
+      (this.#offers.has(node.id) || node.publishes?.includes(GUEST_TOPICS.guests) === true) &&
+      (selector === undefined || selects(selector, node.tags ?? {})))
+  }
+
+  runsContainers ({ id, reachable }: MemberRow): boolean {
+    return reachable && this.#offers.get(id)?.facts.node.drivers.includes('container') === true
+  }
+
   /** Those that have joined, and stay. */
   machinesOf (pool: string): readonly Machine[] {
     return (this.#resources.machines.get(pool) ?? []).flatMap(row => {

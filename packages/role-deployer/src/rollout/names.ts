@@ -54,8 +54,9 @@ export const copyName = ({ name, external }: Volume): string =>
  * sealed network of a copy.
  */
 export function networkName (
-  app: string, { name, internal }: ServiceSpec['networks'][number], { copy }: Pick<ServiceSpec, 'copy'>
+  app: string, { name, internal, external }: ServiceSpec['networks'][number], { copy }: Pick<ServiceSpec, 'copy'>
 ): string {
+  if (external?.resource !== undefined) return external.resource
   const full = `${app}.${name}${copy !== undefined ? '.sealed' : internal ? '.internal' : ''}`
   return full.length > LABEL_MAX ? withDigest(full, full) : full
 }

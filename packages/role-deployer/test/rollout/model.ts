@@ -2,7 +2,7 @@
  * A cluster in memory, around the real `Rollouts`: the log, hypervisors, placement, a balancer, and requests. Each part
  * follows the others with a delay. The holder takes a step only when its view has changed or it has asked for one.
  */
-import { ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
+import { type ReplicaFields, ROUTE_GROUPS, RUNTIME_OPTIONS, SHADOW, SHADOW_TALLIES } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
 import { listOf } from '../../src/rollout/cluster.ts'
 import { Rollouts, TAGS } from '../../src/rollout/index.ts'
@@ -158,7 +158,8 @@ export class Model {
       if (row.parent !== '' || row.definition['image'] === 'huge') continue
       const volumes = listOf<{ name: string }>(row.definition['volumes'])
         .flatMap(({ name }) => this.log.find('vm', `volume.${name}`) ?? [])
-      const home = volumes.find(({ parent }) => parent !== '')?.parent
+      const isGlobal = (row.definition['replica'] as ReplicaFields).runtime?.global === true
+      const home = isGlobal ? row.definition['hint'] : volumes.find(({ parent }) => parent !== '')?.parent
       const crowd = ({ name }: ModelNode): number =>
         name === row.definition['hint']
           ? -1

@@ -1,7 +1,7 @@
 /** Fits a project to a cluster whose upgrade from release 0.1.2 is not finished. */
 import { HivemindError } from '@hivemind/base'
 import type { Project, ProjectService } from '@hivemind/compose'
-import { formerlyRefused, newVolumeAndRouteOptions, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import { formerlyRefused, newResourceOptions, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import { errorOf } from '../../errors.ts'
 import type { Context } from '../../framework/context.ts'
 
@@ -20,7 +20,7 @@ export async function fitToCluster (context: Context, project: Project): Promise
 }
 
 function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectService): ProjectService {
-  const refused = [...Object.keys(formerlyRefused(runtime)), ...newVolumeAndRouteOptions(spec)]
+  const refused = [...Object.keys(formerlyRefused(runtime)), ...newResourceOptions(spec)]
   if (refused.length === 0) return { ...service, spec }
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service.name} has options that release 0.1.2 does ` +
     `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))

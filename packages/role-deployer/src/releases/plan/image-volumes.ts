@@ -44,7 +44,7 @@ export function withImageVolumes (
   const unmounted = unmountedPaths(spec, inventory)
   const isDatabase = isDataImage(spec) || unmounted.some(path => DATA_FOLDER.test(path))
   const getsVolumes = isDatabase && (earlier.length === 0 || kept.length > 0) && replicas <= 1 &&
-    spec.runtime !== undefined && spec.pool === undefined
+    spec.runtime !== undefined && !spec.runtime.global && spec.pool === undefined
   const added = [...new Set([...kept, ...getsVolumes ? unmounted : []])].sort()
     .filter(path => !mountPathsOf(spec).includes(path))
     .map(path => ({ name: volumeNameAt(name, path, sha256), path, readOnly: false, ofImage: true } as const))

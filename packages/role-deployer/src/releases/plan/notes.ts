@@ -17,6 +17,7 @@ export const listed = (text: string, names: readonly string[]): string[] =>
 const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {
   'these images are compared only when apply has built or pulled them': ({ spec }) =>
     spec.image === UNKNOWN_IMAGE || spec.filesImage === UNKNOWN_IMAGE,
+  'these are global, so their number of replicas is for each node': ({ spec }) => spec.runtime?.global === true,
   'these keep the replicas of "app scale" until the file has another number': ({ change, replicas }) =>
     change.replicas !== replicas
 }
@@ -93,6 +94,7 @@ const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
   'in the clone these have no privileges, capabilities or devices': ({ rights = {} }) =>
     rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
   'in the clone these have no network, instead of that of their node': ({ runtime }) => runtime?.hostNetwork === true,
+  'in the clone these reach no other application': ({ networks }) => networks.some(({ external }) => external),
   'in the clone these see the paths of their node as they change, and what they write there stays their own':
     ({ rights }) => (rights?.hostPaths?.length ?? 0) > 0
 }

@@ -33,9 +33,12 @@ function volumeMiB (row: ResourceRow, cluster: Cluster): number {
   return withStandby(Math.max(disk?.sizeMiB ?? 0, Number(reported) || 0), row.definition['standbySeconds'])
 }
 
+const countOf = ({ spec, replicas }: ScaledService, cluster: Cluster): number =>
+  spec.runtime?.global ? replicas * Math.max(1, cluster.eligibleNodes(spec).length) : replicas
+
 function usageOf (resource: Resource, app: string, releases: Releases, cluster: Cluster): number {
   const ofReplicas = Math.max(0, ...releases.map(services =>
-    sum(services.map(({ spec, replicas }) => replicas * (spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
+    sum(services.map(one => countOf(one, cluster) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
   if (resource === 'memoryMiB') return ofReplicas
   return ofReplicas + sumOfLargest([
     ...cluster.ownedBy(app, GUEST_KINDS.guest).filter(({ definition }) => definition['driver'] === VOLUME_DRIVER)

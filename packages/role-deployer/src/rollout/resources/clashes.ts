@@ -1,6 +1,6 @@
 /** Why the cluster cannot have the services of a release, as far as that is known before a rollout. Pure. */
 import {
-  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, newVolumeAndRouteOptions, POOL, REPLICAS_FEATURE, ROUTE, RUNTIME_OPTIONS,
+  GUEST_KINDS, HYPERVISOR_OFFERS, matchText, newResourceOptions, POOL, REPLICAS_FEATURE, ROUTE, RUNTIME_OPTIONS,
   readFacts, routeClaimProblem, type ServiceSpec
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
@@ -38,7 +38,7 @@ function upgradeProblems ({ feeds }: View): readonly string[] {
 }
 
 const runtimeProblem = ({ spec }: Named, { capabilities }: View): string | null =>
-  (spec.runtime === undefined && newVolumeAndRouteOptions(spec).length === 0) ||
+  (spec.runtime === undefined && newResourceOptions(spec).length === 0) ||
   capabilities?.includes(RUNTIME_OPTIONS) === true
     ? null
     : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
@@ -46,7 +46,8 @@ const runtimeProblem = ({ spec }: Named, { capabilities }: View): string | null 
 /** Resources of others with the names that it needs. */
 function foreignOf (service: Named, app: string, cluster: Cluster): readonly ResourceRow[] {
   return [
-    ...service.spec.networks.map(network => cluster.find(GUEST_KINDS.network, networkName(app, network, service.spec))),
+    ...service.spec.networks.filter(({ external }) => !external)
+      .map(network => cluster.find(GUEST_KINDS.network, networkName(app, network, service.spec))),
     ...service.spec.volumes.filter(({ external }) => !external)
       .map(volume => cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))),
     ...entrancesOf(app, service).map(({ key, route }) => cluster.routeWith(key) ?? cluster.find(ROUTE.name, route))

@@ -25,7 +25,7 @@ function isAdminOnly ({ cluster, name }: Situation): boolean {
 export function stepNetworks (at: Situation, { newNetworks }: Surroundings): void {
   const { cluster, name: app } = at
   const wanted = new Map([...at.target.values(), ...at.fallback.values()]
-    .flatMap(({ spec }) => spec.networks.map(network =>
+    .flatMap(({ spec }) => spec.networks.filter(({ external }) => !external).map(network =>
       [networkName(app, network, spec), { ...network, isSealed: at.isClone || spec.copy !== undefined }] as const)))
   const isClosed = isAdminOnly(at)
   const closing = isClosed ? { [ADMIN_ONLY_TAG]: 'true' } : {}

@@ -22,7 +22,7 @@ export const isLookedAfter = (version: Version, at: Situation): boolean =>
 
 /** Whether a successor on another node would be as good: it has nothing of its node that it may have written to. */
 export const isMovable = ({ isPinned }: Replica, { spec: { rights = {}, runtime } }: Version): boolean =>
-  !isPinned && runtime?.hostNetwork !== true && (rights.devices ?? []).length === 0 &&
+  !isPinned && runtime?.hostNetwork !== true && runtime?.global !== true && (rights.devices ?? []).length === 0 &&
   (rights.hostPaths ?? []).every(({ readOnly }) => readOnly)
 
 const isUnhealthy = ({ phase, health, isLive }: Replica): boolean =>

@@ -1,6 +1,6 @@
 /** Which replicas of a revision stay, which are missing, and which are too many. Pure. */
 import type { Machine, Replica } from '../cluster.ts'
-import { TAGS } from '../names.ts'
+import { entrancesOf, TAGS } from '../names.ts'
 import type { Situation, Version } from '../situation.ts'
 import { isIncurable } from './healing.ts'
 import { create, departureOf, isSilent, lackOf, type NewReplica } from './replicas.ts'
@@ -63,6 +63,7 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
   const own = all.filter(({ revision }) => revision === version.revision)
   const unfit = new Map(own.map(one => [one, unfitnessOf(one, version, at)] as const).filter(([, why]) => why !== ''))
   const fit = byWorth(own.filter(replica => !unfit.has(replica)))
+  if (version.spec.runtime?.global && version.replicas > 0) return maintainGlobal(version, own, fit, isStarted, at)
   const machines = machinesOf(version, fit, at)
   const others = Math.max(0, version.replicas - machines.length)
   const anywhere = fit.filter(({ row }) => row.tags[TAGS.machine] === undefined).slice(0, others)
@@ -85,6 +86,28 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
   const leaving = byWorth(own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost'))
     .slice(0, wanted - members.filter(({ isLive }) => isLive).length)
   return { version, wanted, members, leaving, lack }
+}
+
+/** A global service has a replica on each eligible node. One that loses its node gets no successor elsewhere. */
+function maintainGlobal (
+  version: Version, own: readonly Replica[], fit: readonly Replica[], isStarted: boolean, at: Situation
+): ReplicaSet {
+  const { cluster } = at
+  const taken = new Map(fit.toReversed().map(replica => [replica.row.definition['hint'], replica]))
+  const nodes = cluster.eligibleNodes(version.spec)
+    .filter(node => !cluster.isLeaving(node) && (cluster.runsContainers(node) || taken.get(node.id)?.node !== undefined))
+    .slice(0, entrancesOf(at.name, version).length > 0 ? ROUTED_REPLICAS_MAX : undefined)
+  const members = nodes.flatMap(({ id }) => taken.get(id) ?? [])
+  const lacking = nodes.filter(({ id }) => !taken.has(id))
+  const lack = nodes.length === 0 ? 'no node is eligible for it' : lacking.length === 0 ? '' : lackOf(version, at)
+  const names = freeNames(version, own)
+  for (const { id: hint, name } of lack === '' ? lacking : [])
+    create(version, { name: names.next().value, isStarted, hint, why: `its service is global, and ${name} has none` }, at)
+  // The last replica serves on, even on a drained node.
+  const leaving = members.some(({ isLive }) => isLive)
+    ? []
+    : byWorth(own.filter(({ isLive, phase }) => isLive && phase !== 'lost')).slice(0, 1)
+  return { version, wanted: Math.max(1, nodes.length), members, leaving, lack }
 }
 
 /** The node for a successor, where `placement` would not know that the old node is no good. */

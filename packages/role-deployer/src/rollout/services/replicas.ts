@@ -41,11 +41,11 @@ function withAliasResources (app: string, { spec }: Version): Version['spec'] {
 
 /** What must be there before its replicas, and belong to the application unless it is external; empty if all is. */
 export function lackOf (version: Version, at: Situation): string {
-  const { name: app, cluster } = at
+  const [{ name: app, cluster }, { spec }] = [at, version]
   if (at.awaitsSwitch(version)) return 'a restore or promotion switches its volumes'
   const needs = [
-    ...networksOf(app, version).map(name => [GUEST_KINDS.network, name, false] as const),
-    ...version.spec.volumes.map(one => [GUEST_KINDS.guest, volumeResource(app, one), one.external] as const)
+    ...spec.networks.map(one => [GUEST_KINDS.network, networkName(app, one, spec), one.external] as const),
+    ...spec.volumes.map(one => [GUEST_KINDS.guest, volumeResource(app, one), one.external] as const)
   ]
   const [kind, name] = needs.find(([kind, name, isExternal]) => {
     const row = cluster.find(kind, name)

@@ -22,7 +22,8 @@ export const promotedScale = ({ scale, shadow }: App): App['scale'] =>
 
 /** It keeps its routes, at which its replicas offer their services, but none is written for it. */
 export function cloneSpec ({ pool: _pool, ...spec }: ServiceSpec): ServiceSpec {
-  const { hostNetwork: _host, unconfined: _unconfined, ...runtime } = spec.runtime ?? {}
+  const { hostNetwork: _host, unconfined: _unconfined, networkNames: _names, global: _global, ...runtime } =
+    spec.runtime ?? {}
   return {
     ...spec, ports: [], networks: spec.networks.map(({ name }) => ({ name, internal: true })),
     volumes: spec.volumes.map(volume => ({ name: copyName(volume), path: volume.path, readOnly: volume.readOnly })),

@@ -22,7 +22,7 @@ import {
   serviceFacts,
   withDyingWriters
 } from './presence.ts'
-import { chosenServers, nameRecords } from './resolver/records.ts'
+import { applicationsHere, chosenServers, nameRecords } from './resolver/records.ts'
 
 export interface NetworkSources {
   readonly context: () => Context<Config, View>
@@ -52,7 +52,7 @@ export class GuestNetworks {
       cluster: this.#sources.firstCluster?.(cluster.id) ?? cluster.id,
       self: self.id, networks, hasResolvers: net.isUpgraded, forwards: this.#forwards.forwards,
       networkNodes: networkNodes.map(one => ({ ...one, publicKey: net.reports.get(one.node)?.publicKey })),
-      names: () => nameRecords(view, self), dns: () => chosenServers(view)
+      names: () => nameRecords(view, self), dns: () => chosenServers(view), applications: () => applicationsHere(view)
     }
   }
 

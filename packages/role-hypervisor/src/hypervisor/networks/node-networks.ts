@@ -23,7 +23,9 @@ import {
 } from './plan.ts'
 import type { Forward } from './ports/forwards.ts'
 import { Resolvers } from './resolver/resolvers.ts'
-import { type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf } from './resolver/scopes.ts'
+import {
+  type Applications, type ChosenServers, GUEST_ZONE, hostsFile, type NameRecord, type Scope, scopesOf
+} from './resolver/scopes.ts'
 import { connectPeers, openTunnel } from './tunnel.ts'
 
 /** What it has to know of the cluster. */
@@ -37,6 +39,7 @@ export interface NetworkState {
   readonly hasResolvers: boolean
   readonly names: () => readonly NameRecord[]
   readonly dns: () => ChosenServers
+  readonly applications?: () => Applications
   readonly forwards: readonly Forward[]
 }
 
@@ -236,10 +239,10 @@ export class NodeNetworks implements Networks {
    * Run the resolvers of the guests that are connected, and lead their queries and published ports to the right place.
    */
   async #serve (local: readonly LocalNetwork[], links: Links, isRepair = false): Promise<void> {
-    const { cluster, self, hasResolvers, forwards, dns } = this.#state()
+    const { cluster, self, hasResolvers, forwards, dns, applications } = this.#state()
     const owner = ownerName(cluster, self)
     const networks = local.map(({ network }) => network)
-    const scopes = hasResolvers ? scopesOf(self, guestPorts(cluster, links), networks, dns()) : []
+    const scopes = hasResolvers ? scopesOf(self, guestPorts(cluster, links), networks, dns(), applications?.()) : []
     await this.#resolvers.keep(owner, scopes, this.#hostsFiles())
     // A node that never had a network needs neither root nor nft.
     if (local.length === 0 && this.#appliedRules === '') return

@@ -89,9 +89,12 @@ function selectorOf (text: string): Selector {
   return known
 }
 
+const isBound = ({ replica, hint }: Vm): boolean => replica?.runtime?.global === true && !replica.job && hint !== ''
+
 /** Why a node cannot run a guest; nothing if it can. */
 export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
   const { host: { reachable, isDraining, offer, tags }, freeMemoryMiB } = capacity
+  if (isBound(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
   const refusals: string[] = []

@@ -5,7 +5,7 @@ import { instancesByService, ipFamily, type RoleState } from '@hivemind/role'
 import { labelOf } from '../../../shared/exposure.ts'
 import { readVm, type Vm } from '../../../shared/vm.ts'
 import type { View } from '../../view.ts'
-import type { ChosenServers, NameRecord } from './scopes.ts'
+import type { Applications, ChosenServers, NameRecord } from './scopes.ts'
 
 export const namesOf = ({ name, aliases = [] }: Vm): string[] => [...new Set([labelOf(name), ...aliases])]
 
@@ -28,6 +28,14 @@ function replicaNames ({ name: guest, replica, networks }: Vm, address: string):
     .flatMap(name => [name, `${name}.${domain}`]).filter(name => /^[\w.-]+$/.test(name))
 }
 
+/** By a name, the applications that have a service or an alias of that name. */
+function claimantsIn (vms: readonly Vm[]): ReadonlyMap<string, ReadonlySet<string>> {
+  const claimants = new Map<string, Set<string>>()
+  for (const { application, names } of vms.flatMap(({ replica }) => replica ?? []))
+    for (const name of names) claimants.set(name, (claimants.get(name) ?? new Set<string>()).add(application))
+  return claimants
+}
+
 /**
  * The log says which guests should run, where, and with which names, so no node can claim others. Their nodes say
  * whether they do. Guests outlive the agent: while a node says nothing, they are answered unless others have the name.
@@ -36,16 +44,19 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
   const reachable = new Set(net.members.filter(one => one.reachable || one.id === self.id).map(({ id }) => id))
   const reported = new Map([...net.reports].map(([node, { guests }]) =>
     [node, new Map<string, NamedGuest>(guests.map(guest => [guest.id, guest]))]))
-  const guests = [...vms.values()].flatMap(row => {
-    const vm = readVm(row)
-    if (typeof vm === 'string' || vm.parent === '') return []
+  const all = [...vms.values()].map(readVm).filter(vm => typeof vm !== 'string')
+  const claimants = claimantsIn(all)
+  const guests = all.flatMap(vm => {
+    if (vm.parent === '') return []
     const report = reported.get(vm.parent)
     const guest = report?.get(vm.id)
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
     const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
-    return addresses.flatMap(address => [...namesOf(vm), ...replicaNames(vm, address)]
-      .map((name): NameRecord => ({ type: 'guest', name, address, isConfirmed })))
+    return addresses.flatMap(address => [...namesOf(vm), ...replicaNames(vm, address)].map((name): NameRecord => ({
+      type: 'guest', name, address, isConfirmed,
+      ...vm.replica && { application: vm.replica.application, claimants: claimants.get(name) }
+    })))
   })
   const services = [...instancesByService({ members: net.members, feeds: net.services, self })]
     .flatMap(([name, instances]) => instances.flatMap(({ addresses }) => addresses)
@@ -54,7 +65,13 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
   return [...guests, ...services]
 }
 
-/** Where the replicas of this node want all other names to be looked up. */
-export const chosenServers = ({ here }: Pick<View, 'here'>): ChosenServers =>
+const byAddress = <Value>({ here }: Pick<View, 'here'>, pick: (vm: Vm) => Value): Record<string, Value> =>
   Object.fromEntries([...here.values()].map(readVm).flatMap(vm =>
-    typeof vm === 'string' ? [] : vm.networks.map(({ address }) => [address, vm.replica?.runtime?.dns ?? []])))
+    typeof vm === 'string' ? [] : vm.networks.map(({ address }) => [address, pick(vm)])))
+
+/** Where the replicas of this node want all other names to be looked up. */
+export const chosenServers = (view: Pick<View, 'here'>): ChosenServers =>
+  byAddress(view, vm => vm.replica?.runtime?.dns ?? [])
+
+export const applicationsHere = (view: Pick<View, 'here'>): Applications =>
+  byAddress(view, vm => vm.replica?.application)

@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto'
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, type ProgramError, replaceFileSync, run, sendSignal } from '@hivemind/system'
-import { RESOLVER_PORTS, resolverOptions, type Scope } from './scopes.ts'
+import { RESOLVER_PORTS, resolverOptions, type Scope, visitorsOf } from './scopes.ts'
 
 /** dnsmasq gives up its rights, and could not read the data directory. */
 const RESOLVERS_DIRECTORY = '/run/hivemind-resolvers'
@@ -45,7 +45,7 @@ export class Resolvers {
    */
   async keep (owner: string, scopes: readonly Scope[], hostsOf: (scope: Scope) => string): Promise<void> {
     const wanted = new Map(scopes.map(scope => {
-      const text = JSON.stringify([scope.networks.map(({ id }) => id), resolverOptions(scope)])
+      const text = JSON.stringify([scope.networks.map(({ id }) => id), resolverOptions(scope), ...visitorsOf(scope)])
       return [`${owner}-${createHash('sha256').update(text).digest('hex').slice(0, 12)}`, scope]
     }))
     const present = existsSync(RESOLVERS_DIRECTORY) ? readdirSync(RESOLVERS_DIRECTORY) : []

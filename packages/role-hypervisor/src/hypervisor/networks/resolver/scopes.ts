@@ -1,7 +1,7 @@
 /**
  * Which names a guest may look up: those of its networks. A client believes the first server that does not know a name,
  * so guests with several networks need one resolver for all of them. Each set of networks is a scope with its own.
- * Replicas that name their own name servers have a separate scope. Pure.
+ * Replicas that name their own name servers, or visit the network of another application, have a separate scope. Pure.
  */
 import { contains, type Network, resolverAddress, subnetText } from '../../../shared/network.ts'
 import type { GuestPort } from '../filter.ts'
@@ -19,6 +19,8 @@ export interface Scope {
   readonly clients: readonly string[]
   /** The name servers that these guests have chosen for other names. */
   readonly dns?: readonly string[]
+  /** That of its replicas. */
+  readonly application?: string | undefined
 }
 
 /** A name with an address. One that is not confirmed is answered only while the name has no other. */
@@ -27,10 +29,24 @@ export interface NameRecord {
   readonly name: string
   readonly address: string
   readonly isConfirmed: boolean
+  /** That of a replica, and all that have a service of this name. */
+  readonly application?: string | undefined
+  readonly claimants?: ReadonlySet<string> | undefined
 }
 
 /** The key `dns` of replicas, by their addresses. */
 export type ChosenServers = Readonly<Record<string, readonly string[]>>
+
+/** The applications of replicas, by their addresses. */
+export type Applications = Readonly<Record<string, string | undefined>>
+
+/** The application of a scope, if one of its networks belongs to another one. */
+export const visitorsOf = ({ networks, application }: Scope): readonly string[] =>
+  application === undefined || networks.every(({ name }) => name.startsWith(`${application}.`)) ? [] : [application]
+
+/** An application that has a `db` must never be led to the `db` of another one, even while its own is down. */
+const isShadowed = ({ application, claimants }: NameRecord, scope: Scope): boolean =>
+  scope.application !== undefined && scope.application !== application && claimants?.has(scope.application) === true
 
 /** The resolver asks from the node, so it must skip the servers that the guest could not reach. Guests have no IPv6. */
 function isReachable (server: string, scope: Scope, all: readonly Network[]): boolean {
@@ -40,20 +56,24 @@ function isReachable (server: string, scope: Scope, all: readonly Network[]): bo
 
 /** @param networks - those that this node is in */
 export function scopesOf (
-  self: string, ports: readonly GuestPort[], networks: readonly Network[], chosen: ChosenServers = {}
+  self: string, ports: readonly GuestPort[], networks: readonly Network[], chosen: ChosenServers = {},
+  applications: Applications = {}
 ): readonly Scope[] {
   const own = ports.filter(({ port }) => port.startsWith(nodePrefix(self)))
   const scopes = new Map<string, Scope>()
   for (const cards of Map.groupBy(own, ({ port }) => guestPart(port)).values()) {
     const [first, ...rest] = networks.filter(network => cards.some(({ address }) => contains(network, address)))
     if (first === undefined) continue
-    const scope: Scope = { networks: [first, ...rest], clients: cards.map(({ address }) => address) }
-    const [address = ''] = scope.clients
+    const clients = cards.map(({ address }) => address)
+    const [address = ''] = clients
+    const application = applications[address]
+    const scope: Scope = { networks: [first, ...rest], clients, ...application !== undefined && { application } }
     const dns = (chosen[address] ?? [])
       .map(server => server.startsWith('127.') ? address : server) // A guest means its own loopback.
       .filter(server => isReachable(server, scope, networks))
-    const key = [...scope.networks.map(({ id }) => id), ...dns].join()
-    scopes.set(key, { ...scope, dns, clients: [...scopes.get(key)?.clients ?? [], ...scope.clients] })
+    const key = [...scope.networks.map(({ id }) => id), ...dns, ...visitorsOf(scope)].join()
+    const known = scopes.get(key)
+    scopes.set(key, { ...known, ...scope, dns, clients: [...known?.clients ?? [], ...clients] })
   }
   return [...scopes.values()]
 }
@@ -69,7 +89,7 @@ export function hostsFile (scope: Scope, records: readonly NameRecord[], all: re
   const isIn = (networks: readonly Network[], address: string): boolean => networks.some(one => contains(one, address))
   const spanning = all.filter(({ bridge }) => bridge === '')
   const visible = records.filter(({ type, address }) => isIn(scope.networks, address) ||
-    (type === 'service' && hasWayOut(scope) && !isIn(spanning, address)))
+    (type === 'service' && hasWayOut(scope) && !isIn(spanning, address))).filter(one => !isShadowed(one, scope))
   const lines = [...Map.groupBy(visible, ({ type, name }) => `${name}.${type}.${ZONE}`)].flatMap(([full, found]) => {
     const confirmed = found.filter(({ isConfirmed }) => isConfirmed)
     return (confirmed.length > 0 ? confirmed : found)
