@@ -69,6 +69,7 @@ function replicaState (replica: Replica, outcome: Outcome, at: Situation): Repli
   if (phase === 'unknown' || phase === 'lost') return 'lost'
   if (isJob) return 'starting'
   if (gate !== undefined && !gate.isPassed) return 'starting'
+  if (isLive && replica.health === 'unhealthy') return 'leaving' // It waits for its successor, without requests.
   if (isLive || (gate !== undefined && service.isCanary && at.phase === 'canary')) return 'serving'
   if (gate === undefined && isDown(replica)) return 'stopped'
   return retiring.includes(replica) ? 'leaving' : 'ready'
