@@ -65,7 +65,9 @@ t.test('a removed replica that writes to a volume stays a failing instance until
 })
 
 /** The names that a guest of node a gets. @param reports - the guests that each node says it runs */
-function names (rows: readonly ResourceRow[], reports: Readonly<Record<string, readonly ResourceRow[]>>): string[] {
+function names (
+  rows: readonly ResourceRow[], reports: Readonly<Record<string, readonly ResourceRow[]>>, application?: string
+): string[] {
   const tracker = trackView()
   const feeds = Object.entries(reports).map(([node, running]) => feed(GUEST_NETWORKS.name, node, GUEST_NETWORKS.encode({
     guests: namedGuests(presentGuests(running.map(one => known({ ...one, parent: node }, { state: 'running' })), node))
@@ -76,7 +78,7 @@ function names (rows: readonly ResourceRow[], reports: Readonly<Record<string, r
   })
   const lan = readNetwork({ id: 'N', name: 'lan', definition: { subnet: '10.20.0.0/24' } }) as Network
   const records = nameRecords(tracker.view({ self, degraded: false }), self)
-  return hostsFile({ networks: [lan], clients: [] }, records, [lan]).split('\n').filter(line => line !== '')
+  return hostsFile({ networks: [lan], clients: [], application }, records, [lan]).split('\n').filter(line => line !== '')
     .map(line => line.replace(/ \S+/, ''))
 }
 
@@ -102,6 +104,15 @@ t.test('a replica has the names that Docker gives, and an alias only in its netw
   const found = names(rows, { a: rows }).join('\n')
   for (const name of [/ here$/m, / shop-web-1$/m, / web\.shop_front$/m, / [0-9a-f]{12}$/m]) t.match(found, name)
   t.notMatch(found, /there|shop_back/)
+})
+
+t.test('in a shared network, a name of its own application hides that of another, even while it is down', async t => {
+  const rows = ['shop', 'blog']
+    .map((application, at) => row(at + 1, 'a', { replica: replicaOf({}, { application })['replica'], ready: true }))
+  const found = (asker: string, running = rows): string[] =>
+    names(rows, { a: running }, asker).filter(line => line.endsWith(' web'))
+  t.same([found('shop'), found('blog'), found('shop', rows.slice(1))], [['10.20.0.1 web'], ['10.20.0.2 web'], []])
+  t.same(found('wiki'), ['10.20.0.1 web', '10.20.0.2 web'])
 })
 
 t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {

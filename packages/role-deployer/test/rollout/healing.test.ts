@@ -1,6 +1,6 @@
 /** How replicas that fail their health check are healed, and piled ones are spread. Times are those of the model. */
 import t from 'tap'
-import { TAGS } from '../../src/rollout/index.ts'
+import { progressOf, TAGS } from '../../src/rollout/index.ts'
 import type { Model } from './model.ts'
 import type { Draft } from './model-client.ts'
 import type { Container } from './model-node.ts'
@@ -63,6 +63,13 @@ t.test('a replica that a restart has not helped gets a successor on another node
   await model.wait(25_000)
   t.same(model.events, ['end shop.web.1.1', 'start shop.web.1.1', 'start shop.web.1.4', 'end shop.web.1.1'])
   t.same(model.running, ['shop.web.1 on b', 'shop.web.1 on b', 'shop.web.1 on c'])
+})
+
+t.test('an unhealthy replica that waits for its successor is not shown as serving', async t => {
+  const model = await serving({ web: WEB }, 0)
+  model.node('a').failsChecks = true
+  await model.until(() => model.replicas.length === 4)
+  t.match(progressOf(model.view, 'shop')[0]?.replicas[0], { node: 'a', state: 'leaving' })
 })
 
 t.test('a replica with a volume is only restarted, and left alone while it recovers', async t => {
