@@ -125,12 +125,9 @@ export const role = defineRole({
     },
     servers: { ms: 30_000, run: async context => await proxy.refreshServers(context) },
     waits: { ms: 2_000, run: async context => await proxy.reportWaits(context) },
-    history: {
-      ms: 30_000, run: async context => {
-        await updateHistory(proxy, context)
-        proxy.history.save()
-      }
-    },
+    // Twice in each slot of ten seconds, so that a late timer skips none.
+    history: { ms: 5_000, run: async context => await updateHistory(proxy, context) },
+    'history-files': { ms: 30_000, run: () => proxy.history.save() },
     'access-log': {
       ms: 60_000, run: async ({ config, process }) => {
         if (renameLargeLog(config)) await process(PROGRAM).signal('SIGUSR1')

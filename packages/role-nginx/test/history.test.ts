@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { HISTORY_SLOT_MS, mergeRouteHistories } from '@hivemind/contracts'
 import t from 'tap'
 import { RouteHistory } from '../src/history/route-history.ts'
-import { ROUTES_KEPT, type RouteSlot, Slots } from '../src/history/slots.ts'
+import { HOUR, ROUTES_KEPT, type RouteSlot, Slots } from '../src/history/slots.ts'
 import { FILES } from '../src/nginx/files.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
@@ -55,6 +55,15 @@ t.test('it keeps a day, and the busiest routes', async t => {
   t.equal(slots.rowsOf('r4999', 0, now).length, 288, 'a wrong clock does not erase it')
 })
 
+t.test('the last hour shows an outage of a minute as six slots in which all requests fail', async t => {
+  const slots = new Slots([], HOUR)
+  for (let second = 0; second <= 7_200; second += 5)
+    slots.add([counts('shop', 50, { errors: second >= 7_000 && second < 7_060 ? 50 : 0 })], 5, START + second * 1_000)
+  const rows = slots.rowsOf('shop', 0, Infinity)
+  t.equal(rows.length, 361)
+  t.same(rows.filter(({ errors }) => errors > 0).map(row => row.errors / row.requests), [1, 1, 1, 1, 1, 1])
+})
+
 t.test('balancers add their rates, and the median is that of all requests', async t => {
   const rows = [counts('shop', 90), counts('shop', 10, { ms: 4_000, times: { 15: 10 }, baselineMs: null })].flatMap(
     one => {
@@ -88,4 +97,5 @@ t.test('requests count once, whether the role or nginx starts again', { skip }, 
   t.equal(await send(first, next, 2), 5)
   await second.start([moved])
   t.equal(await send(second, next, 7), 12)
+  t.equal(next.recentSlots.sums(0, Date.now())[0]?.requests, 12)
 })

@@ -19,26 +19,32 @@ export async function updateHistory (proxy: WebProxy, { view }: ProxyContext): P
   })
 }
 
-/** @param route - undefined for the sums of all routes */
+const historyInput = z.strictObject({
+  route: routeOption.optional(),
+  lastHours: lastHours.default(24),
+  lastSeconds: z.int().min(1).max(3_600).optional().describe('In place of lastHours, with slots of ten seconds.')
+})
+
+/** The slots of a route, or without a route the sums of all routes. */
 async function readHistory (
-  route: string | undefined, hours: number, proxy: WebProxy, context: ProxyContext
+  { route, lastHours, lastSeconds }: z.output<typeof historyInput>, proxy: WebProxy, context: ProxyContext
 ): Promise<readonly RouteHistoryRow[]> {
   const row = route === undefined ? undefined : await findRow(route, context)
   await updateHistory(proxy, context)
-  const [{ slots }, now] = [proxy.history, Date.now()]
-  return row === undefined ? slots.sums(now - hours * HOUR_MS, now) : slots.rowsOf(row.name, now - hours * HOUR_MS, now)
+  const now = Date.now()
+  const [slots, from] = lastSeconds === undefined
+    ? [proxy.history.slots, now - lastHours * HOUR_MS]
+    : [proxy.history.recentSlots, now - lastSeconds * 1_000]
+  return row === undefined ? slots.sums(from, now) : slots.rowsOf(row.name, from, now)
 }
 
 /** The rows of `route stats`, for the last hours. */
 export const recentStatistics = async (hours: number, proxy: WebProxy, context: ProxyContext) =>
-  (await readHistory(undefined, hours, proxy, context)).map(({ route, requests, errors, limited, ...times }) =>
+  (await readHistory({ lastHours: hours }, proxy, context)).map(({ route, requests, errors, limited, ...times }) =>
     ({ route, requests, errors, limited, 'mean-ms': times.meanMs, 'p50-ms': times.medianMs, 'p99-ms': times.p99Ms }))
 
 export const historyAsks = (proxy: WebProxy): RouteAsks => ({
-  'route-history': defineAsk(z.strictObject({
-    route: routeOption.optional(),
-    lastHours: lastHours.default(24)
-  }), async ({ route, lastHours }, context) => await readHistory(route, lastHours, proxy, context), {
+  'route-history': defineAsk(historyInput, async (input, context) => await readHistory(input, proxy, context), {
     reads: true, local: true
   })
 })

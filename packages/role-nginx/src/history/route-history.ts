@@ -9,7 +9,7 @@ import { replaceFileSync } from '@hivemind/system'
 import { FILES } from '../nginx/files.ts'
 import { readCounts, type Statistics } from '../routes/inspection.ts'
 import { countsSince, NO_COUNTS } from './counts.ts'
-import { type Slot, Slots, slot } from './slots.ts'
+import { DAY, HOUR, type Resolution, type RouteSlot, type Slot, Slots, slot } from './slots.ts'
 
 /** However many people watch the charts. */
 const READ_MS_MIN = 1_000
@@ -19,18 +19,54 @@ export type Baselines = (route: string) => number | null
 
 interface Reading { readonly atMs: number, readonly pid: string, readonly routes: Statistics['routes'] }
 
-const fileOf = (number: number): string => join(FILES.history, `${number}.json`)
-
-export class RouteHistory {
-  #slots: Slots | undefined
-  #last: Reading | null = null
-  #updating: Promise<void> | null = null
+/** Slots with a folder, which has a file for each. */
+class SavedSlots {
+  readonly #folder: string
+  readonly #resolution: Resolution
   readonly #unsaved = new Map<number, Slot | null>()
+  #slots: Slots | undefined
+
+  constructor (folder: string, resolution: Resolution) {
+    this.#folder = folder
+    this.#resolution = resolution
+  }
 
   get slots (): Slots {
-    this.#slots ??= new Slots(readSaved())
+    this.#slots ??= new Slots(readSaved(this.#folder), this.#resolution)
     return this.#slots
   }
+
+  add (routes: readonly RouteSlot[], seconds: number): void {
+    const { changed, gone } = this.slots.add(routes, seconds, Date.now())
+    // An idle balancer should not write a file every ten seconds.
+    if (this.#resolution === DAY || changed.routes.length > 0) this.#unsaved.set(changed.number, changed)
+    for (const number of gone) this.#unsaved.set(number, null)
+  }
+
+  save (): void {
+    const unsaved = [...this.#unsaved].map(([number, one]) => [fileOf(this.#folder, number), one] as const)
+    this.#unsaved.clear()
+    for (const [file] of unsaved.filter(([, one]) => one === null)) rmSync(file, { force: true })
+    for (const [file, one] of unsaved.filter(([, one]) => one !== null)) {
+      mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
+      replaceFileSync(file, JSON.stringify(one), { durable: false })
+    }
+  }
+}
+
+const fileOf = (folder: string, number: number): string => join(folder, `${number}.json`)
+
+export class RouteHistory {
+  readonly #day = new SavedSlots(FILES.history, DAY)
+  readonly #hour = new SavedSlots(FILES.recentHistory, HOUR)
+  #last: Reading | null = null
+  #updating: Promise<void> | null = null
+
+  /** The last day, in slots of five minutes. */
+  get slots (): Slots { return this.#day.slots }
+
+  /** The last hour, in slots of ten seconds. */
+  get recentSlots (): Slots { return this.#hour.slots }
 
   /** Take the first reading as soon as nginx runs. */
   async begin (): Promise<void> { this.#last ??= await read() }
@@ -54,20 +90,12 @@ export class RouteHistory {
       .map(([route, counts]) => ({ route, ...countsSince(before.get(route) ?? NO_COUNTS, counts) }))
       .filter(({ requests, limited }) => requests + limited > 0)
       .map(one => ({ ...one, baselineMs: baselineOf(one.route) }))
-    const { changed, gone } = this.slots.add(routes, (now.atMs - last.atMs) / 1_000, Date.now())
-    this.#unsaved.set(changed.number, changed)
-    for (const number of gone) this.#unsaved.set(number, null)
+    for (const saved of [this.#day, this.#hour]) saved.add(routes, (now.atMs - last.atMs) / 1_000)
   }
 
   /** @throws when the disk is full; the history goes on in memory */
   save (): void {
-    const unsaved = [...this.#unsaved]
-    this.#unsaved.clear()
-    for (const [number] of unsaved.filter(([, one]) => one === null)) rmSync(fileOf(number), { force: true })
-    for (const [number, one] of unsaved.filter(([, one]) => one !== null)) {
-      mkdirSync(FILES.history, { recursive: true, mode: 0o700 })
-      replaceFileSync(fileOf(number), JSON.stringify(one), { durable: false })
-    }
+    try { this.#day.save() } finally { this.#hour.save() }
   }
 }
 
@@ -80,12 +108,12 @@ async function read (): Promise<Reading | null> {
 }
 
 /** A power cut may leave a file empty. */
-function readSaved (): readonly Slot[] {
-  mkdirSync(FILES.history, { recursive: true, mode: 0o700 })
-  return readdirSync(FILES.history).map(name => join(FILES.history, name)).flatMap(path => {
+function readSaved (folder: string): readonly Slot[] {
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  return readdirSync(folder).map(name => join(folder, name)).flatMap(path => {
     try {
       const saved = slot.parse(JSON.parse(readFileSync(path, 'utf8')))
-      if (fileOf(saved.number) === path) return [saved]
+      if (fileOf(folder, saved.number) === path) return [saved]
     } catch { /* It is removed. */ }
     rmSync(path, { force: true, recursive: true })
     return []

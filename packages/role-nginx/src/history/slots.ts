@@ -1,10 +1,13 @@
-/** The requests of each route on this balancer in the last day, in slots of five minutes. Pure. */
+/** The requests of each route on this balancer over time, in slots of equal length. Pure. */
 import { HISTORY_SLOT_MS, quantileOfTimes, type RouteHistoryRow } from '@hivemind/contracts'
 import * as z from 'zod'
 import { NO_COUNTS, sumOfCounts } from './counts.ts'
 
-/** A day, and the slot that has not ended. */
-const SLOTS_KEPT = 86_400_000 / HISTORY_SLOT_MS + 1
+export interface Resolution { readonly slotMs: number, readonly spanMs: number }
+
+export const DAY: Resolution = { slotMs: HISTORY_SLOT_MS, spanMs: 86_400_000 }
+export const HOUR: Resolution = { slotMs: 10_000, spanMs: 3_600_000 }
+
 /** Of each slot: the busiest ones. */
 export const ROUTES_KEPT = 200
 /** Rows of one answer. */
@@ -27,8 +30,6 @@ export const slot = z.object({
 export type Slot = z.output<typeof slot>
 export type RouteSlot = Readonly<z.output<typeof routeSlot>>
 
-const slotAt = (time: number): number => Math.floor(time / HISTORY_SLOT_MS)
-
 const sumOf = (all: readonly RouteSlot[]): RouteSlot => ({
   route: all[0]?.route ?? '', ...sumOfCounts(all),
   baselineMs: all.findLast(({ baselineMs }) => baselineMs !== null)?.baselineMs ?? null
@@ -40,15 +41,24 @@ const byRoute = (all: readonly RouteSlot[]): readonly RouteSlot[] =>
 
 export class Slots {
   readonly #slots: Map<number, Slot>
+  readonly #slotMs: number
+  /** Those of the span, and the slot that has not ended. */
+  readonly #slotsKept: number
 
-  constructor (saved: readonly Slot[] = []) { this.#slots = new Map(saved.map(one => [one.number, one])) }
+  constructor (saved: readonly Slot[] = [], { slotMs, spanMs } = DAY) {
+    this.#slots = new Map(saved.map(one => [one.number, one]))
+    this.#slotMs = slotMs
+    this.#slotsKept = spanMs / slotMs + 1
+  }
+
+  #slotAt (time: number): number { return Math.floor(time / this.#slotMs) }
 
   /**
    * @param routes - what has happened in the last `seconds`
    * @returns the slot that has changed, and the numbers of those that are gone
    */
   add (routes: readonly RouteSlot[], seconds: number, now: number): { changed: Slot, gone: readonly number[] } {
-    const number = slotAt(now)
+    const number = this.#slotAt(now)
     const before = this.#slots.get(number) ?? { number, seconds: 0, isCut: false, routes: [] }
     const all = byRoute([...before.routes, ...routes])
     const isCut = before.isCut || all.length > ROUTES_KEPT
@@ -56,13 +66,13 @@ export class Slots {
     this.#slots.set(number, changed)
     // Not by their age: a clock that is wrong for a moment would erase all.
     const gone = [...this.#slots.keys()]
-      .sort((one, other) => Math.abs(one - number) - Math.abs(other - number)).slice(SLOTS_KEPT)
+      .sort((one, other) => Math.abs(one - number) - Math.abs(other - number)).slice(this.#slotsKept)
     for (const old of gone) this.#slots.delete(old)
     return { changed, gone }
   }
 
   #between (from: number, now: number): readonly Slot[] {
-    return [...this.#slots.values()].filter(({ number }) => number >= slotAt(from) && number <= slotAt(now))
+    return [...this.#slots.values()].filter(({ number }) => number >= this.#slotAt(from) && number <= this.#slotAt(now))
       .sort((one, other) => one.number - other.number)
   }
 
@@ -72,7 +82,7 @@ export class Slots {
       const own = routes.find(one => one.route === route)
       return own === undefined && isCut
         ? []
-        : [rowOf(own ?? { route, ...NO_COUNTS, baselineMs: null }, number, seconds)]
+        : [rowOf(own ?? { route, ...NO_COUNTS, baselineMs: null }, number * this.#slotMs, seconds)]
     })
   }
 
@@ -82,15 +92,15 @@ export class Slots {
     const seconds = slots.reduce((sum, one) => sum + one.seconds, 0)
     return byRoute(slots.flatMap(({ routes }) => routes))
       .slice(0, SUMS_MAX)
-      .map(one => rowOf(one, slotAt(from), seconds))
+      .map(one => rowOf(one, this.#slotAt(from) * this.#slotMs, seconds))
   }
 }
 
 function rowOf (
-  { route, requests, errors, limited, ms, times, baselineMs }: RouteSlot, number: number, seconds: number
+  { route, requests, errors, limited, ms, times, baselineMs }: RouteSlot, at: number, seconds: number
 ): RouteHistoryRow {
   return {
-    route, at: new Date(number * HISTORY_SLOT_MS).toISOString(), requests,
+    route, at: new Date(at).toISOString(), requests,
     perSecond: Math.round(requests / Math.max(1, seconds) * 1_000) / 1_000, errors, limited,
     meanMs: requests === 0 ? null : Math.round(ms / requests * 10) / 10,
     medianMs: quantileOfTimes(times, 0.5), p99Ms: quantileOfTimes(times, 0.99), baselineMs, times

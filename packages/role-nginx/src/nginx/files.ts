@@ -3,7 +3,8 @@ export const FILES = {
   config: 'nginx.conf', next: 'nginx.next.conf', pid: 'nginx.pid', control: 'control/nginx.sock',
   instances: 'instances.json', baselines: 'baselines.json', certificates: 'certificates.json', users: 'users',
   defaultCertificate: 'default.crt', defaultKey: 'default.key', accessLog: 'access.log', errorLog: 'error.log',
-  shadows: 'shadows.json', history: 'history', targetRule: 'target-rule', relay: 'temp/relay.sock'
+  shadows: 'shadows.json', history: 'history', recentHistory: 'recent-history', targetRule: 'target-rule',
+  relay: 'temp/relay.sock'
 } as const
 
 /** Files of Debian's packages. */
