@@ -15,6 +15,7 @@ import { PeerCalls } from './calls/peer-calls.ts'
 import { CronLoader } from './cron/loader.ts'
 import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
+import { NodeUsage } from './facts/node-usage.ts'
 import { type HttpServer, startHttp } from './http/index.ts'
 import type { LocalNode } from './http/local-node.ts'
 import { createLocalNode } from './local-node.ts'
@@ -60,6 +61,7 @@ export class Agent {
   readonly #processes: ProcessLoader
   readonly #cron: CronLoader
   readonly #monitor: Monitor
+  readonly #usage: NodeUsage
   readonly #node: LocalNode
   #http: HttpServer | null = null
   /** Aborted when the agent stops before its addresses can be used. */
@@ -111,10 +113,11 @@ export class Agent {
     this.#processes = new ProcessLoader(needs)
     this.#cron = new CronLoader(needs)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })
+    this.#usage = new NodeUsage(calls, directory.path)
     this.#node = createLocalNode({
       ...parts, kernel, runtime: this.#runtime, feed: kernel.feed, addresses: this.#addresses, monitor: this.#monitor,
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
-      calls, stop: reason => void this.stop(reason)
+      calls, usage: this.#usage, stop: reason => void this.stop(reason)
     })
   }
 
@@ -184,6 +187,7 @@ export class Agent {
   /** A node in quarantine has none of them. */
   #startServices (): void {
     this.#monitor.start()
+    this.#usage.start()
     this.#factCollector.start()
     this.#roles.start()
     this.#processes.start()
@@ -221,6 +225,7 @@ export class Agent {
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
       ['monitor', () => this.#monitor.stop()],
+      ['usage', () => this.#usage.stop()],
       ['roles', () => { this.#secrets.stop(); return this.#roles.stop(hasLeft ? 'removed' : 'stopping') }],
       ['processes', () => this.#processes.stop()],
       ['network and kernel', () => this.#runtime.stop()],

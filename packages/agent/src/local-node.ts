@@ -49,6 +49,7 @@ export interface LocalNodeNeeds {
   readonly secrets: SecretService
   readonly switches: DebugSwitches
   readonly calls: PeerCalls
+  readonly usage: LocalNode['usage']
   readonly stop: (reason: string) => void
 }
 
@@ -82,7 +83,7 @@ export function createLocalNode (needs: LocalNodeNeeds): LocalNode {
     },
     onApplied: listener => runtime.appliedIndex.subscribe(listener),
     onChanged: listener => onChangedThrottled(runtime, listener),
-    stop: reason => needs.stop(reason), askDebug: debugOf(needs, () => node)
+    stop: reason => needs.stop(reason), askDebug: debugOf(needs, () => node), usage: needs.usage
   }
   return node
 }

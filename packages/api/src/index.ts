@@ -35,7 +35,9 @@ export type { AppendResult, LogPage, LogRow } from './schemas/log.ts'
 export type {
   ControlPlaneLoad, ControlPlanePeer, Member, MemberShown, MemberWhy, MemberWritten, Seen, Transferred
 } from './schemas/members.ts'
-export type { Changes, ClusterProblem, ProblemSummary, TargetGroup } from './schemas/monitoring.ts'
+export type {
+  Changes, ClusterProblem, NodeUsage, ProblemSummary, ServiceInstance, TargetGroup, UsageSample
+} from './schemas/monitoring.ts'
 export type { Process, ProcessesWritten, ProcessState, ProcessWritten } from './schemas/processes.ts'
 export type { KeyClaim, Kind, Observation, Resource, ResourceOutcome } from './schemas/registry.ts'
 export type {

@@ -129,6 +129,8 @@ export const PATHS = {
   'problem-unmute': post('/v1/problems/unmute'),
   'prometheus-nodes': get('/v1/prometheus/nodes'),
   'prometheus-services': get('/v1/prometheus/services'),
+  'service-list': get('/v1/services'),
+  'usage-list': get('/v1/usage'),
   'livez': get('/livez', 'probe'),
   'readyz': get('/readyz', 'probe'),
   'healthz': get('/healthz'),

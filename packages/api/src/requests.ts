@@ -21,6 +21,8 @@ import * as secrets from './requests/secrets.ts'
 import * as tasks from './requests/tasks.ts'
 import { label } from './schemas/primitive.ts'
 
+export { usageSample } from './requests/health.ts'
+
 export interface RouteRequest {
   readonly params?: z.ZodType
   readonly query?: z.ZodType
@@ -74,6 +76,8 @@ const requests = {
   'problem-unmute': { body: health.unmuteBody },
   'metrics': { query: health.metricsQuery },
   'prometheus-services': { query: health.serviceTargetsQuery },
+  'service-list': { query: health.serviceTargetsQuery },
+  'usage-list': { query: health.usageQuery },
   'process-list': { query: processes.processQuery },
   'process-show': { params: byProcess },
   'process-add': { body: processes.processBody },

@@ -53,8 +53,9 @@ export function serveConsole (request: IncomingMessage, response: ServerResponse
   const isEntrance = path === '/' || `${path}/` === PREFIX
   if (!isEntrance && !path.startsWith(PREFIX)) return false
   if (!terms.keepsConnection) response.setHeader('connection', 'close')
-  // Browsers keep what follows the #, so a login link leads to the console.
-  if (isEntrance) response.writeHead(302, { location: PREFIX, 'content-length': 0 }).end()
+  // Browsers keep what follows the #, so a login link leads to the console. The address is relative, because a
+  // proxy may serve it below a path.
+  if (isEntrance) response.writeHead(302, { location: `.${PREFIX}`, 'content-length': 0 }).end()
   else sendFile(path.slice(PREFIX.length) || INDEX, request, response, terms)
   return true
 }

@@ -29,10 +29,12 @@ import * as roleCode from './routes/role-code.ts'
 import { listCommands, listRoleFacts, listRoleNodes } from './routes/role-nodes.ts'
 import * as roles from './routes/roles.ts'
 import * as secrets from './routes/secrets.ts'
+import { listServices } from './routes/services.ts'
 import { beginSignOn, finishSignOn } from './routes/sign-on.ts'
 import * as state from './routes/state.ts'
 import { showDebugState, showStatus, stopAgent } from './routes/status.ts'
 import * as tasks from './routes/tasks.ts'
+import { listUsage } from './routes/usage.ts'
 import { explainObject } from './routes/why.ts'
 import type { Handlers } from './service.ts'
 
@@ -151,5 +153,7 @@ export const handlers: Handlers = {
   'problem-mute': mutes.muteProblem,
   'problem-unmute': mutes.unmuteProblem,
   'prometheus-nodes': monitoring.listNodeTargets,
+  'service-list': listServices,
+  'usage-list': listUsage,
   'prometheus-services': monitoring.listServiceTargets
 }

@@ -8,6 +8,7 @@ import type { Answer, ClockStep, ClusterStatus, NodeView, Request } from '@hivem
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../broadcast/broadcasts.ts'
 import type { AskDebug } from '../debug/debug-calls.ts'
+import type { NodeUsage } from '../facts/node-usage.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/local-status.ts'
@@ -144,6 +145,7 @@ export interface LocalNode {
   readonly monitor: Omit<Monitor, 'start' | 'stop'>
   /** The log level, the trace and the report of an agent. */
   readonly askDebug: AskDebug
+  readonly usage: Pick<NodeUsage, 'latest' | 'ask'>
   agentStatus (): AgentStatus
   /** Host facts of a node; null when unknown. A node that does not store them asks a replica for up to a second. */
   hostFacts (id: NodeId, deadlineMs: number): Promise<FactsView | null>

@@ -3,7 +3,7 @@ import type { RouteContract } from '../contract.ts'
 import { METRICS_MEDIA } from '../paths.ts'
 import { one, written } from '../schemas/envelope.ts'
 import { health } from '../schemas/health.ts'
-import { changes, problemList, targetGroup } from '../schemas/monitoring.ts'
+import { changes, problemList, serviceList, targetGroup, usageList } from '../schemas/monitoring.ts'
 import { found, waits } from './route-errors.ts'
 
 export const monitoringContract = {
@@ -30,6 +30,12 @@ export const monitoringContract = {
     response: z.string(),
     media: METRICS_MEDIA,
     errors: [...found, 'HIVE_API_NOT_KNOWN']
+  },
+  'service-list': { about: 'List all instances of services, with their health.', response: serviceList, errors: [] },
+  'usage-list': {
+    about: 'Show the present CPU, memory and disk of up to 100 nodes, or the last hour of one node.',
+    response: usageList,
+    errors: found
   },
   'prometheus-nodes': {
     about: 'List the agents as targets for Prometheus.', response: z.array(targetGroup), errors: ['HIVE_API_NOT_KNOWN']

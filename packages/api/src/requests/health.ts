@@ -17,6 +17,17 @@ export type HealthLevel = z.output<typeof healthLevel>
 export const metricsQuery = z.object({
   node: z.string().max(128).optional().meta({ description: 'Name of another node, whose agent is asked.' })
 })
+export const usageQuery = z.strictObject({
+  node: z.string().max(128).optional().meta({ description: 'Only this node, with its last hour.' })
+})
+const fill = z.object({ usedBytes: z.number().min(0), totalBytes: z.number().min(0) })
+/** An agent checks the samples that another one sends. */
+export const usageSample = z.object({
+  at: z.iso.datetime().meta({ description: 'When its ten seconds began.' }),
+  cpuPercent: z.number().min(0).max(100).nullable().meta({ description: '100 means that all CPUs are busy.' }),
+  memory: fill.meta({ description: 'Caches that the kernel can drop do not count as used.' }),
+  disk: fill.nullable().meta({ description: 'The file system of the data directory.' })
+})
 export const serviceTargetsQuery = z.strictObject({
   service: z.string().max(63).optional().meta({ description: 'Only the instances of this service.' })
 })

@@ -37,7 +37,8 @@ export const logMatches = list(
       object: z
         .string()
         .optional()
-        .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' })
+        .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' }),
+      member: z.string().optional().meta({ description: 'Name of the removed node that the entry is about.' })
     })
     .meta({ id: 'LogMatch' })
 ).extend({

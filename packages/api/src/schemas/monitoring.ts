@@ -1,5 +1,6 @@
 /** Problems and changes of the cluster, and targets for Prometheus. */
 import * as z from 'zod'
+import { usageSample } from '../requests/health.ts'
 import { list, meta } from './envelope.ts'
 import { count, time } from './primitive.ts'
 
@@ -56,6 +57,27 @@ export const changes = z.object({
   meta
 }).meta({ id: 'Changes' })
 export type Changes = z.output<typeof changes>
+
+const nodeUsage = z.object({
+  node: z.string(),
+  samples: z.array(usageSample).meta({ description: 'The oldest first. They begin anew when the agent starts.' }),
+  problem: z.string().optional().meta({ description: 'Why the node did not answer.' })
+}).meta({ id: 'NodeUsage' })
+export type NodeUsage = z.output<typeof nodeUsage>
+export type UsageSample = z.output<typeof usageSample>
+export const usageList = list('NodeUsageList', nodeUsage)
+
+const serviceInstance = z.object({
+  service: z.string(), node: z.string(), address: z.string(), port: count, protocol: z.enum(['tcp', 'udp']),
+  tags: z.array(z.string()),
+  standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
+  health: z.enum(['unknown', 'passing', 'failing']),
+  reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })
+}).meta({ id: 'ServiceInstance' })
+export type ServiceInstance = z.output<typeof serviceInstance>
+export const serviceList = list('ServiceInstanceList', serviceInstance).extend({
+  complete: z.boolean().meta({ description: 'False outside the control plane, where instances may be missing.' })
+})
 
 /** The format of Prometheus's `http_sd_configs`. */
 export const targetGroup =

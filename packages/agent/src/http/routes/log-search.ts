@@ -19,9 +19,13 @@ export const searchLog: Handler<'log-search'> = async call => {
   const isLate = (): boolean => performance.now() > lateMs
   const { found, next } = await node.searchLog({ actor, object, ids, from, through, end, limit, isLate })
   const items = []
+  const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
   for (const { index, resource } of found) {
     const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
-    items.push(...(await node.readLog(index, 1)).map(row => ({ ...rowOf(row), ...named })))
+    for (const row of (await node.readLog(index, 1)).map(one => rowOf(one))) {
+      const member = removed.get(Object(row.payload).member)
+      items.push({ ...row, ...named, ...member !== undefined && { member } })
+    }
   }
   const learned = [...ids].filter(id => !present.includes(id)).slice(-IDS_MAX)
   return { ...list(call, 'LogMatchList', items), page: { next, ids: learned.join() } }
