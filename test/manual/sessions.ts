@@ -6,7 +6,8 @@ const installed = (...names: readonly string[]): readonly string[] =>
 export const SESSIONS = {
   cluster: [
     installed(
-      'access', 'console', 'secrets', 'monitoring', 'troubleshooting', 'why', 'upgrades', 'configuration', 'nodes',
+      'access', 'console', 'secrets', 'monitoring', 'mute',
+      'troubleshooting', 'why', 'upgrades', 'configuration', 'nodes',
       'recovery', 'backups'
     ),
     installed('write-a-role', 'roles', 'tasks', 'processes')
