@@ -25,12 +25,16 @@ groups:
         labels: { severity: critical }
         annotations: { summary: 'Most voters are down, so nothing can be changed.' }
       - alert: HivemindVoterDown
-        expr: max(hivemind_voters - hivemind_voters_reachable) > 0
+        # A voter that is down is a critical problem, or info while it is drained or muted.
+        expr: >-
+          max(hivemind_voters - hivemind_voters_reachable) > 0 unless on ()
+          (hivemind_problem{role="", type="unreachable", severity="info"}
+          unless on () hivemind_problem{role="", type="unreachable", severity="critical"})
         for: 1m
         labels: { severity: critical }
         annotations: { summary: A voter is down. }
       - alert: HivemindNodeDown
-        # An acknowledged problem has the severity info.
+        # A muted problem has the severity info.
         expr: >-
           max(hivemind_members{condition="unreachable"})
           > (count(max by (object) (hivemind_problem{role="", type="unreachable", severity="info"})) or vector(0))

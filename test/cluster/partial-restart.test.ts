@@ -21,7 +21,10 @@ t.test('the status does not count a voter that is not back after a restart', asy
     })
     // Only the log tells whether a member has failed, and it may take half a minute.
     t.match(status.quorum, { voters: 3, reachable: 2, tolerates: 0 }, name)
-    t.match((await fleet.run(name, ['status'])).stdout, /WARNING.*leader [ab]/)
-    t.equal((await lite(['health', '--data-dir', fleet.agent(name).dataDir])).code, 1)
+    t.match((await fleet.run(name, ['status'])).stdout, /(WARNING|CRITICAL).*leader [ab]/)
+  }
+  for (const name of ['a', 'b', 'd']) {
+    await until(`the missing voter to be critical on ${name}`, async () =>
+      (await lite(['health', '--data-dir', fleet.agent(name).dataDir])).code === 2)
   }
 })

@@ -104,6 +104,19 @@ t.test('a new installation waits for a cluster, and becomes a member without a r
   t.equal(mainPid(), pid)
 })
 
+t.test('every account sees status, nodes and health, and nothing else', async t => {
+  const asNobody = (line: string): string => container.try(`runuser -u nobody -- ${line} 2>&1`)
+  t.match(asNobody('hivemind-lite'), /HEALTHY +leader a/)
+  t.match(asNobody('hivemind-lite nodes'), /^a .* yes /m)
+  t.match(asNobody('hivemind-lite health'), /^OK - /)
+  t.match(asNobody('hivemind-lite log'), /HIVE_API_FORBIDDEN/)
+  t.notMatch(asNobody('hivemind status --data-dir /var/lib/hivemind'), /HEALTHY/)
+  container.run('systemctl stop hivemind')
+  t.match(asNobody('hivemind-lite'), /sudo hivemind doctor/)
+  container.run('systemctl start hivemind')
+  await until('the agent', async () => /HEALTHY/.test(asNobody('hivemind-lite')))
+})
+
 t.test('one signal stops the agent cleanly, and managed processes survive it', async t => {
   writeFileSync(join(folder, 'index.ts'), ROLE)
   const manifest = { name: 'sleeper', version: '1.0.0', type: 'module', exports: './index.ts' }

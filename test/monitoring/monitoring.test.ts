@@ -17,7 +17,8 @@ import { expectOk, Fleet, lite, until } from '../support/fleet.ts'
 import { startPrometheus } from './prometheus.ts'
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
-const fleet = new Fleet()
+const liteSocket = (node: string): string => join(fleet.directory, `${node}.sock`)
+const fleet: Fleet = new Fleet({}, node => ({ prefix: ['env', `HIVEMIND_LITE_SOCKET=${liteSocket(node)}`] }))
 t.teardown(async () => await fleet.stop())
 await fleet.voters(3)
 await fleet.join('d', 'a')
@@ -100,11 +101,11 @@ t.test('a problem of a role shows on every node, in every command and as an aler
     await ran('problems', 'd'),
     /^critical +fault\/pump1 +leak of role fault-finder, on d, since .*\n +pump1 leaks.*\n.*valve/
   )
-  t.match(await ran('status', 'd'), /WARNING.*\nproblems critical fault\/pump1: pump1 leaks.* \(on d\)/s)
+  t.match(await ran('status', 'd'), /CRITICAL.*\nproblems critical fault\/pump1: pump1 leaks.* \(on d\)/s)
   t.match(await ran('doctor', 'b'), /warning +fault\/pump1 +critical: pump1 leaks/)
   t.match(await health('b'), {
-    code: 1,
-    stdout: /^WARNING[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/
+    code: 2,
+    stdout: /^CRITICAL[^|]*1 problem: fault\/pump1[^|]* \| members=4.* problems=1\n$/
   })
   t.match(await alert('HivemindCriticalProblem'), { role: 'fault-finder', type: 'leak', object: 'fault/pump1' })
   await notice('began leak')
@@ -114,26 +115,48 @@ t.test('a problem of a role shows on every node, in every command and as an aler
   t.equal((await problem('leak', 'd')).since, since, 'a restart of the agent does not end it')
 })
 
-t.test('only an admin acknowledges a problem, which then stays listed and disturbs nobody', async t => {
-  const acknowledge = ['problems', 'acknowledge', 'fault/pump1', '--reason', 'a new valve is ordered']
-  const env = { HIVEMIND_TOKEN: (await ran('access-token create otto --permission operator')).trim() }
-  t.match(await fleet.run('d', acknowledge, { env }), { stderr: /needs admin/ })
-  t.match(await fleet.run('d', acknowledge), { stderr: /HIVE_WRITE_DENIED/ })
-  t.match(await fleet.run('a', ['problems', 'acknowledge', 'fault/pump2']), { code: 5, stderr: /"fault\/pump1"\?/ })
-  expectOk(await fleet.run('b', acknowledge))
-  t.match(await ran('problems', 'b'), /^info +fault\/pump1 .*acknowledged as critical, until .*: a new valve/s)
-  t.match(await ran('status', 'b'), /HEALTHY.*\nproblems info +fault\/pump1: acknowledged: pump1 leaks/s)
-  t.match(await health('b'), { code: 0 })
-  t.match(await fleet.run('b', ['role', 'doctor', 'fault-finder']), { code: 0, stdout: /acknowledged: pump1/ })
-  await until('no alert', async () => (await prometheus.alerts()).length === 0)
-
-  await ran('problems unacknowledge fault/pump1', 'b')
-  t.match(await health('b'), { code: 1 })
-  expectOk(await fleet.run('b', acknowledge))
+t.test('an account without rights sees the verdict and the nodes, but no text of a problem', async t => {
+  const env = { HIVEMIND_LITE_SOCKET: liteSocket('d'), HIVEMIND_DATA_DIR: join(fleet.directory, 'none') }
+  await until('the verdict', async () => (await lite(['health'], { env })).stdout.includes('1 critical'))
+  t.match(await lite([], { env }), { code: 0, stdout: /^cluster +test +epoch 1 +CRITICAL/ })
+  t.match(await lite(['nodes'], { env }), { code: 0, stdout: /^a .* yes /m })
+  t.notMatch((await lite(['status', '--json'], { env })).stdout, /pump|dataDirectory/)
+  t.match(await lite(['log', '-f'], { env }), { code: 4, stderr: /sudo hivemind-lite log/ })
+  await ran('config set lite.access owner')
+  await until('the refusal', async () => (await lite([], { env })).stderr.includes('config set lite.access everyone'))
+  t.match(await lite(['health'], { env }), { code: 3 })
 })
 
-t.test('a problem ends when it is repaired, and its acknowledgement with it', async t => {
-  await ran('resource remove fault/pump1 --yes')
+t.test('an operator mutes a problem, which stays listed, and only an admin one of security', async t => {
+  const mute = (name: string) => ['problems', 'mute', `fault/${name}`, '--reason', 'a new valve is ordered']
+  const as = async (permission: string) =>
+    ({ env: { HIVEMIND_TOKEN: (await ran(`access-token create an-${permission} --permission ${permission}`)).trim() } })
+  const [operator, viewer] = [await as('operator'), await as('viewer')]
+  await ran('resource create fault pump-safe')
+  await until('both problems on each node', async () => (await Promise.all(['a', 'b', 'c', 'd'].map(problemsAt)))
+    .every(problems => problems.filter(({ type }) => type === 'leak').length === 2))
+  await until('both notices', async () => notices.filter(one => one === 'began leak').length === 2)
+  t.match(await fleet.run('d', mute('pump-safe'), operator), { stderr: /security or backups needs admin/ })
+  t.match(await fleet.run('d', ['resource', 'create', 'hivemind-mute', 'own'], operator), { stderr: /needs admin/ })
+  t.match(await fleet.run('d', mute('pump1'), viewer), { stderr: /needs operator/ })
+  t.match(await fleet.run('d', mute('pump1')), { stderr: /HIVE_WRITE_DENIED/ })
+  t.match(await fleet.run('a', mute('pump2')), { code: 5, stderr: /"fault\/pump1"\?/ })
+  t.match(await fleet.run('a', [...mute('pump1'), '--for', '400d']), { code: 2, stderr: /365 days/ })
+  expectOk(await fleet.run('d', mute('pump1'), operator))
+  expectOk(await fleet.run('b', mute('pump-safe')))
+  t.match(await ran('problems', 'b'), /^info +fault\/pump1 .*critical, but muted until .*: a new valve/s)
+  t.match(await ran('status', 'b'), /HEALTHY.*\nproblems info +fault\/pump1: muted: pump1 leaks/s)
+  t.match(await health('b'), { code: 0 })
+  t.match(await fleet.run('b', ['role', 'doctor', 'fault-finder']), { code: 0, stdout: /muted: pump1/ })
+  await until('no alert', async () => (await prometheus.alerts()).length === 0)
+
+  await ran('problems unmute fault/pump1', 'b')
+  t.match(await health('b'), { code: 2 })
+  expectOk(await fleet.run('b', mute('pump1')))
+})
+
+t.test('a problem ends when it is repaired, and its mute with it', async t => {
+  for (const name of ['pump1', 'pump-safe']) await ran(`resource remove fault/${name} --yes`)
   await ran('resource create fault throw')
   t.match(await problem('role-failing'), { object: 'role/fault-finder', cause: /the file is locked/, nodes: ['d'] })
   await ran('resource create fault crash')
@@ -142,9 +165,9 @@ t.test('a problem ends when it is repaired, and its acknowledgement with it', as
   await none()
   await until('no alert', async () => (await prometheus.alerts()).length === 0)
   t.match(await health('b'), { code: 0 })
-  await until('the end of the acknowledgement', async () => !(await ran('resource list')).includes('acknowledgement'))
-  await notice('ended leak')
-  t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'ended leak'])
+  await until('the end of the mutes', async () => !(await ran('resource list')).includes('hivemind-mute'))
+  await until('both ends', async () => notices.filter(one => one === 'ended leak').length === 2)
+  t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'began leak', 'ended leak', 'ended leak'])
   t.match(await ran('notice test'), /webhook +sent/)
 })
 
@@ -153,8 +176,25 @@ t.test('a managed process that has failed is a problem', async t => {
   t.match(await problem('process-failed'), { object: /^process\/.*doomed/, cause: /has failed: .*1/, nodes: ['d'] })
 })
 
-t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {
+t.test('the absence of a drained node and its effects send no notice until the drain ends', async t => {
+  const drain = async (draining: boolean) =>
+    await fleet.agent('a').client.call('member-drain', { params: { name: 'd' }, body: { draining } })
+  const before = notices.length
+  await drain(true)
   await fleet.kill('d')
+  t.match(await problem('unreachable', 'a'), { severity: 'info', muted: { by: 'drain' } })
+  t.match(await problem('no-holder', 'a'), { causedBy: { object: 'node/d' }, muted: { by: 'drain' } })
+  t.match(await ran('problems'), /^info +node\/d .*This causes:\n +critical +role\/fault-finder/ms)
+  t.match(await ran('status'), /CRITICAL.*node\/d: muted.*\n +critical +so role\/fault-finder/s)
+  await ran('debug log-level debug') // Its notice shows that the notifier has seen the list.
+  await notice('began log-level-changed')
+  t.notMatch(notices.slice(before).join(), /began (unreachable|no-holder)/)
+  await ran('debug log-level reset')
+  await drain(false)
+  await notice('began no-holder')
+})
+
+t.test('a node that dies, its role and a lost quorum are problems, and Prometheus keeps its targets', async t => {
   await fleet.kill('c')
   t.match(await problem('no-holder'), { object: 'role/fault-finder', cause: /d is unreachable/ })
   await until(

@@ -274,7 +274,7 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
 
   await t.test('each fault shows with its cause', async t => {
     t.comment(await timed('make', (found, cause) => cause.test(found?.cause ?? '')))
-    t.match(await hivemind('status'), /WARNING/)
+    t.match(await hivemind('status'), /CRITICAL/)
     for (const { lists, causes } of FAULTS) {
       for (const line of lists)
         t.match((await fleet.run('b', line.split(' '))).stdout, Object.values(causes)[0] ?? '', `so does ${line} on b`)
@@ -298,5 +298,11 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
       return true
     })
     t.match(await hivemind('status'), /HEALTHY/)
+  })
+
+  await t.test('routes without a balancer are critical', async t => {
+    await hivemind('role disable nginx --yes')
+    await until('the problem', async () => /role nginx is disabled, so nobody serves/.test(await hivemind('problems')))
+    t.match(await hivemind('status'), /CRITICAL/)
   })
 })

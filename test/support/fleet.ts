@@ -47,7 +47,7 @@ export function run (words: readonly string[], binary = HIVEMIND, given: RunOpti
   return new Promise(resolve => child.on('close', code => resolve({ code, stdout, stderr })))
 }
 
-export const lite = (words: readonly string[]): Promise<CommandResult> => run(words, LITE)
+export const lite = (words: readonly string[], given?: RunOptions): Promise<CommandResult> => run(words, LITE, given)
 
 /** A command that keeps running: its output so far, and its end. */
 export interface RunningCommand {

@@ -98,6 +98,10 @@ step('the other nodes are upgraded, and all data is complete', upgrade.upgradeOt
 step('secrets, people, names and users still work', upgrade.useSecretsAndUsers)
 step('roles that release 0.1.2 has enabled report their problems and metrics', upgrade.raiseProblem)
 
+step('the upgrade shows the cluster to no further accounts', async t => {
+  t.match(await hivemind('new', 'a', ['config', 'get', 'lite.access']), /lite\.access +owner/)
+})
+
 const networkOf = (pid: number): number | undefined => statSync(`/proc/${pid}/ns/net`, { throwIfNoEntry: false })?.ino
 
 /** The workers of nginx on `a`, where this process runs, that are not shutting down. */

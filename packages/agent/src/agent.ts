@@ -21,6 +21,7 @@ import type { LocalNode } from './http/local-node.ts'
 import { createLocalNode } from './local-node.ts'
 import { type Logger, makeLog, standardOutput } from './logging.ts'
 import { recordRemoval } from './membership/removal.ts'
+import { LiteSocket, liteSocketOf } from './monitoring/lite-socket.ts'
 import { Monitor } from './monitoring/monitor.ts'
 import { endProcess, printError } from './process-exit.ts'
 import { ProcessLoader } from './processes/loader.ts'
@@ -63,6 +64,7 @@ export class Agent {
   readonly #monitor: Monitor
   readonly #usage: NodeUsage
   readonly #node: LocalNode
+  readonly #lite: LiteSocket
   #http: HttpServer | null = null
   /** Aborted when the agent stops before its addresses can be used. */
   readonly #stopping = new AbortController()
@@ -119,6 +121,7 @@ export class Agent {
       roles: this.#roles, processes: this.#processes, cron: this.#cron, secrets: this.#secrets,
       calls, usage: this.#usage, stop: reason => void this.stop(reason)
     })
+    this.#lite = new LiteSocket(this.#node, log)
   }
 
   /**
@@ -172,6 +175,7 @@ export class Agent {
     const { directory, log, storage, node: { started: { kernel, effects } }, startupTimes } = this.#parts
     const node = this.#node
     await listenWhenPossible(() => this.#addresses.listen(), { directory, log, stop: this.#stopping.signal })
+    await this.#lite.start(liteSocketOf(directory.path))
     this.#http = await startHttp({ node, directory, log, peers: this.#secrets.peers, audit: this.#secrets.audit })
     await persistMembership(directory, storage.wal, this.#parts.node)
     this.#runtime.start(effects)
@@ -222,6 +226,7 @@ export class Agent {
   async #close (hasLeft = false): Promise<void> {
     const { directory, log, switches, storage } = this.#parts
     await closeAll(log, [
+      ['socket of hivemind-lite', () => this.#lite.stop()],
       ['HTTP', () => this.#http?.stop()],
       ['host facts and jobs', () => { this.#addresses.stop(); this.#factCollector.stop(); this.#cron.stop() }],
       ['monitor', () => this.#monitor.stop()],

@@ -5,6 +5,7 @@
  * Pure, and without imports at run time, because a browser loads it too.
  */
 import type { Meta } from './schemas/envelope.ts'
+import type { Member } from './schemas/members.ts'
 import type { ClusterProblem, ProblemGroup, ProblemSummary } from './schemas/monitoring.ts'
 import type { Status } from './schemas/status.ts'
 
@@ -24,6 +25,20 @@ export interface Verdict {
   readonly state: Status['health'] | 'warning' | 'critical'
   /** Worst first. */
   readonly reasons: readonly Reason[]
+}
+
+/** What an agent tells every account of its machine: a fixed part of its status and of the members. */
+export interface LiteSummary {
+  readonly status: Pick<Status, 'name' | 'epoch' | 'appliedIndex'> & {
+    readonly cluster: { readonly name: string } | null
+    readonly leader: { readonly name: string } | null
+    readonly quorum: Pick<Status['quorum'], 'voters' | 'reachable'>
+    readonly members: Pick<Status['members'], 'total' | 'alive' | 'unreachable'>
+    readonly problems?: Pick<ProblemSummary, 'critical' | 'warning'> | undefined
+    readonly verdict: Omit<Verdict, 'reasons'> & { readonly reasons: ReadonlyArray<Pick<Reason, 'severity' | 'text'>> }
+  }
+  readonly nodes: ReadonlyArray<Pick<Member, 'name' | 'condition' | 'stopped' | 'sinceMs' | 'raft' | 'addresses'>>
+  readonly meta: Meta
 }
 
 type Age = Pick<Meta, 'stale' | 'ageMs'>
@@ -62,7 +77,7 @@ const RULES = {
       when(joining?.step === 'refused', `the join was refused: ${joining?.refusal?.detail ?? 'no reason was given'}`)
   },
   'no-quorum': {
-    severity: 'critical', listedAs: 'no-quorum', remedy: 'Start the voters that are down: hivemind cp peers',
+    severity: 'critical', listedAs: 'no-quorum', remedy: 'See which voters are missing: hivemind cp peers',
     find: status => when(hasNoQuorum(status), status.degradedReason || 'no leader')
   },
   'joining': {

@@ -28,6 +28,7 @@ export {
   type StalePolicy,
   settingOf,
   stalePolicy,
+  CREATED_BY,
   storedValue,
   tasksKeepMs
 } from './cluster/settings.ts'

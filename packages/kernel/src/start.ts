@@ -79,10 +79,11 @@ export function bootstrapEntries (
   clusterName: string,
   founder: Claim,
   now: WallMs,
-  actor: string
+  actor: string,
+  reason = ''
 ): readonly Entry[] {
   const payload = tools.encodeEnvelope({
-    type: 'cluster-created', version: 1, txid: drawHex(random, 16), actor, cause: '', reason: '', trace: '',
+    type: 'cluster-created', version: 1, txid: drawHex(random, 16), actor, cause: '', reason, trace: '',
     at: now, session: '', sequence: 0, body: { cluster, name: clusterName, founder }
   })
   return [

@@ -3,8 +3,7 @@
  * when an admin opens it.
  */
 import { chmodSync, lstatSync, unlinkSync } from 'node:fs'
-import type { Server } from 'node:http'
-import { connect } from 'node:net'
+import { connect, type Server } from 'node:net'
 import { errorOf } from '@hivemind/api'
 import { EXIT, HivemindError, type HostPort, withPort } from '@hivemind/base'
 import { mayPass } from '../errors.ts'

@@ -22,13 +22,16 @@ function canExplain ({ role, type, object, severity, muted, adminOnly }: Cluster
  * that would close a circle is left out.
  */
 export function withCauses (problems: readonly ClusterProblem[]): readonly ClusterProblem[] {
-  const byObject = Map.groupBy(problems.filter(canExplain), ({ object }) => object)
+  const candidates = problems.filter(canExplain)
+  const byObject = Map.groupBy(candidates, ({ object }) => object)
+  // What depends on `app/shop` also depends on its part `app/shop/web`.
+  const byWhole = Map.groupBy(candidates, ({ object }) => object.split('/', 2).join('/'))
   const causes = new Map<string, string>()
   const leadsTo = (from: string | undefined, to: string): boolean =>
     from !== undefined && (from === to || leadsTo(causes.get(from), to))
   return problems.map(problem => {
-    const cause = dependenciesOf(problem).flatMap(object => byObject.get(object) ?? []).sort(byUrgency)
-      .find(one => !leadsTo(keyOf(one), keyOf(problem)))
+    const cause = dependenciesOf(problem).flatMap(object => byWhole.get(object) ?? byObject.get(object) ?? [])
+      .sort(byUrgency).find(one => !leadsTo(keyOf(one), keyOf(problem)))
     if (cause === undefined) return problem
     causes.set(keyOf(problem), keyOf(cause))
     const { role, type, object } = cause

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { decodeJoinToken, tokenProof } from '@hivemind/api'
 import { clusterId, HivemindError, nodeId, prng, index as toIndex, wallMs } from '@hivemind/base'
+import { CREATED_BY } from '@hivemind/control'
 import { bootstrapEntries, type JoinPlan, type StartedKernel, startKernel } from '@hivemind/kernel'
 import type { Entry } from '@hivemind/raft'
 import type { Wal } from '@hivemind/wal'
@@ -42,7 +43,8 @@ export function bootstrap (
     const founder = { id: identity.id, name: settings.name, addresses: advertise, version: VERSION }
     const cluster = clusterId(randomBytes(8).toString('hex'))
     const actor = `${accountActor()}@${founder.name}`
-    founding = bootstrapEntries(tools, { prng: seed }, cluster, settings.start.cluster, founder, now, actor)
+    const reason = `${CREATED_BY} ${VERSION}`
+    founding = bootstrapEntries(tools, { prng: seed }, cluster, settings.start.cluster, founder, now, actor, reason)
     entries = founding
     commit = toIndex(entries.length) // A single voter commits an entry by writing it.
   }

@@ -9,7 +9,7 @@ import { nodeId, wallMs } from '@hivemind/base'
 import t from 'tap'
 import { accountActor } from '../../src/account.ts'
 import { storedProof } from '../../src/membership/token-signature.ts'
-import { joinRequest, SELF, token } from './fixtures/fake-node.ts'
+import { addMutedProblem, joinRequest, SELF, token } from './fixtures/fake-node.ts'
 import { ARGS } from './fixtures/route-args.ts'
 import { raw, startServer } from './fixtures/server.ts'
 
@@ -41,6 +41,7 @@ t.test('each route answers in the schema of the contract', async t => {
     token('t3', { usesLeft: 0 }),
     token('t4', { revoked: true })
   )
+  addMutedProblem(node)
   for (const name of Object.keys(PATHS) as RouteName[]) {
     const route: RouteContract = contract[name]
     if (route.stream?.when === 'always') continue
@@ -54,6 +55,11 @@ t.test('each route answers in the schema of the contract', async t => {
     (await client.call('join-token-list')).items.map(({ status }) => status).join(),
     'usable,expired,used,revoked'
   )
+})
+
+t.test('no problem is muted while a voter runs an older release', async t => {
+  const { client } = await startServer(t)
+  await t.rejects(client.call('problem-mute', ARGS['problem-mute'] as never), { code: 'HIVE_UPGRADE_PENDING' })
 })
 
 t.test('the load of the control plane counts every reachable member at one voter', async t => {

@@ -108,3 +108,8 @@ t.test('problems of security and backups are for admins, and the mute of an oper
   ]) t.match(mergeProblems([{ node: 'b', problems: [{ ...PROBLEM, ...change }] }]), [{ adminOnly: true }])
   t.equal(mutedAt([{ ...PROBLEM, adminOnly: true }], 1)[0]?.muted, undefined)
 })
+
+t.test('what depends on an application is explained by a problem of one of its services', async t => {
+  t.same(judged([about('route/a', ['app/shop']), about('app/shop/web', []), about('app/shop2', [])], [], new Map(), 1),
+    ['app/shop/web warning - -', 'app/shop2 warning - -', 'route/a warning app/shop/web -'])
+})

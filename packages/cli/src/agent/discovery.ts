@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, SYSTEM_DATA_DIRECTORY } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { contextNamed, type NamedContext, readContexts } from './contexts.ts'
 
@@ -26,7 +26,7 @@ export const defaultLabDir = (env: Environment): string => join(env['HOME'] || h
 
 /** `/var/lib/hivemind` for root, `~/.hivemind/agent` for other users. */
 export const defaultDataDir = (env: Environment, root = process.getuid?.() === 0): string =>
-  root ? '/var/lib/hivemind' : join(env['HOME'] || homedir(), '.hivemind', 'agent')
+  root ? SYSTEM_DATA_DIRECTORY : join(env['HOME'] || homedir(), '.hivemind', 'agent')
 
 export interface GivenLocation {
   readonly 'data-dir': string | undefined

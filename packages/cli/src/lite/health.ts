@@ -1,6 +1,6 @@
 /** Health check in the format of monitoring plugins: one line, a level and an exit code. */
-import type { Meta, Status } from '@hivemind/api'
-import { verdictOf } from '@hivemind/api/health'
+import type { Meta } from '@hivemind/api'
+import type { LiteSummary } from '@hivemind/api/health'
 
 export const LEVELS = ['ok', 'warning', 'critical', 'unknown'] as const
 export type Level = (typeof LEVELS)[number]
@@ -11,8 +11,8 @@ export const exitOf = (level: Level): 0 | 1 | 2 | 3 => LEVELS.indexOf(level) as 
 export interface LiteHealth { readonly level: Level, readonly reasons: readonly string[], readonly line: string }
 
 /** One line about the cluster. */
-export function healthLine (status: Status, meta: Meta): LiteHealth {
-  const { level, reasons: found } = verdictOf(status, meta)
+export function healthLine (status: LiteSummary['status'], meta: Meta): LiteHealth {
+  const { level, reasons: found } = status.verdict
   const leader = status.leader === null ? 'no leader' : `leader ${status.leader.name}`
   const cluster = `${status.cluster?.name ?? 'no cluster'} epoch ${status.epoch}`
   const reasons = found.map(({ text }) => text)
@@ -23,7 +23,9 @@ export function healthLine (status: Status, meta: Meta): LiteHealth {
 }
 
 /** Performance data of the monitoring format. */
-const countsOf = ({ members, quorum, appliedIndex, problems }: Status, meta: Meta): string => Object.entries({
+const countsOf = (
+  { members, quorum, appliedIndex, problems }: LiteSummary['status'], meta: Meta
+): string => Object.entries({
   members: members.total,
   up: members.alive,
   unreachable: members.unreachable,

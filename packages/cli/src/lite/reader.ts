@@ -5,8 +5,10 @@
  * errors, is left to the client of `@hivemind/api`.
  */
 import type { Args, Client, PATHS, Reply } from '@hivemind/api'
+import type { LiteSummary } from '@hivemind/api/health'
 import { credentialsFor } from '../agent/credentials.ts'
 import type { AgentLocation, Environment } from '../agent/discovery.ts'
+import { liteSocketFor, readSummary } from './summary.ts'
 
 /** The read-only routes that are used here. */
 const READS = {
@@ -19,6 +21,8 @@ const READS = {
 type Read = keyof typeof READS
 
 export interface Reader {
+  /** Set for an account that may not use the API. It can then read nothing else. */
+  readonly summary: (() => Promise<LiteSummary>) | null
   readonly read: <Name extends Read>(name: Name, args?: Args<Name>) => Promise<Reply<Name>>
   readonly follow: Client['log']['follow']
   readonly close: () => void
@@ -33,7 +37,9 @@ export function readerOf (location: AgentLocation, deadlineMs: number, env: Envi
       connect({ addr, deadlineMs, ...credentialsFor(location, env) }))
     return client
   }
+  const liteSocket = liteSocketFor(location, env)
   return {
+    summary: liteSocket === null ? null : async () => await readSummary(liteSocket, deadlineMs),
     async read (name, args) {
       const until = performance.now() + deadlineMs
       const quick = await readSocket(

@@ -50,7 +50,7 @@ async function perform (
   const location = findAgent({ 'data-dir': dataDir, addr, context }, io.env)
   const reader = readerOf(location, options.timeout, io.env)
   try {
-    if (command === 'log' && (options.follow || options.watch))
+    if (command === 'log' && reader.summary === null && (options.follow || options.watch))
       return await follow(reader, output, options.number, io.stop)
     if (options.watch) return await watch(command, words, reader, options, output, io)
     const { shown, exit, note } = await runOnce(command, words, reader, options)
@@ -58,7 +58,7 @@ async function perform (
     if (note !== undefined && output.form === 'table') io.stderr.write(`${note(output.style)}\n`)
     return exit
   } catch (error) {
-    throw await explainUnreachable(error, location)
+    throw reader.summary === null ? await explainUnreachable(error, location) : error
   } finally {
     reader.close()
   }

@@ -1,12 +1,13 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
-import type { LogRow, Member, Meta } from '@hivemind/api'
-import { verdictOf } from '@hivemind/api/health'
+import type { LogRow, Meta } from '@hivemind/api'
+import { type LiteSummary, verdictOf } from '@hivemind/api/health'
 import { EXIT } from '@hivemind/base'
 import type { DnsAnswer } from '../agent/role-queries.ts'
 import { dnsAnswerText } from '../output/dns-text.ts'
-import { exitOfStatus } from '../output/health.ts'
+import { exitOfStatus, stateText } from '../output/health.ts'
 import { rowText } from '../output/log-text.ts'
 import type { Output, Result } from '../output/output.ts'
+import { severityText } from '../output/problems-text.ts'
 import { conditionWord } from '../output/reply.ts'
 import { statusText } from '../output/status-text.ts'
 import { renderTable } from '../output/table.ts'
@@ -16,6 +17,7 @@ import { VERSION } from '../version.ts'
 import type { LiteCommand } from './commands.ts'
 import { exitOf, healthLine } from './health.ts'
 import type { Reader } from './reader.ts'
+import { liteError } from './summary.ts'
 
 export interface LiteResult {
   readonly shown: Result
@@ -28,6 +30,7 @@ export interface LiteResult {
 export async function show (
   command: LiteCommand, words: readonly string[], reader: Reader, number: number
 ): Promise<LiteResult> {
+  if (reader.summary !== null) return await showSummary(command, reader.summary)
   switch (command) {
     case 'status': return await showStatus(reader)
     case 'nodes': return await showNodes(reader)
@@ -37,6 +40,36 @@ export async function show (
     case 'who-leads': return await showLeader(reader)
     case 'version': return await showVersion(reader)
   }
+}
+
+/** Run a command for an account that may not use the API. */
+async function showSummary (command: LiteCommand, read: () => Promise<LiteSummary>): Promise<LiteResult> {
+  if (command === 'version') {
+    const item = { version: VERSION, agent: null }
+    return { shown: { kind: 'Version', item, text: () => `hivemind-lite ${VERSION}` }, exit: EXIT.ok }
+  }
+  if (command !== 'status' && command !== 'nodes' && command !== 'health') {
+    throw await liteError('HIVE_API_FORBIDDEN', `this account may use status, nodes and health, but not ${command}`,
+      `Run it as root: sudo hivemind-lite ${command}.`)
+  }
+  const { status, nodes: items, meta } = await read()
+  if (command === 'health') return healthResult(status, meta)
+  if (command === 'nodes') return nodesResult(items, meta)
+  const text = withAge(meta, style => summaryText(status, style))
+  return { shown: { kind: 'Status', item: status, meta, text }, exit: exitOfStatus(status.verdict) }
+}
+
+function summaryText (status: LiteSummary['status'], style: Style): string {
+  const { cluster, epoch, leader, quorum, members, verdict } = status
+  const row = (name: string, text: string): string => `${paint(style, 'bold', name.padEnd(9))}${text}`
+  return [
+    row('cluster', `${printable(cluster?.name ?? '(none yet)')}  epoch ${epoch}  ${stateText(verdict, style)}  ` +
+      (leader === null ? 'no leader' : `leader ${printable(leader.name)}`)),
+    row('voters', `quorum ${quorum.reachable}/${quorum.voters}`),
+    row('nodes', `${members.alive} up of ${members.total}`),
+    ...verdict.reasons.map(reason => `${severityText(reason, style)} ${printable(reason.text)}`),
+    ...verdict.level === 'ok' ? [] : [row('details', 'sudo hivemind problems')]
+  ].join('\n')
 }
 
 /** `as of 0.2 s ago`, in yellow when the data may be out of date. */
@@ -62,11 +95,14 @@ async function showStatus (reader: Reader): Promise<LiteResult> {
 }
 
 async function showNodes (reader: Reader): Promise<LiteResult> {
-  const { kind, items, meta } = await reader.read('member-list')
-  return { shown: { kind, items, meta, text: withAge(meta, style => nodes(items, style)) }, exit: EXIT.ok }
+  const { items, meta } = await reader.read('member-list')
+  return nodesResult(items, meta)
 }
 
-const nodes = (members: readonly Member[], style: Style): string =>
+const nodesResult = (items: LiteSummary['nodes'], meta: Meta): LiteResult =>
+  ({ shown: { kind: 'MemberList', items, meta, text: withAge(meta, style => nodes(items, style)) }, exit: EXIT.ok })
+
+const nodes = (members: LiteSummary['nodes'], style: Style): string =>
   renderTable(
     {
       columns: [
@@ -109,7 +145,11 @@ async function showName (reader: Reader, [name = '', type = 'A']: readonly strin
 
 async function showHealth (reader: Reader): Promise<LiteResult> {
   const { item, meta } = await reader.read('status')
-  const health = healthLine(item, meta)
+  return healthResult({ ...item, verdict: verdictOf(item, meta) }, meta)
+}
+
+function healthResult (status: LiteSummary['status'], meta: Meta): LiteResult {
+  const health = healthLine(status, meta)
   return {
     shown: { kind: 'Health', item: health, meta, text: () => printable(health.line) },
     exit: exitOf(health.level)

@@ -32,7 +32,7 @@ interface SettingDefinition {
   readonly holds: (value: string) => boolean
 }
 
-export type SettingKey = 'members.failed' | 'members.stale' | 'members.write' | 'tasks.keep'
+export type SettingKey = 'members.failed' | 'members.stale' | 'members.write' | 'tasks.keep' | 'lite.access'
 
 /** Every setting of this release, by key. */
 export const SETTINGS: { readonly [Key in SettingKey]: SettingDefinition } = {
@@ -59,6 +59,12 @@ export const SETTINGS: { readonly [Key in SettingKey]: SettingDefinition } = {
     about: 'How long a finished task is kept. Beyond a thousand, the oldest are dropped earlier.',
     expected: 'a time from 1s to 365d, such as 12h',
     holds: value => storedMs(value) !== null
+  },
+  'lite.access': {
+    defaultValue: 'everyone',
+    about: 'Which accounts of a node see status, nodes and health with hivemind-lite.',
+    expected: 'everyone or owner',
+    holds: value => value === 'everyone' || value === 'owner'
   }
 }
 
@@ -104,9 +110,15 @@ export function readFailedPolicy (value: string): FailedPolicy | null {
 /** The actor of the first entry, as release 0.1.0 wrote it. */
 const FIRST_ACTOR = 'operator'
 
-/** The default of a cluster. One that release 0.1.0 created keeps the rights that its members had. */
-export const defaultOf = ({ epochs }: Pick<Control, 'epochs'>, key: SettingKey): string =>
-  key === 'members.write' && epochs[0]?.actor === FIRST_ACTOR ? 'all' : SETTINGS[key].defaultValue
+/** Since release 0.1.3, the reason of the first entry is this text and the version. It never changes. */
+export const CREATED_BY = 'the cluster was created by release'
+
+/** The default of a cluster. An upgrade neither takes rights from its members nor gives any to accounts. */
+export function defaultOf ({ epochs: [first] }: Pick<Control, 'epochs'>, key: SettingKey): string {
+  if (key === 'members.write' && first?.actor === FIRST_ACTOR) return 'all'
+  if (key === 'lite.access' && first?.reason.startsWith(CREATED_BY) !== true) return 'owner'
+  return SETTINGS[key].defaultValue
+}
 
 /** The current value, or the default. */
 export const settingOf = (control: Pick<Control, 'settings' | 'epochs'>, key: SettingKey): string =>
@@ -131,9 +143,9 @@ export function checkSettingChanged ({ key, value }: EntryBodies['setting-change
 
 const keys = (): string => Object.keys(SETTINGS).join(', ')
 
-/** Whether an entry changes a setting that release 0.1.0 does not have. */
-export const changesNewSetting = ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean =>
-  type === 'setting-changed' && (body as { readonly key?: unknown }).key === 'members.write'
+/** Whether an entry changes a certain setting. */
+export const changesSetting = (key: SettingKey) => ({ type, body }: Pick<Draft, 'type' | 'body'>): boolean =>
+  type === 'setting-changed' && (body as { readonly key?: unknown }).key === key
 
 export function applySettingChanged (
   control: Control, { body: { key, value }, at }: EnvelopeOf<'setting-changed'>, index: Index

@@ -9,7 +9,7 @@
  */
 import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
 import { declaresRights } from '../access/protected-kinds.ts'
-import { changesNewSetting } from '../cluster/settings.ts'
+import { changesSetting } from '../cluster/settings.ts'
 import { errorOf } from '../errors.ts'
 import { namesReplaced, returnsUse, setsTags } from '../members/join-tokens.ts'
 import { hasSelector } from '../roles/placement.ts'
@@ -36,10 +36,11 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'secrets', since: '0.1.1', isIn: ({ type }) => type.startsWith('secret-') },
   { name: 'enabling a role on nodes with certain tags, also later ones', since: '0.1.1', isIn: hasSelector },
   { name: 'returning the use of a token after a failed join', since: '0.1.1', isIn: returnsUse },
-  { name: 'limiting what members write', since: '0.1.1', isIn: changesNewSetting },
+  { name: 'limiting what members write', since: '0.1.1', isIn: changesSetting('members.write') },
   { name: 'join tokens with tags', since: '0.1.1', isIn: setsTags },
   { name: 'join tokens for the successor of a node', since: '0.1.1', isIn: namesReplaced },
-  { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights }
+  { name: 'a role that protects kinds, or has actions for admins', since: '0.1.2', isIn: declaresRights },
+  { name: 'choosing who may use hivemind-lite', since: '0.1.3', isIn: changesSetting('lite.access') }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */
