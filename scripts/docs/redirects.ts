@@ -13,9 +13,12 @@ const PRINTED = [
 /** Pages that were renamed, or joined with another. */
 const MOVED: Readonly<Record<string, string>> = {
   autoscaling: 'how-to/grow-a-web-service.md',
+  capacity: 'how-to/machine-pools.md',
   fleet: 'how-to/machine-pools.md',
   operations: 'README.md',
-  scaling: 'concepts/scaling-decisions.md'
+  'rate-limits': 'how-to/route-access.md',
+  scaling: 'concepts/scaling-decisions.md',
+  'wildcard-certificates': 'how-to/https.md'
 }
 
 /** Where two folders have a page of one name, the redirect leads to the later one. */

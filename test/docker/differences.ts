@@ -88,7 +88,7 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Old and new replicas run at the same time. Docker promises no address either, but often reuses one.'
   },
   {
-    what: 'Short names of other machines [do not resolve](../how-to/guest-networks.md#the-resolver-of-a-replica).',
+    what: 'Short names of other machines [do not resolve](guests.md#the-resolver-of-a-replica).',
     why: 'The name of a service that is down should not lead to another machine. Write the whole name.'
   },
   {
@@ -100,7 +100,7 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Their packets travel between the nodes in a tunnel.'
   },
   {
-    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](../how-to/containers.md#limits).',
+    what: 'A container cannot open `AF_ALG` sockets, or any with [`socketcall(2)`](guests.md#limits-of-containers).',
     why: 'Few programs need them, and they expose more of the kernel that all services of a node share.'
   },
   {

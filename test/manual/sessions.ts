@@ -22,10 +22,9 @@ export const SESSIONS = {
   ],
   traffic: [
     installed(
-      'traffic', 'load-tests', 'shadows', 'route-access', 'rate-limits', 'cache', 'tcp-routes', 'https',
-      'wildcard-certificates', 'floating-ip', 'clusters'
+      'traffic', 'load-tests', 'shadows', 'route-access', 'cache', 'tcp-routes', 'https', 'floating-ip', 'clusters'
     ),
     installed('dns', 'ssh-proxy'),
-    installed('machine-pools', 'capacity', 'grow-a-web-service')
+    installed('machine-pools', 'grow-a-web-service')
   ]
 } as const satisfies Readonly<Record<string, ReadonlyArray<readonly string[]>>>

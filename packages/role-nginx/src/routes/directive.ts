@@ -43,10 +43,10 @@ export function parseDirective (text: string): Directive {
   if (text.length > LENGTH_MAX) fail(`it has more than ${LENGTH_MAX} characters`)
   if (/[\p{Cc}\p{Cs}]/u.test(text)) fail('it has control characters')
   const words = splitWords(text.trim().replace(/;$/, ''))
-  if (/^\s*if\b/.test(text)) fail('"if" is not allowed; docs/how-to/traffic.md lists the directives that are')
+  if (/^\s*if\b/.test(text)) fail('"if" is not allowed; docs/reference/routes.md lists the directives that are')
   if (typeof words === 'string') return fail(words)
   const [name = '', ...values] = words
-  if (!ALLOWED_DIRECTIVES.has(name)) fail(`"${name.slice(0, 40)}" is not allowed; docs/how-to/traffic.md lists those that are`)
+  if (!ALLOWED_DIRECTIVES.has(name)) fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists those that are`)
   return [name, ...values]
 }
 
