@@ -193,7 +193,7 @@ export const contract = {
     about: 'Show an entry of the log.', response: one('LogRow', log.logRow), errors: [...read, ...found]
   },
   'why': {
-    about: 'Tell how each object with a name came to its state, also one that was removed.',
+    about: 'Tell what is wrong with each object of a name, and how it came to its state, even if it was removed.',
     response: list('ExplanationList', explanation),
     errors: [...read, ...found, 'HIVE_API_NOT_KNOWN']
   },

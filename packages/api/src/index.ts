@@ -36,7 +36,7 @@ export type {
   ControlPlaneLoad, ControlPlanePeer, Member, MemberShown, MemberWhy, MemberWritten, Seen, Transferred
 } from './schemas/members.ts'
 export type {
-  Changes, ClusterProblem, NodeUsage, ProblemSummary, ServiceInstance, TargetGroup, UsageSample
+  Changes, ClusterProblem, EndedProblem, NodeUsage, ProblemSummary, ServiceInstance, TargetGroup, UsageSample
 } from './schemas/monitoring.ts'
 export type { Process, ProcessesWritten, ProcessState, ProcessWritten } from './schemas/processes.ts'
 export type { KeyClaim, Kind, Observation, Resource, ResourceOutcome } from './schemas/registry.ts'
@@ -46,6 +46,6 @@ export type {
 export type { Secret } from './schemas/secrets.ts'
 export type { DebugState, Status } from './schemas/status.ts'
 export type { LedgerRow, Task, TaskShown } from './schemas/tasks.ts'
-export type { Explanation, Story } from './schemas/why.ts'
+export type { Cause, Explanation, Story } from './schemas/why.ts'
 export * from './token.ts'
 export type * from './types.ts'

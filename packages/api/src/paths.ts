@@ -125,6 +125,7 @@ export const PATHS = {
   'openapi': get('/v1/openapi.json'),
   'change-follow': get('/v1/changes'),
   'problem-list': get('/v1/problems'),
+  'problem-history': get('/v1/problems/history'),
   'problem-mute': post('/v1/problems/mute'),
   'problem-unmute': post('/v1/problems/unmute'),
   'prometheus-nodes': get('/v1/prometheus/nodes'),

@@ -69,6 +69,7 @@ const requests = {
   'debug-set': { body: debug.debugBody },
   'debug-report': { query: debug.debugQuery },
   'agent-stop': { body: members.reasonBody },
+  'problem-history': { query: health.problemHistoryQuery },
   'livez': { query: health.healthQuery },
   'readyz': { query: health.healthQuery },
   'healthz': { query: health.healthQuery },

@@ -149,6 +149,7 @@ export const handlers: Handlers = {
   'healthz': health.showHealth,
   'metrics': monitoring.showMetrics,
   'change-follow': followChanges,
+  'problem-history': monitoring.listEndedProblems,
   'problem-list': monitoring.listProblems,
   'problem-mute': mutes.muteProblem,
   'problem-unmute': mutes.unmuteProblem,

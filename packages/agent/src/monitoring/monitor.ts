@@ -28,6 +28,7 @@ import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findin
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
 import type { RoleReports } from './role-reports.ts'
 import { loadProblems, saveProblems } from './saved-problems.ts'
+import { VoterRecords } from './voter-records.ts'
 
 export interface MonitorNeeds {
   readonly kernel: Kernel
@@ -61,6 +62,7 @@ const HTTPS_FACT = 'https'
 const CHUNK = { characters: 64 * 1024, problems: 50 } as const
 
 export class Monitor {
+  readonly records: Pick<VoterRecords, keyof VoterRecords>
   readonly #needs: MonitorNeeds
   readonly #ofNode = new Debounce()
   readonly #ofCluster = new Debounce(0)
@@ -75,6 +77,7 @@ export class Monitor {
 
   constructor (needs: MonitorNeeds) {
     this.#needs = needs
+    this.records = new VoterRecords(needs)
     this.#dropped = new DroppedEntries(needs)
     const known = async (): Promise<readonly ClusterProblem[]> => await this.knownProblems()
     needs.calls.handle('problems', async function * () { yield * chunksOf(await known(), CHUNK.problems) })
@@ -160,8 +163,7 @@ export class Monitor {
   /** The leader removes them, so that they cover no later problem. One that is refused is tried at the next check. */
   async #removeEndedMutes (): Promise<void> {
     const { kernel, runtime } = this.#needs
-    this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
-    if (this.#informedChecks * CHECK_MS < RESTORED_MS || clusterStatus(kernel).leader?.id !== kernel.self) return
+    if (!this.#isInformed || clusterStatus(kernel).leader?.id !== kernel.self) return
     const stored = mutesIn(kernel.control.resources.values())
     if (stored.length === 0) return
     const down = [...kernel.control.members.values()].filter(({ id }) => isUnreachable(kernel.control, id))
@@ -171,6 +173,9 @@ export class Monitor {
         draftOf('resource-removed', { id, from: version }, { actor: 'leader', reason }))
     if (drafts.length > 0) await runtime.request({ type: 'propose', drafts }, WRITE_MS)
   }
+
+  /** Whether a problem that this node does not know of has ended. */
+  get #isInformed (): boolean { return this.#informedChecks * CHECK_MS >= RESTORED_MS }
 
   #withNotices (): readonly NodeProblem[] { return [...this.#own, ...this.#needs.notices()] }
 
@@ -213,6 +218,8 @@ export class Monitor {
         ...await this.#dropped.findings(), ...await roleReports()?.findings() ?? []
       ]
       this.#own = this.#ofNode.update(findings, performance.now(), runtime.wallClock.now())
+      this.#informedChecks = this.knowsAll ? this.#informedChecks + 1 : 0
+      if (this.knowsAll && this.#timer !== null) void this.records.record(await this.knownProblems(), this.#isInformed)
       await this.#publish()
       if (this.knowsAll) await this.#recoveryKey.refresh(kernel.control, node())
       await this.#removeEndedMutes()

@@ -1,10 +1,13 @@
-/** Targets for Prometheus: the agents, and the instances of services. Pure. */
+/** The agents and the instances of services, as targets for Prometheus and as dependencies for `why`. Pure. */
 import type { TargetGroup } from '@hivemind/api'
 import { type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
 import { type Control, isUnreachable, type Member } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
-import { publishedServices } from '@hivemind/role/protocol'
+import type { Kernel } from '@hivemind/kernel'
+import { publishedServices, SERVICES } from '@hivemind/role/protocol'
 import { parseFacts } from '../roles/state-updates.ts'
+
+export interface Registration { readonly service: string, readonly node: string }
 
 type Members = Pick<Control, 'members' | 'voters' | 'failures'>
 
@@ -50,6 +53,12 @@ export const serviceTargets = (
     }
   }))
 })
+
+/** Without the instances of guests: the log tells where those are, while a dead node keeps the facts of former ones. */
+export const registrationsIn = ({ control, topics }: Pick<Kernel, 'control' | 'topics'>): readonly Registration[] =>
+  [...control.members.values()].flatMap(({ id, name: node }) =>
+    publishedServices({ facts: parseFacts(topics.get(SERVICES)?.stored.get(id)?.contents.facts ?? []) }).services
+      .filter(({ instance }) => instance === undefined).map(({ name }) => ({ service: name, node })))
 
 const hostOf = ({ addresses: [first = '127.0.0.1'] }: Member): string => parsePeerAddress(first, 1).host
 

@@ -1,7 +1,7 @@
 /**
- * The object index: which entries are about a node or a resource. Unlike the search index it is always up to date, so
- * that the first question about a long log is answered as fast as the next one. Events, which most entries are, have
- * no rows.
+ * The object index: which entries are about a node, a resource, a role or a secret. Unlike the search index it is
+ * always up to date, so that the first question about a long log is answered as fast as the next one. Events, which
+ * most entries are, have no rows.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { resourceIn } from '@hivemind/api'
@@ -20,6 +20,8 @@ const ABOUT_MEMBER: ReadonlySet<string> = new Set([
   'member-failed', 'member-returned', 'member-drained', 'member-renamed', 'member-tagged', 'member-left',
   'member-removed', 'voter-wanted', 'voter-unwanted', 'voter-replaced'
 ])
+const ABOUT_ROLE: ReadonlySet<string> =
+  new Set(['role-enabled', 'role-disabled', 'role-granted', 'role-update-begun', 'role-update-decided'])
 
 /** The key of the entries that give an object its name, and of those that remove it. No ID has a space. */
 export const nameKey = (name: string): string => `name ${name}`
@@ -29,9 +31,11 @@ export function objectsIn ({ type, body }: Pick<Envelope, 'type' | 'body'>): rea
   if (type === 'event-appended') return []
   const resource = resourceIn(type, body)
   if (resource !== null) return resource.kind === '' ? [resource.id] : [resource.id, nameKey(resource.name)]
-  const { id, member, by, name, request, claim, founder } = Object(body) as Readonly<Record<string, unknown>>
+  const { id, member, by, name, request, claim, founder, role } = Object(body) as Readonly<Record<string, unknown>>
   const texts = (...values: unknown[]): string[] => values.filter(value => typeof value === 'string')
   if (ABOUT_MEMBER.has(type)) return [...texts(member, by), ...texts(name).map(nameKey)]
+  if (ABOUT_ROLE.has(type)) return texts(role).map(text => `role/${text}`)
+  if (type === 'secret-set' || type === 'secret-removed') return texts(name).map(text => `secret/${text}`)
   if (type === 'token-created' || type === 'process-wanted') return texts(id)
   if (!['cluster-created', 'join-requested', 'join-approved', 'join-denied'].includes(type)) return []
   const node = Object(claim ?? founder) as Readonly<Record<string, unknown>>

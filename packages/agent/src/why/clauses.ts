@@ -3,6 +3,9 @@ import { authorOf, type Entry, resourceOf } from './entries.ts'
 import { differences, type Fields, fieldsText } from './fields.ts'
 import type { History } from './history.ts'
 
+/** Among which the earlier settings of a role are looked for. */
+const ROLE_ENTRIES_MAX = 20
+
 /** @param object - the name of what it changes, or `it` */
 export async function clauseOf (entry: Entry, object: string, history: History): Promise<string> {
   const who = authorOf(entry).text
@@ -53,9 +56,30 @@ async function deedOf (entry: Entry, object: string, history: History): Promise<
     case 'voter-replaced': return `gave the vote of ${object} to ${await history.label(entry.body.by)}`
     case 'process-wanted': return `wanted ${object} ${entry.body.wanted}`
     case 'processes-added': return `added processes to ${object}`
-    case 'role-enabled': return `enabled the role ${entry.body.role}, or changed its settings`
+    case 'role-enabled': return await roleChangeOf(entry, history)
+    case 'role-disabled': return `disabled the role ${entry.body.role}`
+    case 'role-granted': return `gave the role ${entry.body.role} to ${object}`
+    case 'role-update-begun': return `began to update the role ${entry.body.role} to ${entry.body.version}`
+    case 'role-update-reported':
+      return `reported on the update of the role ${entry.body.role}${noted(entry.body.problem)}`
+    case 'role-update-decided':
+      return `${entry.body.go ? 'resumed' : 'aborted'} the update of the role ${entry.body.role}`
+    case 'secret-set': return `${entry.body.from === 0 ? 'created' : 'changed'} the secret ${entry.body.name}`
+    case 'secret-removed': return `removed the secret ${entry.body.name}`
     default: return `wrote an entry ${entry.type}`
   }
+}
+
+async function roleChangeOf ({ body, index }: Entry & { type: 'role-enabled' }, history: History): Promise<string> {
+  if (body.from === 0) return `enabled the role ${body.role}`
+  const before = (await history.about(`role/${body.role}`, ROLE_ENTRIES_MAX, index - 1))
+    .find(({ type }) => type !== 'role-granted')
+  const fieldsOf = async ({ config, version, members, selector }: typeof body): Promise<Fields> => ({
+    ...config, 'its version': version, 'its selector': selector,
+    'its nodes': members.length === 0 ? 'all' : await Promise.all(members.map(async id => await history.memberName(id)))
+  })
+  const changed = before?.type === 'role-enabled' ? differences(await fieldsOf(before.body), await fieldsOf(body)) : ''
+  return `changed the role ${body.role}${noted(changed)}`
 }
 
 /** It names no fields if the log has lost what was there before. */

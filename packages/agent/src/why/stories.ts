@@ -2,8 +2,7 @@
  * Tells how an object came to its state: each story begins with a change, and follows the causes back to a person or a
  * measurement. It knows the entries of the log, but no role: their words come from the reasons of their writes.
  *
- * Limit: entries that an earlier release wrote may tell less. Without a quorum the log gets no entries, so a story can
- * note that a node does not answer, but not since when.
+ * Limit: entries that an earlier release wrote may tell less.
  */
 import type { Explanation, Story } from '@hivemind/api'
 import { timeText } from '../http/service.ts'
@@ -22,28 +21,34 @@ const STEPS_MAX = 8
 /** Entries of which each was caused by the next. `lost`: the log no longer has the cause of the last one. */
 interface Chain { readonly entries: readonly Entry[], readonly end: 'origin' | 'lost' | 'far' }
 
-/** @param clock - a time in milliseconds since 1970, as people read it */
-export async function explain (
-  subject: Subject,
-  history: History,
-  clock: (at: number) => string
-): Promise<Explanation> {
-  const { kind, name, exists, lasting, createdAt, isSilent } = subject
+/** A time in milliseconds since 1970, as people read it. */
+export type Clock = (at: number) => string
+
+export async function storiesOf (
+  subject: Subject, history: History, clock: Clock
+): Promise<Pick<Explanation, 'stories' | 'notes'>> {
+  const { lasting, createdAt } = subject
   const chains = await chainsOf(subject, history)
   const stories = await Promise.all(chains.map(async chain => await storyOf(chain, history, clock)))
   const notes = chains.flatMap((chain, at) => stories[at]?.origin.type === 'unknown' ? gapIn(chain) : [])
-  if (isSilent === true) notes.push(
-    `It does not answer this node now. Without a quorum, the log cannot record that: hivemind member why ${name}.`)
   const first = history.node.firstIndex()
-  const isCut = first > 1 && (lasting.at(-1) ?? 0) < first
+  const isCut = first > 1 && (lasting.at(-1) ?? first) < first
   if (isCut && createdAt !== undefined) notes.push(`It has been there since ${clock(createdAt)}.`)
   if (isCut || chains.some(({ end }) => end === 'lost')) notes.push(
     `The log of this node no longer reaches back that far: it begins with entry ${first}. Another node may have more.`)
-  return { object: `${kind}/${name}`, exists, stories, notes: [...new Set(notes)] }
+  return { stories, notes: [...new Set(notes)] }
+}
+
+/** @param changes - of any objects, the latest first */
+export async function storiesFrom (changes: readonly Entry[], history: History, clock: Clock): Promise<Story[]> {
+  const chains = await chainsOf({ changes, lasting: [] }, history)
+  return await Promise.all(chains.map(async chain => await storyOf(chain, history, clock)))
 }
 
 /** Changes that have the same origin are one story, which the latest of them begins. */
-async function chainsOf ({ changes, lasting }: Subject, history: History): Promise<readonly Chain[]> {
+async function chainsOf (
+  { changes, lasting }: Pick<Subject, 'changes' | 'lasting'>, history: History
+): Promise<readonly Chain[]> {
   const chains: Chain[] = []
   const followed = new Set<number>()
   for (const change of changes) {
@@ -79,7 +84,7 @@ async function follow (change: Entry, history: History, followed: Set<number>): 
 
 const namesRemoval = (entry: Entry): boolean => entry.cause.startsWith('removed ') && !authorOf(entry).isPerson
 
-async function storyOf ({ entries, end }: Chain, history: History, clock: (at: number) => string): Promise<Story> {
+async function storyOf ({ entries, end }: Chain, history: History, clock: Clock): Promise<Story> {
   const ids = await Promise.all(entries.map(async entry => resourceOf(entry) || await history.memberOf(entry)))
   // Of the steps that one object took in a row, the one that something else has caused matters.
   const turns = entries.map((entry, at) => ({ entry, id: ids[at] ?? '' }))

@@ -1,7 +1,9 @@
-/** Finds the nodes and resources that a text names, those that exist and those that are gone. */
+/** Finds the objects that a text names, those that exist and those that are gone. */
 import type { NodeId } from '@hivemind/base'
+import { enableCommandOf } from '@hivemind/catalogue'
 import { keysOf, type Resource } from '@hivemind/control'
 import { authorOf, type Entry, resourceOf, withoutConflicts } from './entries.ts'
+import { type DependencyGraph, objectOf, partsOf } from './graph.ts'
 import type { History } from './history.ts'
 
 const SUBJECTS_MAX = 10
@@ -18,12 +20,48 @@ export interface Subject {
   readonly lasting: readonly number[]
   /** In milliseconds since 1970, while it exists. */
   readonly createdAt?: number
-  /** Of a node that this one has no contact with, while there is no quorum that would write that into the log. */
-  readonly isSilent?: boolean
+  /** It is gone, and the problems with its name are those of a successor. */
+  readonly isSuperseded?: boolean
+}
+
+/** @param mentioned - objects that the log may not know, such as services and those of problems */
+export async function findSubjects (
+  text: string, history: History, graph: DependencyGraph, mentioned: readonly string[]
+): Promise<readonly Subject[]> {
+  const logged = (await findLogged(text, history))
+    .map(one => ({ ...one, isSuperseded: !one.exists && graph.keyOf(objectOf(one)) !== objectOf(one) }))
+  const named = mentioned.filter(object => object.includes('/') && (object === text || partsOf(object).name === text))
+  const guessed = /^(role|secret)\//.test(text) ? [text] : [`role/${text}`, `secret/${text}`]
+  const others = [...new Set([...named, ...guessed])].filter(object => !logged.some(one => objectOf(one) === object))
+  const found = await Promise.all(others.slice(0, SUBJECTS_MAX).map(async object => /^(role|secret)\//.test(object)
+    ? await roleOrSecret(object, named.includes(object), logged.length === 0, history)
+    : await unloggedSubject(object, history, graph)))
+  return [...logged, ...found.filter(one => one !== null)].slice(0, SUBJECTS_MAX)
+}
+
+/** @param isOnlyMatch - then it may also be a shipped role that was never enabled */
+async function roleOrSecret (
+  object: string, isMentioned: boolean, isOnlyMatch: boolean, history: History
+): Promise<Subject | null> {
+  const { kind, name } = partsOf(object)
+  const present = history.node.control()[kind === 'role' ? 'roles' : 'secrets'].get(name)
+  const changes = await history.about(object, CHANGES_MAX)
+  const isShipped = isOnlyMatch && kind === 'role' && enableCommandOf(name) !== undefined
+  if (present === undefined && changes.length === 0 && !isMentioned && !isShipped) return null
+  // The index of release 0.1.2 has no rows for these, but the state knows the last change.
+  return { kind, name, exists: present !== undefined, changes, lasting: present ? [present.changedIndex] : [] }
+}
+
+/** A service has no entries of its own, so it is told by the last changes of its parts. */
+async function unloggedSubject (object: string, history: History, graph: DependencyGraph): Promise<Subject> {
+  const parts = graph.dependencies(object, false).filter(({ type }) => type === 'part').slice(0, CHANGES_MAX)
+  const changes = (await Promise.all(parts.map(async ({ on }) => await history.about(graph.keyOf(on), 1)))).flat()
+    .sort((one, other) => other.index - one.index)
+  return { ...partsOf(object), exists: true, changes, lasting: [] }
 }
 
 /** @returns for each kind the one that has the name, or else had it last; those that exist first, then the oldest */
-export async function findSubjects (text: string, history: History): Promise<readonly Subject[]> {
+async function findLogged (text: string, history: History): Promise<readonly Subject[]> {
   const [, kind = '', name = text] = /^([^/]+)\/(.+)$/.exec(text) ?? []
   const isWanted = (found: string): boolean => kind === '' || found === kind || found === `hivemind-${kind}`
   const naming = await history.naming(name)
@@ -31,7 +69,6 @@ export async function findSubjects (text: string, history: History): Promise<rea
   const subjects = [...await findResources(name, naming, isWanted, history), ...node === null ? [] : [node]]
   const createdOf = ({ lasting }: Subject): number => lasting.at(-1) ?? 0
   return subjects.sort((one, other) => Number(other.exists) - Number(one.exists) || createdOf(one) - createdOf(other))
-    .slice(0, SUBJECTS_MAX)
 }
 
 async function findResources (
@@ -82,7 +119,7 @@ async function resourceSubject (
 
 async function findNode (text: string, naming: readonly Entry[], history: History): Promise<Subject | null> {
   const { members } = history.node.control()
-  const { tombstones, degraded, members: seen } = history.node.view()
+  const { tombstones } = history.node.view()
   const isNamed = (one: { readonly id: string, readonly name: string }): boolean => one.name === text || one.id === text
   const logged = naming.find(entry => resourceOf(entry) === '')
   const id = ([...members.values()].find(isNamed) ?? tombstones.findLast(isNamed))?.id ??
@@ -97,8 +134,7 @@ async function findNode (text: string, naming: readonly Entry[], history: Histor
   return {
     kind: 'node', name: await history.memberName(id), exists: member !== undefined, changes,
     lasting: member?.drainedIndex === undefined ? [joined] : [member.drainedIndex, joined],
-    ...member && { createdAt: member.joinedAt },
-    isSilent: degraded && seen.some(one => one.id === id && one.condition !== 'alive' && one.condition !== 'self')
+    ...member && { createdAt: member.joinedAt }
   }
 }
 

@@ -4,15 +4,18 @@ import { clusterId, index, nodeId, term, wallMs } from '@hivemind/base'
 import { type EntryBodies, type EntryType, type Envelope, type RoleWrite, start, step } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { AppliedRow } from '@hivemind/kernel'
+import type { ClusterProblem } from '@hivemind/role/protocol'
 import type { LogEntry, Wal } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope } from '@hivemind/wire'
 import { explainObject } from '../../src/http/routes/why.ts'
+import type { EndedEpisode } from '../../src/monitoring/problem-history.ts'
+import type { Registration } from '../../src/monitoring/targets.ts'
 import { LogIndexes } from '../../src/storage/log-indexes.ts'
 import { append, eventEnvelope, newDb, newWal, type Test } from '../fixtures/disk.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 
 /** Entry N is written N minutes after noon. */
-const NOON = Date.UTC(2030, 0, 1, 12)
+export const NOON = Date.UTC(2030, 0, 1, 12)
 export const ANN = 'person:ann@a'
 const EMPTY = { definition: {}, tags: {}, parent: '', keys: [] }
 
@@ -32,6 +35,9 @@ export class LoggedCluster {
   readonly wal: Wal
   /** What this node sees, which the log does not have. */
   seen: { readonly degraded: boolean, readonly members: readonly object[] } = { degraded: false, members: [] }
+  problems: readonly ClusterProblem[] = []
+  registrations: readonly Registration[] = []
+  ended: readonly EndedEpisode[] = []
   readonly #indexes: LogIndexes
   /** Without, it is a log that an older release wrote. */
   readonly #isIndexing: boolean
@@ -116,6 +122,10 @@ export class LoggedCluster {
     this.#indexes.skipTo(control.appliedIndex)
     const node = {
       control: () => control, objects: this.#indexes.objects, now: () => NOON,
+      monitor: {
+        problems: async () => ({ problems: this.problems, complete: true }),
+        records: { registrations: async () => this.registrations, ended: async () => ({ ended: this.ended }) }
+      },
       view: () =>
         ({ ...this.seen, tombstones: [...control.tombstones.values()], tokens: [...control.tokens.values()] }),
       clusterStatus: () => ({ appliedIndex: control.appliedIndex, ageTicks: 0, leader: null }),

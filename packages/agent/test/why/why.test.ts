@@ -137,7 +137,7 @@ t.test('a name stands for the latest object of each kind that had it', async t =
   await t.rejects(found('shelf/a'), { code: 'HIVE_NOT_FOUND', message: 'with that name there is node/a, till/a' })
   await t.rejects(found('b'), {
     code: 'HIVE_NOT_FOUND',
-    message: 'there is no node or resource "b", and the log has none'
+    message: 'there is no node, resource, role, service or secret "b", and the log has none'
   })
 })
 
@@ -219,7 +219,7 @@ t.test('without a quorum, it says that a node does not answer', async t => {
   const cluster = await LoggedCluster.found(t)
   const cases = [[true, 'suspect', 1], [true, 'alive', 0], [false, 'suspect', 0]] as const
   for (const [degraded, condition, count] of cases) {
-    cluster.seen = { degraded, members: [{ id: claimOf('a').id, condition }] }
-    t.equal((await cluster.why('a')).filter(line => line.endsWith('hivemind member why a.')).length, count)
+    cluster.seen = { degraded, members: [{ name: 'a', condition }] }
+    t.equal((await cluster.explain('a'))[0]?.causes?.filter(({ type }) => type === 'silent').length, count)
   }
 })

@@ -3,7 +3,7 @@ import type { RouteContract } from '../contract.ts'
 import { METRICS_MEDIA } from '../paths.ts'
 import { one, written } from '../schemas/envelope.ts'
 import { health } from '../schemas/health.ts'
-import { changes, problemList, serviceList, targetGroup, usageList } from '../schemas/monitoring.ts'
+import { changes, endedProblemList, problemList, serviceList, targetGroup, usageList } from '../schemas/monitoring.ts'
 import { found, waits } from './route-errors.ts'
 
 export const monitoringContract = {
@@ -21,6 +21,9 @@ export const monitoringContract = {
   },
   'problem-unmute': {
     about: 'Let a muted problem count again.', response: one('ProblemUnmuted', written), errors: [...waits, ...found]
+  },
+  'problem-history': {
+    about: 'List the problems that have ended within 30 days, the latest first.', response: endedProblemList, errors: []
   },
   'livez': { about: 'Liveness probe: the process runs and responds.', response: health, errors: [] },
   'readyz': { about: 'Readiness probe: the agent is a working member.', response: health, errors: [] },

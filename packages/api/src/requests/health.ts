@@ -13,6 +13,10 @@ export const healthQuery = z.strictObject({
 })
 export type HealthLevel = z.output<typeof healthLevel>
 
+export const problemHistoryQuery = z.strictObject({
+  since: z.iso.datetime({ offset: true }).optional().meta({ description: 'Only those that ended after it. RFC 3339.' })
+})
+
 /** Not strict: scrapers add parameters of their own. */
 export const metricsQuery = z.object({
   node: z.string().max(128).optional().meta({ description: 'Name of another node, whose agent is asked.' })

@@ -40,6 +40,13 @@ const problemGroup = z.object({ problem: clusterProblem, effects: z.array(cluste
 /** A problem, and those that follow from it. */
 export type ProblemGroup = z.output<typeof problemGroup>
 
+export const endedProblem = clusterProblem
+  .pick({ role: true, type: true, object: true, severity: true, cause: true, since: true, nodes: true })
+  .extend({ endedAt: time }).meta({ id: 'EndedProblem', description: 'Severity and cause are those at its worst.' })
+export type EndedProblem = z.output<typeof endedProblem>
+
+export const endedProblemList = list('EndedProblemList', endedProblem).extend({ complete })
+
 export const problemSummary = z.object({
   critical: count, warning: count, info: count, complete,
   worst: z.array(clusterProblem).meta({ description: 'The worst five.' }),

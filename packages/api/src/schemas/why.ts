@@ -1,5 +1,6 @@
-/** How an object came to its state, in sentences. */
+/** What is wrong with an object, and how it came to its state, in sentences. */
 import * as z from 'zod'
+import { clusterProblem, endedProblem } from './monitoring.ts'
 import { index, time } from './primitive.ts'
 
 const story = z.object({
@@ -15,9 +16,22 @@ const story = z.object({
 }).meta({ id: 'Story' })
 export type Story = z.output<typeof story>
 
+const cause = clusterProblem.pick({ object: true, severity: true, cause: true, remedy: true }).extend({
+  type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
+  since: time.optional(),
+  path: z.array(z.string()).meta({ description: 'The dependencies that lead to it, from the object of the question.' })
+}).meta({ id: 'Cause' })
+export type Cause = z.output<typeof cause>
+
+/** An agent of release 0.1.2 sends none of the optional fields. */
 export const explanation = z.object({
   object: z.string().meta({ description: 'KIND/NAME, or node/NAME.' }),
   exists: z.boolean(),
+  causes: z.array(cause).optional()
+    .meta({ description: 'What is wrong now with it and with what it depends on, the deepest cause first.' }),
+  leads: z.array(story).optional().meta({ description: 'Changes of its dependencies just before the first cause.' }),
+  ended: z.array(endedProblem).optional()
+    .meta({ description: 'The last five problems of it and of its dependencies that have ended within a day.' }),
   stories: z.array(story).meta({ description: 'Its latest changes, the newest first, and then its creation.' }),
   notes: z.array(z.string()).meta({ description: 'Sentences about what is missing.' })
 }).meta({ id: 'Explanation' })

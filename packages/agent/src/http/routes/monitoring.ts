@@ -1,10 +1,13 @@
 /** Routes for monitoring: problems, metrics, and service discovery in the format of Prometheus's `http_sd_configs`. */
-import { type ClusterProblem, errorOf, METRICS_MEDIA, type ProblemSummary, type TargetGroup } from '@hivemind/api'
+import {
+  type ClusterProblem, type EndedProblem, errorOf, METRICS_MEDIA, type ProblemSummary, type TargetGroup
+} from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
 import { HivemindError } from '@hivemind/base'
 import { type ClusterProblem as KnownProblem, SERVICES } from '@hivemind/role/protocol'
 import { exposition } from '../../monitoring/metrics.ts'
 import { olderText } from '../../monitoring/open-metrics.ts'
+import type { EndedEpisode } from '../../monitoring/problem-history.ts'
 import { nodeTargets, serviceTargets } from '../../monitoring/targets.ts'
 import { accepts, type Call, type Handler, list, timeText } from '../service.ts'
 import { memberNamed } from '../write-commands.ts'
@@ -20,6 +23,17 @@ const shown = ({ since, nodes, dependsOn, ...rest }: KnownProblem): ClusterProbl
 export const listProblems: Handler<'problem-list'> = async call => {
   const { problems, complete } = await call.node.monitor.problems(call.deadlineMs)
   return { ...list(call, 'ProblemList', problems.map(shown)), complete }
+}
+
+export const shownEnded = (
+  { role, type, object, severity, cause, since, endedAt, nodes }: EndedEpisode
+): EndedProblem =>
+  ({ role, type, object, severity, cause, since: timeText(since), endedAt: timeText(endedAt), nodes: [...nodes] })
+
+export const listEndedProblems: Handler<'problem-history'> = async call => {
+  const { node, query: { since }, deadlineMs } = call
+  const { ended, complete } = await node.monitor.records.ended(since === undefined ? 0 : Date.parse(since), deadlineMs)
+  return { ...list(call, 'EndedProblemList', ended.map(shownEnded)), complete }
 }
 
 /** The part of `status` about problems. */

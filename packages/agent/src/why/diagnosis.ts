@@ -1,0 +1,98 @@
+/**
+ * What is wrong now with an object and with all that it depends on, the most likely cause first. Pure.
+ *
+ * A fault explains those above it, so the deepest comes first. But a cluster always has some old warning at the bottom,
+ * which must not pass for the cause of every outage: `explains` moves those to the end.
+ */
+import type { Dependency } from '@hivemind/catalogue/dependencies'
+import type { DependencyGraph, Fault } from './graph.ts'
+
+const OBJECTS_MAX = 5_000
+const DEPTH_MAX = 32
+/** A warning that was there so long before the outage has not caused it. */
+const STANDING_MS = 600_000
+
+/** `path` leads from the object of the question to that of the fault. */
+export type Suspect = Fault & { readonly path: readonly string[] }
+
+export interface Diagnosis {
+  readonly suspects: readonly Suspect[]
+  /** The object and all that it depends on, the nearest first. */
+  readonly objects: readonly string[]
+}
+
+interface Visit {
+  readonly object: string
+  readonly type: Dependency['type']
+  /** Whether only a dependency of the type `related` leads to it. */
+  readonly isRelated: boolean
+  readonly below: Visit[]
+  /** The longest one. */
+  path: readonly string[]
+}
+
+export function diagnose (asked: string, graph: DependencyGraph): Diagnosis {
+  const visits = walk(asked, graph)
+  const objects = visits.toSorted((one, other) => one.path.length - other.path.length).map(({ object }) => object)
+  const reached = new Set(objects)
+  const isNearby = ({ nodes = [], nodeCount = 0 }: Fault): boolean =>
+    nodeCount === 0 || nodeCount > nodes.length || nodes.some(node => reached.has(`node/${node}`))
+  const found = visits.flatMap(visit => graph.faults(visit.object, visit.object === asked)
+    .filter(fault => visit.type !== 'local' || isNearby(fault)).map(fault => ({ visit, fault })))
+  const suspects = ranked(found, visits).map(({ visit: { path }, fault }) => ({ ...fault, path }))
+  return { suspects, objects }
+}
+
+/** A depth-first search that leaves out the edges that close a cycle. @returns each visit before those below it */
+function walk (asked: string, graph: DependencyGraph): readonly Visit[] {
+  const finished = new Map<string, Visit>()
+  const related: Array<readonly [string, readonly string[]]> = []
+  function enter (
+    object: string, type: Visit['type'], above: readonly string[], isRelated: boolean
+  ): Visit | undefined {
+    if (finished.has(object) || above.includes(object) || above.length === DEPTH_MAX || finished.size >= OBJECTS_MAX)
+      return finished.get(object)
+    const visit: Visit = { object, type, isRelated, below: [], path: [...above, object] }
+    for (const next of graph.dependencies(object, object === asked)) {
+      if (next.type === 'related') {
+        if (!isRelated) related.push([next.on, visit.path])
+        continue
+      }
+      const below = enter(next.on, next.type, visit.path, isRelated)
+      if (below?.isRelated === isRelated) visit.below.push(below)
+    }
+    finished.set(object, visit)
+    return visit
+  }
+  enter(asked, 'part', [], false)
+  for (const [object, above] of related) enter(object, 'part', above, true)
+  const visits = [...finished.values()].reverse()
+  for (const { path, below } of visits)
+    for (const next of below) if (next.path.length <= path.length) next.path = [...path, next.object]
+  return visits
+}
+
+interface Found { readonly visit: Visit, readonly fault: Fault }
+
+/** First the causes that nothing deeper explains, then their effects, then what is related, and then the rest. */
+function ranked (found: readonly Found[], visits: readonly Visit[]): readonly Found[] {
+  const critical = found.filter(({ fault }) => fault.severity === 'critical')
+  const outageSince = Math.max(...critical.flatMap(({ fault }) => fault.since ?? []))
+  const belowOutage = new Set(critical.map(({ visit }) => visit))
+  for (const visit of visits) if (belowOutage.has(visit)) for (const next of visit.below) belowOutage.add(next)
+
+  function explains ({ visit, fault: { type, severity, since = Infinity } }: Found): boolean {
+    if (severity === 'critical') return true
+    if (critical.length > 0 && !belowOutage.has(visit) && visit.path.length > 1) return false
+    return type === 'unreachable' || (visit.type === 'part' && since >= outageSince - STANDING_MS)
+  }
+
+  const faulty = new Set(found.filter(explains).map(({ visit }) => visit))
+  const explained = new Set<Visit>()
+  for (const visit of visits.toReversed())
+    if (visit.below.some(next => faulty.has(next) || explained.has(next))) explained.add(visit)
+  const rankOf = (one: Found): number =>
+    explains(one) ? 2 * Number(one.visit.isRelated) + Number(explained.has(one.visit)) : 4
+  return found.toSorted((one, other) => rankOf(one) - rankOf(other) ||
+    other.visit.path.length - one.visit.path.length || one.visit.object.localeCompare(other.visit.object))
+}

@@ -1,0 +1,142 @@
+/**
+ * What depends on what, and what is missing or switched off. The core knows parents, roles, secrets and services; the
+ * catalogue adds what the definitions of shipped kinds refer to. Pure.
+ */
+import type { Cause } from '@hivemind/api'
+import { enableCommandOf } from '@hivemind/catalogue'
+import { type Dependency, dependenciesOf, type Halt } from '@hivemind/catalogue/dependencies'
+import { holdersOf, type Member, type Resource, runsOn } from '@hivemind/control'
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import type { Applied } from '../http/local-node.ts'
+import type { Registration } from '../monitoring/targets.ts'
+
+export interface Observations {
+  readonly problems: readonly ClusterProblem[]
+  /** Null if no voter has told them. */
+  readonly registrations: readonly Registration[] | null
+  /** Without a quorum, the names of the nodes that do not answer this one. Null while there is a quorum. */
+  readonly silent: readonly string[] | null
+}
+
+/** A problem, or a state that explains one. */
+export type Fault = Omit<Cause, 'since' | 'path'> & Partial<Pick<ClusterProblem, 'since' | 'nodes' | 'nodeCount'>>
+
+/** An object as problems name it. */
+export const objectOf = ({ kind, name }: Pick<Resource, 'kind' | 'name'>): string =>
+  `${kind.replace(/^hivemind-/, '')}/${name}`
+
+export function partsOf (object: string): Pick<Resource, 'kind' | 'name'> {
+  const [kind = '', ...rest] = object.split('/')
+  return { kind, name: rest.join('/') }
+}
+
+const link = (object: string, on: string): Dependency =>
+  ({ object, on, type: /^(node|role|secret)\//.test(on) ? 'shared' : 'part' })
+
+export class DependencyGraph {
+  readonly #control: Applied
+  readonly #seen: Observations
+  readonly #resources: ReadonlyMap<string, Resource>
+  readonly #members: ReadonlyMap<string, Member>
+  readonly #problems: ReadonlyMap<string, readonly ClusterProblem[]>
+  readonly #stated: ReadonlyMap<string, ReadonlyArray<Dependency | Halt>>
+
+  constructor (control: Applied, seen: Observations) {
+    const resources = [...control.resources.values()]
+    this.#control = control
+    this.#seen = seen
+    this.#resources = new Map(resources.map(one => [objectOf(one), one]))
+    this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
+    this.#problems = Map.groupBy(seen.problems, ({ object }) => object)
+    this.#stated = Map.groupBy([
+      ...resources.flatMap(one =>
+        dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => this.#resources.get(object))),
+      ...seen.problems.flatMap(({ object, dependsOn = [] }) => dependsOn.map(on => link(object, on))),
+      ...(seen.registrations ?? []).map(({ service, node }) => link(`service/${service}`, `node/${node}`)),
+      ...(seen.silent ?? []).map(node => link('cluster', `node/${node}`))
+    ], ({ object }) => object)
+  }
+
+  /** Objects that have a problem or a dependency, and the services and secrets that something asks for. */
+  mentioned (): readonly string[] {
+    const wanted = [...this.#stated.values()].flat()
+      .flatMap(one => 'on' in one && /^(service|secret)\//.test(one.on) ? one.on : [])
+    return [...this.#problems.keys(), ...this.#stated.keys(), ...wanted]
+  }
+
+  /** Under which the object index has the entries about an object. */
+  keyOf (object: string): string { return (this.#resources.get(object) ?? this.#members.get(object))?.id ?? object }
+
+  /** @param isAsked - whether the question is about this object itself */
+  dependencies (object: string, isAsked: boolean): readonly Dependency[] {
+    const { kind, name } = partsOf(object)
+    const implied = kind === 'role' ? this.#ofRole(name, isAsked) : this.#ofResource(object)
+    return [
+      ...(this.#stated.get(object) ?? []).filter(one => 'on' in one),
+      ...implied.map(on => link(object, on)),
+      // Much goes on without a quorum, but nothing is repaired.
+      ...isAsked && this.#seen.silent !== null ? [{ object, on: 'cluster', type: 'related' } as const] : []
+    ]
+  }
+
+  /** A muted problem has its real severity, since it breaks as much as before. */
+  faults (object: string, isAsked: boolean): readonly Fault[] {
+    const problems = (this.#problems.get(object) ?? [])
+      .map(problem => ({ ...problem, severity: problem.muted?.severity ?? problem.severity }))
+      .filter(({ severity }) => isAsked || severity !== 'info')
+    const halts = (this.#stated.get(object) ?? []).filter(one => 'cause' in one).slice(0, 1)
+      .map(halt => ({ ...halt, type: 'halted', severity: 'info' } as const))
+    const absence = problems.some(({ severity }) => severity === 'critical') ? null : this.#absence(object)
+    const severity = isAsked && absence?.type === 'missing' ? 'info' : 'critical'
+    return [...absence === null ? [] : [{ ...absence, object, severity } as const], ...problems, ...halts]
+  }
+
+  #ofResource (object: string): readonly string[] {
+    const { resources, members, kinds, roles } = this.#control
+    const resource = this.#resources.get(object)
+    if (resource === undefined) return []
+    const [parent, node] = [resources.get(resource.parent), members.get(resource.parent as Member['id'])]
+    const role = kinds.get(resource.kind)?.role ?? ''
+    return [
+      ...parent === undefined ? [] : [objectOf(parent)],
+      ...node === undefined ? [] : [`node/${node.name}`],
+      ...roles.has(role) ? [`role/${role}`] : []
+    ]
+  }
+
+  /** Those who use a role need neither all of its secrets, nor each of its nodes while another one holds it. */
+  #ofRole (name: string, isAsked: boolean): readonly string[] {
+    const control = this.#control
+    const role = control.roles.get(name)
+    if (role === undefined) return []
+    const secrets = isAsked ? [...control.secrets.values()] : []
+    const holders = holdersOf(control, role)
+    const matters = ({ id }: Member): boolean => holders.length === 0 || (isAsked && role.holders === 0)
+      ? runsOn(control, role, id)
+      : isAsked && holders.includes(id)
+    return [
+      ...[...this.#members].filter(([, member]) => matters(member)).map(([object]) => object),
+      ...secrets.filter(({ roles }) => roles.includes(name)).map(({ id }) => `secret/${id}`)
+    ]
+  }
+
+  #absence (object: string): Pick<Fault, 'type' | 'cause' | 'remedy'> | null {
+    const { kind, name } = partsOf(object)
+    const { registrations, silent } = this.#seen
+    const missing = (cause: string, remedy: string) => ({ type: 'missing', cause, remedy })
+    if (kind === 'role' && !this.#control.roles.has(name)) {
+      return missing(`role ${name} is not enabled`,
+        `Enable it: ${enableCommandOf(name) ?? 'hivemind role enable SOURCE'}`)
+    }
+    if (kind === 'secret' && !this.#control.secrets.has(name))
+      return missing(`there is no secret ${name}`, `Set it: hivemind secret set ${name} --roles ROLE`)
+    if (kind === 'service' && registrations !== null && !this.#stated.has(object) && !this.#problems.has(object)) {
+      return missing(`no node has registered a service ${name}`,
+        `Correct the name, or run on its node: hivemind service register ${name} --port PORT`)
+    }
+    return kind !== 'node' || silent?.includes(name) !== true ? null : {
+      type: 'silent', cause: `node ${name} does not answer; without a quorum, the log cannot record that`,
+      remedy: `Start its agent, or repair the network. For the evidence: hivemind member why ${name}`
+    }
+  }
+}

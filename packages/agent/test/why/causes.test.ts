@@ -1,0 +1,123 @@
+/** What `why` says is wrong now, and in which order. Uses a real log with the resources of an application. */
+import type { ClusterProblem } from '@hivemind/role/protocol'
+import t from 'tap'
+import type { Test } from '../fixtures/disk.ts'
+import { MANIFEST } from '../http/fixtures/applied.ts'
+import { claimOf, LoggedCluster, NOON } from './logged-cluster.ts'
+
+const KINDS = { 'nginx': ['route'], 'placement': ['vm'], 'hypervisor': [], 'hivemind-deployer': ['hivemind-app'] }
+const HOUR_MS = 3_600_000
+
+const enable = (cluster: LoggedCluster, role: string, fields: object): number => cluster.write('role-enabled', {
+  ...MANIFEST, requires: [], holders: 0, role, source: { type: 'path', at: '/r' }, members: [], from: 0, ...fields
+})
+
+/** The route `shop.test` leads to `web`, which needs `db` with its volume. Nothing says that it needs `cache`. */
+async function shop (t: Test): Promise<LoggedCluster> {
+  const cluster = await LoggedCluster.found(t)
+  for (const [role, kinds] of Object.entries(KINDS))
+    enable(cluster, role, { kinds: kinds.map(kind => ({ kind, schema: { type: 'object' } })) })
+  const [match, parent] = [{ host: 'shop.test', path: '/' }, claimOf('a').id]
+  const specs =
+    { web: { routes: [match], dependsOn: [{ service: 'db' }] }, db: { volumes: [{ name: 'pg' }] }, cache: {} }
+  const services = Object.fromEntries(Object.keys(specs).map(name => [name, { revision: 1, replicas: 1 }]))
+  cluster.create('hivemind-app/shop', { definition: { serving: 1, wanted: 1 } })
+  cluster.create('hivemind-release/shop.1', { definition: { services } })
+  cluster.create('vm/volume.shop_pg', { parent })
+  for (const [service, spec] of Object.entries(specs)) {
+    cluster.create(`hivemind-revision/shop.${service}.1`, { definition: { spec } })
+    cluster.create(`vm/${service}`, { parent, definition: { replica: { application: 'shop', service } } })
+  }
+  cluster.create('route/shop.test',
+    { definition: { ...match, to: ['service:shop-web'] }, tags: { 'hivemind-app': 'shop' } })
+  return cluster
+}
+
+const critical = (object: string, fields: object = {}): ClusterProblem => ({
+  role: '', type: object, object, severity: 'critical', cause: 'it fails', remedy: 'Repair it.', since: NOON + HOUR_MS,
+  nodes: [], nodeCount: 0, ...fields
+})
+const warning = (object: string, fields: object = {}) => critical(object, { severity: 'warning', ...fields })
+const ROUTE = critical('route/shop.test')
+
+const causesOf = async (cluster: LoggedCluster, object: string): Promise<string | undefined> =>
+  (await cluster.explain(object))[0]?.causes?.map(cause => cause.object).join(' ')
+
+const ORDERS: ReadonlyArray<readonly [string, readonly ClusterProblem[], string]> = [
+  ['the deepest cause comes first', [critical('app/shop/db'), critical('node/a'), warning('vm/volume.shop_pg')],
+    'node/a vm/volume.shop_pg app/shop/db route/shop.test'],
+  ['a second cause comes before the effects of the first',
+    [critical('vm/web'), critical('node/a'), critical('role/nginx')],
+    'node/a role/nginx vm/web route/shop.test'],
+  ['a warning about a replica is a cause, and one about its node is not', [warning('node/a'), warning('vm/web')],
+    'vm/web route/shop.test node/a'],
+  ['an old warning is no cause', [warning('vm/web', { since: NOON })], 'route/shop.test vm/web'],
+  ['a muted problem is still a cause', [critical('node/a', { severity: 'info', muted: { severity: 'critical' } })],
+    'node/a route/shop.test'],
+  ['another service of the application follows what is certain', [critical('vm/cache')], 'route/shop.test vm/cache'],
+  ['other objects and the hypervisors of other nodes are left out',
+    [critical('route/blog.test'), critical('role/hypervisor', { nodes: ['b'], nodeCount: 1 })], 'route/shop.test'],
+  ['what a problem says that it depends on is followed, even in a circle',
+    [critical('vm/web', { dependsOn: ['pump/p1'] }), critical('pump/p1', { dependsOn: ['vm/web'] })],
+    'pump/p1 vm/web route/shop.test']
+]
+
+for (const [title, problems, expected] of ORDERS) {
+  t.test(title, async t => {
+    const cluster = await shop(t)
+    cluster.problems = [ROUTE, ...problems]
+    t.equal(await causesOf(cluster, 'shop.test'), expected)
+  })
+}
+
+t.test('services, volumes and roles are found by the names that users know', async t => {
+  const cluster = await shop(t)
+  const names = ['app/shop', 'shop/web', 'service/shop-web', 'shop_pg', 'nginx', 'mail']
+  cluster.registrations = [{ service: 'mail', node: 'a' }]
+  for (const name of names) t.equal(await causesOf(cluster, name), '', `nothing is wrong with ${name}`)
+  cluster.problems = [critical('node/a')]
+  for (const name of names) t.equal(await causesOf(cluster, name), 'node/a', name)
+})
+
+t.test('a disabled role is the cause at once, with the person who disabled it', async t => {
+  const cluster = await shop(t)
+  cluster.write('role-disabled', { role: 'nginx', from: 1 }, { reason: 'a test' })
+  t.match(await cluster.explain('app/shop'), [{
+    causes: [{ cause: 'role nginx is not enabled', path: ['app/shop', 'route/shop.test', 'role/nginx'] }],
+    leads: [{ steps: [{ text: /ann disabled the role nginx: a test\.$/ }] }]
+  }])
+})
+
+t.test('a service that somebody has scaled to zero explains its route', async t => {
+  const cluster = await shop(t)
+  cluster.change('hivemind-app/shop', { definition: { serving: 1, wanted: 1, scale: { web: 0 } } })
+  cluster.problems = [ROUTE]
+  t.match(await cluster.explain('shop.test'), [{
+    causes: [{ object: 'app/shop/web', type: 'halted' }], leads: [{ steps: [{ text: /ann changed .*shop \(scale\)/ }] }]
+  }])
+})
+
+t.test('a service and a secret that a route names are missed', async t => {
+  const cluster = await shop(t)
+  cluster.create('route/blog', { definition: { to: ['service:blgo'], auth: 'staff' } })
+  t.equal(await causesOf(cluster, 'blog'), 'secret/staff service/blgo')
+})
+
+t.test('a kind of a team does not depend on the shipped role that has a kind of that name', async t => {
+  const cluster = await LoggedCluster.found(t)
+  cluster.create('route/north', { definition: { to: ['service:bus'] } })
+  t.equal(await causesOf(cluster, 'north'), '')
+})
+
+t.test('a change of a role names the settings, without values that look secret', async t => {
+  const cluster = await LoggedCluster.found(t)
+  enable(cluster, 'till', { config: { port: 80 } })
+  enable(cluster, 'till', { config: { port: 81, password: 'hunter2' }, from: 1 })
+  t.match(await cluster.why('till'), ['role/till', 'ann changed the role till (port from 80 to 81, password).'])
+})
+
+t.test('the ended problems are those of the object and of what it depends on', async t => {
+  const cluster = await shop(t)
+  cluster.ended = ['vm/other', 'vm/db'].map(object => ({ ...critical(object), severity: 'critical', endedAt: NOON }))
+  t.same((await cluster.explain('shop.test'))[0]?.ended?.map(({ object }) => object), ['vm/db'])
+})

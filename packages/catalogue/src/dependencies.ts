@@ -1,0 +1,157 @@
+/**
+ * What the resources of shipped roles depend on, for `hivemind why`. It is here and not in the roles, because it is
+ * needed most when a role is disabled, keeps crashing, or has stopped for lack of a quorum. Pure.
+ *
+ * Objects are named as problems name them: `route/shop.test`, `service/shop-web`, `app/shop/web`.
+ */
+
+export interface Dependency {
+  readonly object: string
+  readonly on: string
+  /**
+   * - `part`: it does the work of the object, so even a warning about it may be the cause.
+   * - `shared`: many objects use it, so only a critical problem explains a failure of one.
+   * - `local`: it is shared, and each node has its own, so the problems on other nodes do not matter.
+   * - `related`: the object may depend on it, as a service does on a database that its file does not mention.
+   */
+  readonly type: 'part' | 'shared' | 'local' | 'related'
+}
+
+/** An object gives no service because somebody wants it so. No role reports that as a problem. */
+export interface Halt { readonly object: string, readonly cause: string, readonly remedy: string }
+
+interface Row {
+  readonly name: string
+  readonly definition: unknown
+  readonly tags: Readonly<Record<string, string>>
+}
+type Find = (object: string) => Row | undefined
+type Rule = (row: Row, find: Find) => ReadonlyArray<Dependency | Halt>
+
+/** The values at a path such as `volumes.name`, through lists. The log checks only the outline of some kinds. */
+const valuesAt = (value: unknown, path: string): readonly unknown[] =>
+  path.split('.').reduce<unknown[]>((found, name) => found.flatMap(one => Object(one)[name] ?? []), [value])
+
+const textsAt = (value: unknown, path: string): readonly string[] =>
+  valuesAt(value, path).filter(one => typeof one !== 'object' && one !== '').map(String)
+const textAt = (value: unknown, path: string): string => textsAt(value, path)[0] ?? ''
+
+const links = (object: string, type: Dependency['type'], prefix: string, names: readonly string[]): Dependency[] =>
+  names.map(name => ({ object, on: prefix + name, type }))
+
+const haltIf = (isHalted: boolean, object: string, cause: string, remedy: string): Halt[] =>
+  isHalted ? [{ object, cause, remedy }] : []
+
+/** The services of the release that serves, and of the one that is wanted. */
+function servicesOf (app: string, find: Find): ReadonlyArray<{ name: string, replicas: string, spec: unknown }> {
+  const { definition } = find(`app/${app}`) ?? {}
+  return [...new Set([textAt(definition, 'serving'), textAt(definition, 'wanted')])]
+    .flatMap(release => valuesAt(find(`release/${app}.${release}`), 'definition.services'))
+    .flatMap(services => Object.entries(Object(services)))
+    .map(([name, entry]) => ({
+      name,
+      replicas: textAt(definition, `scale.${name}`) || textAt(entry, 'replicas'),
+      spec: valuesAt(find(`revision/${app}.${name}.${textAt(entry, 'revision')}`), 'definition.spec')[0]
+    }))
+}
+
+const application: Rule = ({ name: app }, find) => [
+  ...links(`app/${app}`, 'shared', 'role/', ['hivemind-deployer']),
+  ...servicesOf(app, find).flatMap(({ name, replicas, spec }) => {
+    const object = `app/${app}/${name}`
+    const volumes = valuesAt(spec, 'volumes')
+      .map(volume => (textAt(volume, 'external') === '' ? `${app}_` : '') + textAt(volume, 'name'))
+    return [
+      ...links(`app/${app}`, 'part', '', [object]),
+      ...links(object, 'related', 'app/', [app]),
+      ...links(object, 'part', `app/${app}/`, textsAt(spec, 'dependsOn.service')),
+      ...links(object, 'part', 'vm/volume.', volumes),
+      ...haltIf(replicas === '0', object, 'it is scaled to 0 replicas',
+        `Scale it up: hivemind app scale ${app} ${name}=1`)
+    ]
+  })
+]
+
+const matchOf = (route: unknown): string => textAt(route, 'host') + textAt(route, 'path')
+const matchesOf = (spec: unknown): readonly string[] => [
+  ...valuesAt(spec, 'routes').map(matchOf),
+  ...valuesAt(spec, 'ports').map(port => `${textAt(port, 'protocol') || 'tcp'}:${textAt(port, 'published')}/`)
+]
+
+const route: Rule = ({ name, definition, tags }, find) => {
+  const object = `route/${name}`
+  const services = textsAt(definition, 'to').flatMap(target => /^service:([a-z0-9-]+)/.exec(target)?.[1] ?? [])
+  const hasHttps = textAt(definition, 'https') !== 'off'
+  return [
+    ...links(object, 'part', 'service/', services),
+    ...links(object, 'shared', 'role/', ['nginx']),
+    ...links(object, 'shared', 'secret/', textsAt(definition, 'auth')),
+    ...links(object, 'shared', 'certificate/', hasHttps ? textsAt(definition, 'host') : []),
+    ...textsAt(tags, 'hivemind-app').flatMap(app => {
+      const owners = servicesOf(app, find).filter(({ spec }) => matchesOf(spec).includes(matchOf(definition)))
+      return [
+        ...links(`app/${app}`, 'related', '', [object]),
+        ...services.flatMap(service => links(`service/${service}`, 'part', `app/${app}/`, owners.map(one => one.name)))
+      ]
+    }),
+    ...haltIf(textAt(definition, 'maintenance') !== '', object, 'it is in maintenance, and answers 503',
+      `End the maintenance: hivemind route change ${name} --maintenance ""`)
+  ]
+}
+
+/** A volume, a replica, or a guest of its own. */
+const guest: Rule = ({ name, definition }) => {
+  const object = `vm/${name}`
+  const common = [
+    ...links(object, 'part', 'vm/volume.', textsAt(definition, 'volumes.name')),
+    ...links(object, 'local', 'role/', ['hypervisor']),
+    ...links(object, 'local', 'storage/', textsAt(definition, 'storage')),
+    ...links(object, 'local', 'network/', textsAt(definition, 'networks.network')),
+    ...links(object, 'shared', 'secret/', textsAt(definition, 'secret'))
+  ]
+  if (name.startsWith('volume.')) return [...common, ...links(name.replace('.', '/'), 'part', '', [object])]
+  const isStopped = textAt(definition, 'wanted') === 'stopped'
+  const [app, run] = [textAt(definition, 'replica.application'), textAt(definition, 'run')]
+  if (app === '') {
+    return [
+      ...common,
+      ...textsAt(definition, 'services.name').flatMap(service => links(`service/${service}`, 'part', '', [object])),
+      ...haltIf(isStopped, object, 'it is stopped, as it was ordered', `Start it: hivemind vm start ${name}`)
+    ]
+  }
+  // Its service does not miss a replica that was replaced, or a job that has done its work.
+  const isOver = (isStopped && run !== '0') ||
+    (textAt(definition, 'exit.run') === run && textAt(definition, 'exit.outcome') === 'finished')
+  const service = `app/${app}/${textAt(definition, 'replica.service')}`
+  return [...common, ...links(service, 'part', '', isOver ? [] : [object])]
+}
+
+const user: Rule = ({ name, definition }) => {
+  const [object, suspended] = [`user/${name}`, textAt(definition, 'suspended')]
+  return [
+    ...links(object, 'shared', 'role/', ['ssh-proxy']),
+    ...haltIf(textAt(definition, 'enabled') === 'false', object, 'the user is disabled',
+      `Let the user in again: hivemind user enable ${name}`),
+    ...haltIf(suspended !== '', object, `the user is suspended: ${suspended}`, `See hivemind user show ${name}`)
+  ]
+}
+
+const pool: Rule = ({ name }) => links(`pool/${name}`, 'part', 'budget/', [name, '*'])
+
+const machine: Rule = ({ name, definition }) => [
+  ...links(`pool/${textAt(definition, 'pool')}`, 'part', 'machine/', [name]),
+  ...links(`machine/${name}`, 'related', 'pool/', textsAt(definition, 'pool')),
+  ...links(`machine/${name}`, 'shared', 'node/', [name])
+]
+
+const address: Rule = ({ name }) => links(`address/${name}`, 'shared', 'role/', ['floating-ip'])
+
+/** By the role that defines a kind, and the kind: a team may have a kind of its own with one of these names. */
+const RULES: ReadonlyMap<string, Rule> = new Map([
+  ['hivemind-deployer hivemind-app', application], ['nginx route', route], ['placement vm', guest],
+  ['accounts user', user], ['fleet pool', pool], ['fleet machine', machine], ['floating-ip address', address]
+])
+
+/** What a resource tells about itself and others. @param role - the one that has defined its kind */
+export const dependenciesOf = (role: string, row: Row & { readonly kind: string }, find: Find): ReturnType<Rule> =>
+  RULES.get(`${role} ${row.kind}`)?.(row, find) ?? []
