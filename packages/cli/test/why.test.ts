@@ -21,6 +21,22 @@ t.test('it prints each object with its stories, and text of users stays text', a
   t.notOk(out.includes('\u001b'))
 })
 
+t.test('an object that fails comes first, with its causes and the remedy of the deepest one', async t => {
+  const cause = (...path: string[]) =>
+    ({ object: path.at(-1), type: 'down', severity: 'critical', cause: 'it is \u001b[2J', remedy: 'Start it.', path })
+  const quiet = { exists: true, stories: [], notes: [] }
+  const items = [
+    { ...quiet, object: 'user/shop' },
+    { ...quiet, object: 'route/shop', causes: [cause('route/shop', 'service/web', 'node/b'), cause('route/shop')] }
+  ]
+  const { out } = await withAgent(t, { ...noRoles, why: () => ({ items }) }, ['why', 'shop'])
+  t.match(out.split('\n'), [
+    'route/shop', 'critical  node/b: it is', 'critical  route/shop: it is', 'It depends on node/b through service/web.',
+    'Start it.', /^$/, 'user/shop'
+  ])
+  t.notOk(out.includes('\u001b'))
+})
+
 t.test('an agent of an older release is named as the reason', async t => {
   const why = () => ({ problem: problem({ code: 'HIVE_API_NO_ROUTE', status: 404, exit: 2 }) })
   t.match(await withAgent(t, { ...noRoles, why }, ['why', 'b']), { exit: 2, err: /older than 0.1.2.*log search/s })

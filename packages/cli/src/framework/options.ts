@@ -139,6 +139,14 @@ export function parsedBy<Value> (what: string, parse: () => Value): Value {
   }
 }
 
+/** An age or a time, in milliseconds since 1970. @throws {HivemindError} HIVE_CLI_USAGE */
+export function timeIn (option: string, text: string): number {
+  if (!/^\d{4}-/.test(text.trim())) return Date.now() - parsedBy(option, () => parseDuration(text))
+  const time = Date.parse(text)
+  if (!Number.isNaN(time)) return time
+  throw usageError(`${option} must be an age such as 2h, or a time such as 2026-12-24T08:00:00Z`)
+}
+
 /** `a, b or c`. */
 export const alternatives = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`

@@ -15,7 +15,8 @@ import { yesOption } from '../../output/reply.ts'
 const MEMBER_FILES = [
   'agent.json', 'wal', 'db', 'identity.key', 'secrets.key', 'role-code', 'roles/.outcomes', 'roles/.worked', 'boots',
   'join-token', 'join-tags.json', 'rejoin.json', 'peers.json', 'failures.json', 'repair.json', 'quarantine.json',
-  'problems', 'https.json', 'https-certificate.pem', 'https-key.pem', 'last-error.json', 'member.json'
+  'problems', 'problem-history.json', 'https.json', 'https-certificate.pem', 'https-key.pem', 'last-error.json',
+  'member.json'
 ] as const
 
 export const agentReset = defineCommand({

@@ -1,9 +1,9 @@
 /** `hivemind log search`. */
 import { type Client, isActor, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
-import { EXIT, HivemindError, parseDuration } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand } from '../../framework/command.ts'
 import type { Context } from '../../framework/context.ts'
-import { parsedBy, usageError } from '../../framework/options.ts'
+import { timeIn } from '../../framework/options.ts'
 import { rowText } from '../../output/log-text.ts'
 import { resultOf } from '../../output/reply.ts'
 
@@ -55,14 +55,6 @@ export const logSearch = defineCommand({
     return EXIT.ok
   }
 })
-
-/** Milliseconds since 1970. @throws {HivemindError} HIVE_CLI_USAGE */
-function timeIn (option: string, text: string): number {
-  if (!/^\d{4}-/.test(text.trim())) return Date.now() - parsedBy(option, () => parseDuration(text))
-  const time = Date.parse(text)
-  if (!Number.isNaN(time)) return time
-  throw usageError(`${option} must be an age such as 2h, or a time such as 2026-12-24T08:00:00Z`)
-}
 
 interface Search {
   readonly from: number

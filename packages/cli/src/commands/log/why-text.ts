@@ -1,6 +1,8 @@
 /** The answer of `why` as text. */
-import type { Explanation } from '@hivemind/api'
-import { paint, printable, type Style } from '../../output/terminal.ts'
+import type { Cause, Explanation, Story } from '@hivemind/api'
+import { clockText, endedLine } from '../../output/ended-problems.ts'
+import { severityText } from '../../output/problems-text.ts'
+import { paint, printable, type Style, sign } from '../../output/terminal.ts'
 
 /** The time zone of this computer; UTC if its setting names none that is known. */
 export function localZone (): string {
@@ -8,9 +10,38 @@ export function localZone (): string {
   return timeZone === '' || timeZone === 'Etc/Unknown' ? 'UTC' : timeZone
 }
 
-export const explanationText = ({ object, exists, stories, notes }: Explanation, style: Style): string => [
-  paint(style, 'bold', printable(object)) + (exists ? '' : object.startsWith('node/') ? ' (not a member)' : ' (gone)'),
-  ...stories.flatMap(({ steps }) => steps.map(({ text, index }, at) =>
-    `${at === 0 ? '  ' : '    '}${printable(text)} ${paint(style, 'dim', `(entry ${index})`)}`)),
-  ...notes.map(note => `  ${printable(note)}`)
-].join('\n')
+const ABSENT = new Map([['node', 'not a member'], ['role', 'not enabled'], ['secret', 'not set']])
+
+/** Of several objects with one name, those that fail come first. */
+export const explanationsText = (all: readonly Explanation[], style: Style): string =>
+  all.toSorted((one, other) => Number(isFailing(other)) - Number(isFailing(one)))
+    .map(one => explanationText(one, style)).join('\n\n')
+
+const isFailing = ({ causes = [] }: Explanation): boolean => causes.some(({ severity }) => severity !== 'info')
+
+export function explanationText (explanation: Explanation, style: Style): string {
+  const { object, exists, causes = [], leads = [], stories, ended = [], notes } = explanation
+  const paragraphs = [
+    causeLines(causes, style),
+    [...[...leads, ...stories].flatMap(story => storyLines(story, style)), ...notes.map(note => printable(note))],
+    ended.length === 0 ? [] : ['Problems that have ended:', ...ended.map(one => endedLine(one, style))]
+  ].filter(lines => lines.length > 0).map(lines => lines.map(line => `\n  ${line}`).join(''))
+  const absence = exists ? '' : ` (${ABSENT.get(object.split('/')[0] ?? '') ?? 'gone'})`
+  return paint(style, 'bold', printable(object)) + absence + paragraphs.join('\n')
+}
+
+/** A line for each, then how the object depends on the first, and the remedy for that. */
+function causeLines (causes: readonly Cause[], style: Style): readonly string[] {
+  const [first] = causes
+  if (first === undefined) return []
+  const between = first.path.slice(1, -1).join(', ')
+  return [
+    ...causes.map(one => `${severityText(one, style)}  ${printable(`${one.object}: ${one.cause}`)}` +
+      (one.since === undefined ? '' : ` ${paint(style, 'dim', `(since ${clockText(one.since)})`)}`)),
+    ...between === '' ? [] : [printable(`It depends on ${first.object} through ${between}.`)],
+    `${sign(style, 'arrow')} ${printable(first.remedy)}`
+  ]
+}
+
+const storyLines = ({ steps }: Story, style: Style): readonly string[] => steps.map(({ text, index }, at) =>
+  `${at === 0 ? '' : '  '}${printable(text)} ${paint(style, 'dim', `(entry ${index})`)}`)

@@ -6,15 +6,19 @@ import { parseMatch, routeKey, routeName } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
 import { resultOf } from '../../output/reply.ts'
 import { showOrWatch } from '../../output/watch.ts'
-import { explanationText, localZone } from './why-text.ts'
+import { explanationsText, localZone } from './why-text.ts'
 
 export const why = defineCommand({
   name: 'why',
-  about: 'Tell how a node, machine, guest, user or anything else came to its state, back to a person or a measurement.',
-  details: 'It tells the latest changes and the creation, also of what was removed. A name that several objects have ' +
+  about: 'Tell what is wrong with a route, application, node, role or anything else, and how it came to its state.',
+  details: 'It begins with the problems of the object and of all that it depends on, the deepest cause first. Then ' +
+    'it follows the latest changes back to a person or a measurement, also for what was removed, and lists the ' +
+    'problems that have ended within a day. A name that several objects have ' +
     'shows them all. It reads the log of this agent, and needs no quorum. "hivemind log show" shows an entry, ' +
     '"hivemind log search --object" all of them, and "hivemind member why" the evidence that a node is unreachable.',
-  examples: ['hivemind why web-1f2e3d4c', 'hivemind why app/shop', 'hivemind why node/b -o json'],
+  examples: [
+    'hivemind why shop.example.com', 'hivemind why app/shop', 'hivemind why role/nginx', 'hivemind why node/b -o json'
+  ],
   operands: [{ name: 'OBJECT', about: 'NAME, KIND/NAME, node/NAME, an ID, or the host and path of a route.' }],
   options: {},
   watches: true,
@@ -22,7 +26,7 @@ export const why = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await askWhy(client, [object, ...routeNames(object)]).catch(explainOldAgent)
-      return resultOf(reply, style => reply.items.map(one => explanationText(one, style)).join('\n\n'))
+      return resultOf(reply, style => explanationsText(reply.items, style))
     })
   }
 })
