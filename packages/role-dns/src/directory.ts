@@ -158,6 +158,7 @@ export class Directory implements StateTracker<View> {
     const host: Host = {
       id, name, seq, services: this.#machines.servicesOf(name, services), addresses: addressesOf(member),
       server: this.#servers.get(id) ?? null, guests: this.#guests.get(id) ?? [],
+      ...member.isDraining === true && { isDraining: true },
       reachable: member.reachable || id === this.#self.id // A client that gets an answer can reach this node.
     }
     this.#hosts.set(id, host)

@@ -1,59 +1,57 @@
 /**
- * Which services have an active instance on any host. When the first one comes or the last one goes, the records of all
- * standby instances change.
+ * The best rank that each service has on any host. When it changes, so do the records of the instances that had the
+ * best rank before, and of those that have it now.
  */
-import { availabilityOf } from '@hivemind/role'
+import { rankOf } from '@hivemind/role'
 import type { Host } from './view.ts'
 
-/** Ids of hosts with an instance that can get traffic. */
-interface Instances { readonly active: Set<string>, readonly standby: Set<string> }
+interface Offer { readonly name: string, readonly rank: number }
 
 export class ServiceAvailability {
-  readonly #services = new Map<string, Instances>()
-  /** Names of the services of each host. */
-  readonly #offered = new Map<string, readonly string[]>()
+  /** By service and rank, the ids of the hosts with such an instance. */
+  readonly #services = new Map<string, Map<number, Set<string>>>()
+  /** By the id of their host. */
+  readonly #offers = new Map<string, readonly Offer[]>()
   readonly #affected = new Set<string>()
 
-  hasActive (service: string): boolean { return (this.#services.get(service)?.active.size ?? 0) > 0 }
+  /** Infinite for a service without an instance that can get traffic. */
+  bestRankOf (service: string): number { return Math.min(...this.#services.get(service)?.keys() ?? []) }
 
   set (host: Host): void {
-    const available = host.services.flatMap(service => {
-      const availability = availabilityOf(host, service)
-      return availability === null ? [] : [{ name: service.name, availability }]
-    })
-    this.#change(host.id, available.map(({ name }) => name), () => {
-      for (const { name, availability } of available) {
-        const instances = this.#services.get(name) ?? { active: new Set(), standby: new Set() }
-        instances[availability].add(host.id)
-        this.#services.set(name, instances)
-      }
-    })
+    this.#change(host.id, host.services.flatMap(service => {
+      const rank = rankOf(host, service)
+      return rank === null ? [] : [{ name: service.name, rank }]
+    }))
   }
 
-  remove (id: string): void { this.#change(id, [], () => {}) }
+  remove (id: string): void { this.#change(id, []) }
 
-  /** Hosts whose standby instances begin or cease to get traffic, since the last call. */
+  /** Hosts whose instances begin or cease to get traffic because of others, since the last call. */
   takeAffected (): readonly string[] {
     const affected = [...this.#affected]
     this.#affected.clear()
     return affected
   }
 
-  #change (id: string, offered: readonly string[], add: () => void): void {
-    const touched = new Set([...this.#offered.get(id) ?? [], ...offered])
-    const before = new Map([...touched].map(name => [name, this.hasActive(name)]))
-    for (const name of this.#offered.get(id) ?? []) {
-      const instances = this.#services.get(name)
-      instances?.active.delete(id)
-      instances?.standby.delete(id)
+  #change (id: string, offers: readonly Offer[]): void {
+    const former = this.#offers.get(id) ?? []
+    const before = new Map([...former, ...offers].map(({ name }) => [name, this.bestRankOf(name)]))
+    for (const { name, rank } of former) {
+      const ranks = this.#services.get(name)
+      ranks?.get(rank)?.delete(id)
+      if (ranks?.get(rank)?.size === 0) ranks.delete(rank)
     }
-    add()
-    if (offered.length === 0) this.#offered.delete(id)
-    else this.#offered.set(id, offered)
-    for (const [name, hadActive] of before) {
-      const { active, standby } = this.#services.get(name) ?? { active: new Set(), standby: new Set() }
-      if (hadActive !== active.size > 0) for (const host of standby) this.#affected.add(host)
-      if (active.size + standby.size === 0) this.#services.delete(name)
+    for (const { name, rank } of offers) {
+      const ranks = this.#services.get(name) ?? new Map<number, Set<string>>()
+      this.#services.set(name, ranks.set(rank, (ranks.get(rank) ?? new Set<string>()).add(id)))
+    }
+    if (offers.length === 0) this.#offers.delete(id)
+    else this.#offers.set(id, offers)
+    for (const [name, formerBest] of before) {
+      const [ranks, best] = [this.#services.get(name), this.bestRankOf(name)]
+      // The better of the two ranks has no other host than this one.
+      if (best !== formerBest) for (const host of ranks?.get(Math.max(best, formerBest)) ?? []) this.#affected.add(host)
+      if (ranks?.size === 0) this.#services.delete(name)
     }
   }
 }

@@ -19,6 +19,7 @@ export interface Host {
   readonly name: string
   readonly addresses: readonly string[]
   readonly reachable: boolean
+  readonly isDraining?: boolean
   /** Version of its services that is known here; null when it published none. */
   readonly seq: { readonly boot: number, readonly seq: number, readonly at: number } | null
   readonly services: readonly PublishedService[]

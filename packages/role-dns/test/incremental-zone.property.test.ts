@@ -37,7 +37,7 @@ interface State {
 const id = fc.integer({ min: 0, max: HOSTS - 1 }).map(at => `M${at}`)
 /** Names of nodes are unique; `n1` stands for a new name of `h1`. */
 const member = fc.record({
-  id, name: fc.constantFrom('h', 'n'), reachable: fc.boolean(),
+  id, name: fc.constantFrom('h', 'n'), reachable: fc.boolean(), isDraining: fc.boolean(),
   addresses: fc.subarray(['10.0.0.1:7', '10.0.0.2:7', '[fd00::1]:7'])
 }).map(row => ({ ...row, name: row.name + row.id.slice(1) }))
 const service = fc.record({

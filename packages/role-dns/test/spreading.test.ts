@@ -17,6 +17,16 @@ t.test('each address is first once in each round of answers, from the cache or n
   }
 })
 
+t.test('a drained node is in no answer, unless it has the last instance', async t => {
+  const drained = host('a', { addresses: ['10.0.0.1'], isDraining: true, services: [service('web'), service('db')] })
+  const other = host('b', { addresses: ['10.0.0.2'], services: [service('web')] })
+  const one = responder({}, new Zones({ hosts: [drained, other], records: [] }))
+  const ask = (query: string): string =>
+    decode([...one.respond(encodeQuery(query), '127.0.0.1', 'udp', 0)][0] as Buffer).answers.join()
+  t.same(['web', 'db'].map(name => ask(`${name}.service.hive.test A`).match(/10\.0\.0\.\d/g)), [['10.0.0.2'], ['10.0.0.1']])
+  t.match(ask('_why.web.service.hive.test TXT'), /left out, the node is drained/)
+})
+
 t.test('the services of a spare, and of a machine that is being drained, are standbys', async t => {
   const directory = new Directory(CONFIG)
   const none = { put: [], drop: [] }

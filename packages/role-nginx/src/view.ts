@@ -169,6 +169,8 @@ function selectPools (
 ): Pick<View, 'services' | 'draining' | 'offered' | 'reports' | 'servers'> {
   const byService = Map.groupBy(offers, ({ service }) => service)
   const [leaving, spares] = [leavingNodes(state), spareNodes(state)]
+  const drained = new Set(state.members.filter(({ isDraining }) => isDraining).map(({ name }) => name))
+  const routesByPool = Map.groupBy(drained.size === 0 ? [] : routes, targetPool)
   const grouped = new Set(routes.filter(({ groups }) => groups !== undefined).map(targetPool))
   const admitting = new Map(routes.filter(admitsByName).map(route => [targetPool(route), route]))
   const services: Record<string, readonly Instance[]> = {}
@@ -184,8 +186,10 @@ function selectPools (
       const found = byService.get(first.service)?.filter(({ udp }) => udp === (first.udp === true)) ?? []
       const all = withoutSuccessors(found, admitting.get(pool), state.self.name)
       if (grouped.has(pool)) offered[pool] = all.map(namedInstanceOf)
+      const withdrawn = withdrawnOffers(all, routesByPool.get(pool) ?? [], drained, leaving)
+      const toInstance = grouped.has(pool) ? namedInstanceOf : instanceOf
       const having = (wanted: Offer['state']): readonly Instance[] =>
-        all.filter(({ state }) => state === wanted).map(grouped.has(pool) ? namedInstanceOf : instanceOf)
+        all.filter(offer => offer.state === wanted && !withdrawn.includes(offer)).map(toInstance)
       const hasActive = having('active').length > 0
       const instances = having(hasActive ? 'active' : 'standby')
       const staying = instances.filter(({ node }) => !leaving.has(node))
@@ -193,7 +197,7 @@ function selectPools (
       const usual = working.length > 0 ? working : staying
       const used = new Set(firstAdmitted(admitting.get(pool), [working, staying, instances]) ?? usual)
       services[pool] = [...used]
-      draining[pool] = instances.filter(instance => !used.has(instance))
+      draining[pool] = [...instances.filter(instance => !used.has(instance)), ...withdrawn.map(toInstance)]
       const isStandby = !hasActive || usual.length > working.length
       const unconfirmed = having('unconfirmed').map(({ id }) => id)
       reports[pool] = { nodes: all.map(({ node }) => node), unconfirmed, isStandby }
@@ -202,6 +206,25 @@ function selectPools (
   }
   for (const cluster of routes.flatMap(clustersOf)) servers[poolOf([cluster])] = serverOf(cluster)
   return { services, draining, offered, reports, servers }
+}
+
+/**
+ * The instances of drained nodes that others can stand in for, in their group of each route. One that waits to be
+ * admitted by name gets no requests anyway, and stays so that it is tested.
+ */
+function withdrawnOffers (
+  offers: readonly Offer[], routes: readonly Route[], drained: ReadonlySet<string>, leaving: ReadonlySet<string>
+): readonly Offer[] {
+  if (!offers.some(({ node }) => drained.has(node))) return []
+  const usable = offers.filter(({ state }) => state === 'active' || state === 'standby')
+  const others = usable.filter(({ node }) => !drained.has(node) && !leaving.has(node)).map(namedInstanceOf)
+  const isReplaced = (offer: Offer, route: Route): boolean => {
+    const [own] = membersOf(route, [namedInstanceOf(offer)])
+    return own === undefined ? !admitsByName(route) : membersOf(route, others).some(({ group }) => group === own.group)
+  }
+  const grouped = routes.filter(({ groups }) => groups !== undefined)
+  return usable
+    .filter(offer => drained.has(offer.node) && others.length > 0 && grouped.every(route => isReplaced(offer, route)))
 }
 
 /**

@@ -51,6 +51,7 @@ function follow (kept = new KeptInstances()) {
 }
 
 const AWAY = { reachable: false }
+const DRAINED = { isDraining: true }
 const UNCHECKED = { boot: 2, service: { health: 'unknown' } }
 const STARTING = { boot: 2, service: null }
 const STANDBY = { service: { standby: true } }
@@ -75,6 +76,10 @@ const STORIES: Readonly<Record<string, readonly Step[]>> = {
   'a deregistration takes it away, for good': [[1, { a: { service: null } }, ''], [2, { a: STARTING }, '']],
   'the removal of its node takes it away': [[1, { a: AWAY }, 'a'], [2, {}, '']],
   'the end of its role takes it away': [[1, { a: { ...STARTING, publishes: [] } }, '']],
+  'a drain withdraws an instance, unless it is the last': [
+    [1, { a: DRAINED, b: {} }, 'b'], [2, { a: DRAINED, b: STANDBY }, 'b'], [3, { a: DRAINED, b: DRAINED }, 'a,b'],
+    [4, { a: DRAINED, b: { service: { health: 'failing' } } }, 'a'], [5, { a: {}, b: {} }, 'a,b']
+  ],
   'an instance on a drained node goes with its agent': [[1, { a: { ...AWAY, isDraining: true } }, '']],
   'an instance that was never confirmed gets no traffic': [[1, { a: {}, b: UNCHECKED, c: AWAY }, 'a']],
   'a standby waits while the active instance is kept': [
@@ -113,6 +118,13 @@ t.test('a TCP route uses a kept instance only while it has no other', async t =>
   const used = (nodes: Nodes): string =>
     nodesIn({ 'service:web': preferListed(route('tcp:5432', '/', 'service:web'), services, viewOf(nodes)) })
   t.same([used({ a: AWAY, b: {} }), used({ a: AWAY, b: AWAY })], ['b', 'a,b'])
+})
+
+t.test('a drain leaves each group of a route its last instance', async t => {
+  const [blue, green] = ['blue', 'green'].map(tag => ({ service: { tags: [tag] } }))
+  const groups = [{ name: 'blue', weight: 90 }, { name: 'green', weight: 10 }]
+  const view = viewOf({ a: { ...blue, ...DRAINED }, b: { ...green, ...DRAINED }, c: { ...green } }, [], { groups })
+  t.same([view.services, view.draining].map(nodesIn), ['a,c', 'b'])
 })
 
 t.test('a TCP route prefers a live standby to a kept primary', async t => {

@@ -70,6 +70,7 @@ export {
   instancesOf,
   type PublishedService,
   publishedServices,
+  rankOf,
   SERVICES,
   type ServiceInstance,
   serviceAddresses

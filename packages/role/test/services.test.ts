@@ -32,6 +32,13 @@ t.test('standby instances get traffic only when no other instance can', async t 
     ['b 10.0.0.2:80', 'c 10.0.0.3:80'])
 })
 
+t.test('the instances of drained nodes get traffic only if they are the last', async t => {
+  const members = [member('a', { isDraining: true }), member('b', { isDraining: true }), member('c')]
+  const drained = [web('a'), web('b', { standby: true })]
+  t.same(found(members, [...drained, web('c', { standby: true })]), ['c 10.0.0.3:80'])
+  t.same(found(members, [...drained, web('c', { health: 'failing' })]), ['a 10.0.0.1:80'])
+})
+
 t.test('facts are missing from publishers that sent none, are unreachable, or sent old ones', async t => {
   const load = ['load']
   const members = [

@@ -6,7 +6,7 @@
  * `_why.NAME` explains the records of a name.
  */
 import { isIPv4 } from 'node:net'
-import { availabilityOf, type PublishedService, serviceAddresses } from '@hivemind/role'
+import { type PublishedService, rankOf, serviceAddresses } from '@hivemind/role'
 import type { Config } from '../config.ts'
 import type { ServiceAvailability } from '../service-availability.ts'
 import type { Host, StaticRecord } from '../view.ts'
@@ -27,7 +27,7 @@ const GUEST = label('guest')
 const WHY = label('_why')
 
 /** Whether a service has instances that are no standbys. */
-type Availability = Pick<ServiceAvailability, 'hasActive'>
+type Availability = Pick<ServiceAvailability, 'bestRankOf'>
 
 export function hostRecords (
   host: Host, { main, all }: Apexes, { ttlSeconds }: Config, availability: Availability
@@ -114,10 +114,10 @@ function * serviceSets (
     const { name, instance, protocol, port } = service
     const at = joined(label(name) + SERVICE, main)
     const addresses = serviceAddresses(host, service)
-    const available = availabilityOf(host, service)
-    const isSpare = available === 'standby' && availability.hasActive(name)
+    const rank = rankOf(host, service)
+    const isSpare = rank !== null && rank > availability.bestRankOf(name)
     yield explanation(at, reasonOf(host, service, addresses, isSpare), ttl)
-    if (available === null || isSpare) continue
+    if (rank === null || isSpare) continue
     const place = joined((instance === undefined ? '' : label(instance)) + label(host.name), at)
     const srv = [srvRdata(0, 0, port, place)]
     yield * addressSets(at, addresses, ttl)
@@ -135,7 +135,7 @@ function reasonOf (
   const what = `${host.name} ${addresses.join(' ')} port ${service.port}`
   if (!host.reachable) return `${what}: left out, the node is unreachable`
   if (addresses.length === 0) return `${what}: left out, the node has no known address`
-  if (isSpare) return `${what}: left out, it is a standby, and others work`
+  if (isSpare) return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
   if (service.health === 'passing') return `${what}: passing`
   return `${what}: left out, ${service.health}${publicReason(service)}`
 }

@@ -63,7 +63,7 @@ function ipAddressIn (text: string): readonly string[] {
   }
 }
 
-interface Node { readonly reachable: boolean, readonly addresses: readonly string[] }
+type Node = Pick<MemberRow, 'reachable' | 'addresses' | 'isDraining'>
 
 /** Addresses at which a node offers a service. */
 export const serviceAddresses = (
@@ -74,6 +74,15 @@ export const serviceAddresses = (
 export function availabilityOf (node: Node, service: PublishedService): 'active' | 'standby' | null {
   if (!node.reachable || service.health !== 'passing' || serviceAddresses(node, service).length === 0) return null
   return service.standby ? 'standby' : 'active'
+}
+
+/**
+ * The instances of a service with the lowest rank get its traffic: the active ones, or else the standbys, and those of
+ * drained nodes only if they are the last. Null for one that cannot get any.
+ */
+export function rankOf (node: Node, service: PublishedService): number | null {
+  if (availabilityOf(node, service) === null) return null
+  return (node.isDraining === true ? 2 : 0) + (service.standby ? 1 : 0)
 }
 
 /** An instance of a service that gets traffic. */
@@ -98,20 +107,20 @@ export function instancesByService (
   { members, feeds, self }: ServiceState
 ): ReadonlyMap<string, readonly ServiceInstance[]> {
   const published = new Map(feeds.filter(({ topic }) => topic === SERVICES).map(row => [row.origin, row]))
-  const all = members.flatMap(({ id, name, addresses, reachable }) => {
+  const all = members.flatMap(({ id, name, addresses, reachable, isDraining }) => {
     const row = published.get(id)
     if (row === undefined) return []
     // This node can reach itself, whatever others observe.
-    const node = { addresses: addressesOf({ addresses }), reachable: reachable || id === self.id }
+    const node = { addresses: addressesOf({ addresses }), reachable: reachable || id === self.id, isDraining }
     return publishedServices(row).services.map(found => {
       const { port, protocol, tags } = found
       const instance = { node: name, member: id, addresses: serviceAddresses(node, found), port, protocol, tags }
-      return { service: found.name, instance, availability: availabilityOf(node, found) }
+      return { service: found.name, instance, rank: rankOf(node, found) }
     })
   })
   return new Map([...Map.groupBy(all, ({ service }) => service)].map(([service, found]) => {
-    const chosen = found.some(({ availability }) => availability === 'active') ? 'active' : 'standby'
-    const instances = found.filter(({ availability }) => availability === chosen).map(({ instance }) => instance)
+    const best = Math.min(...new Set(found.flatMap(({ rank }) => rank ?? [])))
+    const instances = found.filter(({ rank }) => rank === best).map(({ instance }) => instance)
     return [service, instances.sort((one, other) => one.node < other.node ? -1 : 1)]
   }))
 }
