@@ -5,11 +5,13 @@
  * GUEST_SEEDS sets the number of seeds, and GUEST_FIRST the first one.
  */
 import t from 'tap'
-import { nextStep } from '../src/hypervisor/guests/step.ts'
+import { Preparation } from '../src/hypervisor/guests/moves/preparation.ts'
+import { type LocalGuest, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
 import { restoreVm } from '../src/shared/vm.ts'
 import { Model } from './guest-model.ts'
 import { disturb, turn } from './model-events.ts'
 import { randomFrom } from './random.ts'
+import { replicaOf } from './replica-order.ts'
 
 const SEEDS = Number(process.env['GUEST_SEEDS'] ?? 300)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 1)
@@ -67,4 +69,17 @@ t.test('a guest that was received for a move that did not happen starts from its
 t.test("a team's own field with the name of a later one leaves its guest usable", async t => {
   const { backup, replaces } = restoreVm('v', 'web', { backup: true, replaces: 'old-web' })
   t.same([backup, replaces], [undefined, undefined])
+})
+
+t.test('a replica with routes serves until its next node is ready, and is withdrawn before it stops', async t => {
+  const definition = replicaOf({ runtime: {} }, { services: [{ name: 'web', port: 80 }] })
+  const replica = { ...restoreVm('R', 'web', definition), parent: 'a', moveTo: 'b', move: 1 }
+  const preparation = new Preparation()
+  const steps = [0, 60, 62, 64, 66].map(seconds => {
+    const around = { self: 'a', refused: 0, peer: { move: 1, prepared: seconds >= 60 } } as Surroundings
+    const due = { action: 'shutdown', state: 'migrating' } as const
+    const { action, state } = preparation.before(due, replica, {} as LocalGuest, around, seconds * 1_000)
+    return `${action} ${state}`
+  })
+  t.same(steps, ['rest running', 'rest running', 'rest running', 'rest stopping', 'shutdown migrating'])
 })

@@ -12,6 +12,12 @@ import { exchanged, type LocalGuest, type Step, type Surroundings } from '../ste
 /** Then the size counts as unknown. */
 const MEASURE_MS = 30_000
 
+/**
+ * A replica with routes serves on until the balancers have had time to learn that they must hold its requests. Then it
+ * is withdrawn, and finishes those that it has.
+ */
+const HANDOVER_MS = { serving: 3_000, finishing: 3_000 } as const
+
 /** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
 export async function usedBytes (directory: string): Promise<number> {
   const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS })
@@ -34,9 +40,10 @@ export class Preparation {
   /** Number of the move for which this node is ready to take the guest. */
   ready = 0
   #measured: { readonly move: number, bytes: number | null } = { move: 0, bytes: null }
+  #handover = { move: 0, sinceMs: 0 }
 
   /** What to do before a step that was chosen; the same step if there is nothing. */
-  before (step: Step, vm: Vm, local: LocalGuest, around: Surroundings): PreparedStep {
+  before (step: Step, vm: Vm, local: LocalGuest, around: Surroundings, nowMs = performance.now()): PreparedStep {
     const { self, peer, refused } = around
     if (vm.moveTo === '' || vm.moveTo === vm.parent) return step
     if (vm.moveTo === self) {
@@ -45,7 +52,20 @@ export class Preparation {
     }
     // A node of 0.1.1 says nothing about it, and is not waited for.
     const isWaiting = peer === null || peer.prepared === false || refused === vm.move
-    return step.action === 'shutdown' && step.state === 'migrating' && isWaiting ? { ...step, action: 'rest' } : step
+    if (step.action !== 'shutdown' || step.state !== 'migrating') return step
+    const hasRoutes = vm.replica?.runtime !== undefined && (vm.services ?? []).length > 0
+    const state = hasRoutes && refused !== vm.move ? this.#handOver(vm, isWaiting, nowMs) : step.state
+    return isWaiting || state !== step.state ? { action: 'rest', state } : step
+  }
+
+  /** @returns the state that the replica shows; `migrating` once it may be shut down */
+  #handOver ({ move }: Vm, isWaiting: boolean, nowMs: number): Step['state'] {
+    if (this.#handover.move !== move) {
+      if (isWaiting) return 'running'
+      this.#handover = { move, sinceMs: nowMs }
+    }
+    const withdrawnMs = nowMs - this.#handover.sinceMs - HANDOVER_MS.serving
+    return withdrawnMs < 0 ? 'running' : withdrawnMs < HANDOVER_MS.finishing ? 'stopping' : 'migrating'
   }
 
   /** On the node that has the guest: add what it needs. @returns null while its disks are measured */
