@@ -236,3 +236,11 @@ t.test('a replica of a global service gets its own node or none', async t => {
   for (const hint of ['b', 'c']) await cluster.add(hint, { ...replicaOf({ runtime: { global: true } }), hint })
   t.same(Object.fromEntries(cluster.rows.map(({ name, parent }) => [name, parent])), { b: 'b', c: '' })
 })
+
+t.test('the forecast of a drain names the guests for which the others have left no room', async t => {
+  const cluster = new Replicas({ memoryMiB: 600 })
+  for (const name of ['one', 'two', 'three']) await cluster.add(name, WEB, 'a')
+  await cluster.add('global', startedReplica(replicaOf({ runtime: { global: true } })), 'a')
+  t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
+    { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } })
+})

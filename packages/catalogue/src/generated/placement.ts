@@ -38,6 +38,7 @@ export const placement: ShippedRole = {
     {"name":"vm-logs","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"vm-exec","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-nodes","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"drain-forecast","reads":true,"permission":{"needs":"viewer"}},
     {"name":"warnings","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-disks","reads":true,"permission":{"needs":"viewer"}},
     {"name":"vm-adopt","reads":false,"permission":{"needs":"admin","ownNode":true}},

@@ -79,7 +79,8 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   if (target === undefined || next === undefined || at.isChanged(target) || passed >= next.wanted) return []
   if (!at.timers.hasLasted(`missing ${at.name} ${name}`, LIMITS_MS.missing)) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
-  const isDown = passed === 0 && next.leaving.every(({ phase }) => phase !== 'running')
+  const isMoving = replica?.phase !== 'unknown' && Boolean(replica?.row.definition['moveTo'])
+  const isDown = passed === 0 && !isMoving && next.leaving.every(({ phase }) => phase !== 'running')
   const remedy = remedyFor(target, replica, at)
   return [{
     type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,

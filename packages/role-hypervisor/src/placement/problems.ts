@@ -41,8 +41,10 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   if (vm.follows !== undefined || setsOf([vm], view).some(({ promotion }) => promotion === 'switchover')) return null
   const { name, wanted } = vm
   const { state, node, problem, isSettled } = guestState(vm, view)
+  // The deployer knows whether a service is down without this replica: in a drain, its predecessor still serves.
+  const isSuccessor = vm.type === 'replica' && state === 'placing'
   const about = {
-    object: `vm/${name}`, severity: wanted === 'running' && state !== 'running' ? 'critical' : 'warning',
+    object: `vm/${name}`, severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning',
     remedy: `See its state (hivemind vm show ${name}), and where it fits: hivemind vm place ${name} --explain`
   } as const
   if (state === 'placing')

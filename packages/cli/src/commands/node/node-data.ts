@@ -30,6 +30,23 @@ export function checkNoData ({ name, data = [] }: MemberShown, command: string):
   })
 }
 
+interface StrandedGuest { readonly name: string, readonly reason: string }
+
+/** The guests of a node that fit nowhere else. @returns undefined if `placement` cannot tell */
+export async function strandedGuests (
+  { progress }: Context, client: Client, node: string
+): Promise<readonly StrandedGuest[] | undefined> {
+  if (!(await client.call('role-list')).items.some(({ name }) => name === 'placement')) return []
+  try {
+    const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
+    return reply.type === 'reply' ? reply.reply.item.answer as unknown as readonly StrandedGuest[] : undefined
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
+    return undefined
+  }
+}
+
 /** Wait until a node has no data, or all that is left has a problem. @returns a sentence for each that is left */
 export async function dataMoved (
   { progress, io: { stop } }: Context, client: Client, id: string, waitMs: number

@@ -1,12 +1,15 @@
-/** `hivemind vm nodes`: the nodes that run guests, and what they have left; and what `doctor` warns of. */
+/** `hivemind vm nodes`: the nodes that run guests, and what they have left; what `doctor` and a drain warn of. */
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { isGuest } from '../../shared/vm.ts'
 import { runcWarnings } from '../checks/runc.ts'
-import { capacityOf } from '../scoring/scorers.ts'
+import { strandedGuests } from '../scoring/drain-forecast.ts'
+import { capacityOf, scorers } from '../scoring/scorers.ts'
 import { sizeText } from '../scoring/scoring.ts'
 import type { Host } from '../view.ts'
 import type { Asks, Commands } from './asks.ts'
+
+const STRANDED_MAX = 100
 
 const stateOf = ({ reachable, isDraining, offer }: Host): string =>
   !reachable ? 'unreachable' : offer === null ? 'unknown' : isDraining ? 'drained' : 'ready'
@@ -25,6 +28,8 @@ export const hypervisorAsks: Asks = {
       }
     })
   }, { reads: true }),
+  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }),
+    ({ node }, { view }) => strandedGuests(node, view, scorers.present).slice(0, STRANDED_MAX), { reads: true }),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 
