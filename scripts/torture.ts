@@ -28,7 +28,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
-       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--healing] [--seed N]
+       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--healing] [--reboots] [--seed N]
        npm run torture -- --setup PARTS
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
@@ -49,6 +49,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
   --healing     instead: replicas hang, break, lose their power, and lose their database for five minutes
+  --reboots     instead: drain, reboot and take back three nodes in turn, under load
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
   --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
 examples:
@@ -81,6 +82,7 @@ const { values } = parseArgs({
     uploads: { type: 'string' },
     rollouts: { type: 'string' },
     healing: { type: 'boolean' },
+    reboots: { type: 'boolean' },
     backups: { type: 'string' },
     standbys: { type: 'string' },
     help: { type: 'boolean' }
@@ -101,7 +103,7 @@ function misused (): never {
 }
 
 const isForApplications =
-  [values.updates, values.uploads, values.rollouts, values.healing].some(value => value !== undefined)
+  [values.updates, values.uploads, values.rollouts, values.healing, values.reboots].some(value => value !== undefined)
 const seedOf = (): number => whole(values.seed, Date.now() % 1_000_000)
 
 async function hurt (): Promise<number> {
@@ -120,8 +122,8 @@ async function broken (): Promise<number> {
     const [updates = 0, volumeUpdates = 0, rollouts = 0] = [values.updates, values.uploads, values.rollouts].map(text =>
       text === undefined ? 0 : whole(text, 1)
     )
-    const { healing = false } = values
-    return await tortureApplications(say, { updates, volumeUpdates, rollouts, healing, seed: seedOf() })
+    const { healing = false, reboots = false } = values
+    return await tortureApplications(say, { updates, volumeUpdates, rollouts, healing, reboots, seed: seedOf() })
   }
   if (values.requests !== undefined)
     return await tortureTraffic(say, { requests: whole(values.requests, 200_000), seed: seedOf() })

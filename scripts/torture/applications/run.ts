@@ -11,6 +11,7 @@ import { expectOk } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 import { hurtReplicas } from './healing.ts'
 import { Kills } from './kills.ts'
+import { rebootNodes } from './reboots.ts'
 import { applyFlawed, update } from './updates.ts'
 import { updateVolumeService } from './volume-updates.ts'
 
@@ -19,12 +20,13 @@ export interface ApplicationOptions {
   readonly volumeUpdates: number
   readonly rollouts: number
   readonly healing: boolean
+  readonly reboots: boolean
   readonly seed: number
 }
 
 /** @returns the number of violations */
 export async function tortureApplications (
-  say: (line: string) => void, { updates, volumeUpdates, rollouts, healing, seed }: ApplicationOptions
+  say: (line: string) => void, { updates, volumeUpdates, rollouts, healing, reboots, seed }: ApplicationOptions
 ): Promise<number> {
   const lacking = appsUnavailable()
   if (lacking !== false) throw new Error(`applications cannot run here: ${lacking}`)
@@ -39,6 +41,7 @@ export async function tortureApplications (
     const shop = new Shop(cluster.fleet.directory)
     await cluster.fleet.voters(HOSTS.length)
     if (healing) for await (const cycle of hurtReplicas(cluster, shop)) report(cycle)
+    if (reboots) for await (const cycle of rebootNodes(cluster, shop, cleanup)) report(cycle)
     if (volumeUpdates > 0) for await (const cycle of updateVolumeService(cluster, shop, volumeUpdates)) report(cycle)
     if (updates + rollouts > 0) expectOk(await cluster.apply(shop.write('first'), ['--yes']))
     for (let nth = 1; nth <= updates; nth++) report(await update(cluster, shop, `update-${nth}`))

@@ -7,12 +7,10 @@ import { expectOk, until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 
 const START_SECONDS = 3
-/** A node that moves a replica does not wait for the balancers. This is what two clients send in a second. */
-const DRAIN_FAILURES_MAX = 20
 
 /** @param order - the starts and ends of the program that the change must cause */
 async function underLoad (
-  addresses: readonly string[], title: string, order: string, change: () => Promise<unknown>, failuresMax = 0
+  addresses: readonly string[], title: string, order: string, change: () => Promise<unknown>
 ): Promise<Cycle> {
   const [address = ''] = addresses
   const [runs, requests] = [await linesOf(address, 'runs'), await linesOf(address, 'requests')]
@@ -31,7 +29,7 @@ async function underLoad (
     errors: [
       ...events === order ? [] : [`expected ${order}`],
       ...isEachStoredOnce ? [] : [`the volume has ${stored} of the requests`],
-      ...load.failures.length > failuresMax ? load.failures : []
+      ...load.failures
     ]
   }
 }
@@ -51,5 +49,5 @@ export async function * updateVolumeService (cluster: AppHosts, shop: Shop, upda
   const home = HOSTS.find(host => cluster.containers(host).length > 0) ?? ''
   const others = HOSTS.filter(host => host !== home).map(host => cluster.network.ip(host))
   const drain = async (): Promise<string> => await cluster.hivemind('node', 'drain', home)
-  yield await underLoad(others, 'drain', 'end, start', drain, DRAIN_FAILURES_MAX)
+  yield await underLoad(others, 'drain', 'end, start', drain)
 }
