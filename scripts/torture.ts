@@ -28,7 +28,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --requests N [--seed N]
        npm run torture -- --clusters [--seed N]
        npm run torture -- --upgrade COMMIT
-       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--healing] [--reboots] [--seed N]
+       npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--jobs N] [--healing] [--reboots] [--seed N]
        npm run torture -- --setup PARTS
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
@@ -48,6 +48,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --updates N   instead: update an application N times under load, then apply three bad versions
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
   --rollouts N  instead: kill a process during each of N rollouts, then lose a node
+  --jobs N      instead: N kills around the times of a job of every minute; 5 try all of them
   --healing     instead: replicas hang, break, lose their power, and lose their database for five minutes
   --reboots     instead: drain, reboot and take back three nodes in turn, under load
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
@@ -81,6 +82,7 @@ const { values } = parseArgs({
     updates: { type: 'string' },
     uploads: { type: 'string' },
     rollouts: { type: 'string' },
+    jobs: { type: 'string' },
     healing: { type: 'boolean' },
     reboots: { type: 'boolean' },
     backups: { type: 'string' },
@@ -102,8 +104,8 @@ function misused (): never {
   process.exit(2)
 }
 
-const isForApplications =
-  [values.updates, values.uploads, values.rollouts, values.healing, values.reboots].some(value => value !== undefined)
+const counts = [values.updates, values.uploads, values.rollouts, values.jobs]
+const isForApplications = [...counts, values.healing, values.reboots].some(value => value !== undefined)
 const seedOf = (): number => whole(values.seed, Date.now() % 1_000_000)
 
 async function hurt (): Promise<number> {
@@ -119,11 +121,10 @@ async function broken (): Promise<number> {
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
   if (values.standbys !== undefined) return await tortureStandbys(say, whole(values.standbys, 30), seedOf())
   if (isForApplications) {
-    const [updates = 0, volumeUpdates = 0, rollouts = 0] = [values.updates, values.uploads, values.rollouts].map(text =>
-      text === undefined ? 0 : whole(text, 1)
-    )
+    const [updates = 0, volumeUpdates = 0, rollouts = 0, jobs = 0] =
+      counts.map(text => text === undefined ? 0 : whole(text, 1))
     const { healing = false, reboots = false } = values
-    return await tortureApplications(say, { updates, volumeUpdates, rollouts, healing, reboots, seed: seedOf() })
+    return await tortureApplications(say, { updates, volumeUpdates, rollouts, jobs, healing, reboots, seed: seedOf() })
   }
   if (values.requests !== undefined)
     return await tortureTraffic(say, { requests: whole(values.requests, 200_000), seed: seedOf() })

@@ -10,6 +10,7 @@ import { createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
 import { FakeProvider } from '../../packages/clouds/test/fake-provider.ts'
 import { push, type Registry, startRegistry } from '../../packages/role-hypervisor/test/registry.ts'
+import { buildImage } from '../docker/stacks/images.ts'
 import { runSystem } from '../support/cleanup.ts'
 import { createLan, GATEWAY } from '../support/host-network.ts'
 import { Pebble } from '../support/pebble.ts'
@@ -29,12 +30,23 @@ const CATALOGUE = {
   '/images': { images: [{ id: 1 }] }
 }
 
+/** Each writes an image of Docker Hub into a directory, and returns the path of the archive. */
+const IMAGES: Readonly<Record<string, (directory: string) => string>> = {
+  'nginx:alpine': writeNginxImage,
+  'postgres:15' (directory) {
+    const archive = join(directory, 'postgres.tar')
+    buildImage('postgres', archive)
+    return archive
+  }
+}
+
 export class Internet {
   /** The certificates that a machine needs to trust the servers, and what the CA issues. */
   trusted = ''
   readonly #directory: string
   readonly #ca: Pebble
   readonly #cloud = new FakeProvider('hetzner')
+  readonly #offered = new Set<string>()
   #registry: Registry | null = null
   #nameServer: ChildProcess | null = null
   #front: Server | null = null
@@ -67,12 +79,14 @@ export class Internet {
     ], { stdio: 'ignore' })
   }
 
-  /** Only some pages need the registry, and its image takes seconds to build. */
-  async offerImages (): Promise<void> {
-    if (this.#registry !== null) return
-    this.#registry = await startRegistry(this.#directory)
-    const image = `docker-archive:${writeNginxImage(this.#directory)}`
-    await push(image, this.#registry, 'library/nginx:alpine')
+  /** Only those that a text names, because each takes seconds to build. */
+  async offerImages (text: string): Promise<void> {
+    for (const [name, write] of Object.entries(IMAGES)) {
+      if (!text.includes(name) || this.#offered.has(name)) continue
+      this.#offered.add(name)
+      this.#registry ??= await startRegistry(this.#directory)
+      await push(`docker-archive:${write(this.#directory)}`, this.#registry, `library/${name}`)
+    }
   }
 
   #forward (asked: IncomingMessage, answer: ServerResponse): void {

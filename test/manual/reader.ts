@@ -78,7 +78,7 @@ export async function followSessions (sessions: ReadonlyArray<readonly string[]>
   try {
     await internet.start()
     for (const pages of sessions.filter(pages => wanted === undefined || pages.join().includes(`${wanted}.md`))) {
-      if (pages.some(page => textOf(page).includes('nginx:alpine'))) await internet.offerImages()
+      await internet.offerImages(pages.map(textOf).join('\n'))
       const session = new Session({ directory: mkdtempSync(join(directory, 's')), trusted: internet.trusted })
       await followPages(pages, session).finally(() => session.end())
     }

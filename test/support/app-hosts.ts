@@ -6,7 +6,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
+import { type AppStatus, DEPLOYER, type RunStatus } from '@hivemind/contracts'
 import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import type { Rollout } from '../../packages/cli/src/commands/application/follow.ts'
 import { skip as lacksNginx } from '../../packages/role-nginx/test/nginx.ts'
@@ -67,6 +67,13 @@ export class AppHosts {
   async status (name: string): Promise<AppStatus> {
     const reply = await this.living.client.askRole({ role: DEPLOYER, ask: 'app-show', input: { name }, reads: true })
     return (reply.type === 'reply' ? reply.reply.item.answer : null) as unknown as AppStatus
+  }
+
+  /** The newest first. */
+  async runs (name: string, service: string): Promise<readonly RunStatus[]> {
+    const input = { name, service }
+    const reply = await this.living.client.askRole({ role: DEPLOYER, ask: 'app-runs', input, reads: true })
+    return (reply.type === 'reply' ? reply.reply.item.answer : null) as unknown as RunStatus[]
   }
 
   async holder (role: string): Promise<Agent> {

@@ -120,6 +120,10 @@ for (const [keys, note] of NOTES) {
 const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['enviroment: []', /^compose.yaml:4: services.web.enviroment: unknown key; did you mean "environment"\?$/],
   ['healthcheck:\n  retry: 3', /:5: services.web.healthcheck.retry: unknown key/],
+  ['x-hivemind: { schedule: nightly }', /expected five fields/],
+  ['x-hivemind: { schedule: "@daily", time_zone: Mars/Olympus }', /expected a time zone/],
+  ['x-hivemind: { schedule: "@daily", timeout: 0s }', /at least 1/],
+  ['x-hivemind: { timeout: 1h }', /only a job has a time limit/],
   ['x-hivemind: { rout: a.test }', /unknown key; expected .*route/],
   ['x-hivemind: { cache: 1m }', /cache: expected a "route" beside it/],
   ['x-hivemind: { route: a.test, port: 1, allow: [office] }', /expected an address, or a network/],
@@ -275,4 +279,11 @@ t.test('a global service has no volume and no number of replicas, and is no job'
   t.same(read(web('deploy: { mode: global }')).services[0]?.spec.runtime, { global: true })
   for (const keys of ['volumes: [/data]', 'scale: 2', 'x-hivemind: { job: true }'])
     t.match(refusal(web(`deploy: { mode: global }\n${keys}`)), /a global service/, keys)
+})
+
+t.test('a schedule makes a service a job, for which no other one can wait', async t => {
+  const keys = 'x-hivemind: { schedule: "0  3 * * *", time_zone: Europe/Amsterdam, timeout: 1h }'
+  t.has(read(web(keys)).services[0]?.spec,
+    { job: true, schedule: { cron: '0 3 * * *', timeZone: 'Europe/Amsterdam' }, timeoutSeconds: 3_600 })
+  t.match(refusal(web(keys, '  other: { image: app, depends_on: [web] }')), /nothing can wait for it/)
 })

@@ -6,6 +6,7 @@
 import { LIMITS, NAMES, readSelector } from '@hivemind/base'
 import * as z from 'zod'
 import { backupSchedule } from './backup.ts'
+import { jobSchedule, jobTimeoutSeconds } from './job.ts'
 import { isStream, matchProblem } from './route-match.ts'
 import { checkedSettings, settingsConflict } from './route-settings.ts'
 import { parseTestRequest } from './route-test.ts'
@@ -190,6 +191,10 @@ export const serviceDraft = z.strictObject({
   container: containerSpec.prefault({}),
   /** A job runs to its end, before the services that wait for it. It has one replica. */
   job: z.boolean().default(false),
+  /** A job that has one runs at these times, and not during rollouts. */
+  schedule: jobSchedule.optional(),
+  /** A job is stopped after this time, and has failed then. */
+  timeoutSeconds: jobTimeoutSeconds.optional(),
   replicas: z.int().min(0).max(APPLICATION_LIMITS.replicasMax).default(1),
   /** With `restart`, the service gets new replicas whenever the other one does. */
   dependsOn: z.array(z.strictObject({
@@ -292,10 +297,12 @@ export function applicationProblems (services: readonly Named[]): readonly Servi
     for (const { service, condition } of spec.dependsOn) {
       const other = byName.get(service)
       if (other === undefined) add('dependsOn', `there is no service ${service}`)
+      else if (other.spec.schedule) add('dependsOn', `${service} has a schedule, so nothing can wait for it`)
       else if (condition === 'completed' && !other.spec.job) add('dependsOn', `${service} is no job`)
     }
     if (!ordered.has(name)) add('dependsOn', 'the services that it waits for wait for each other')
     if (spec.job && spec.replicas > 1) add('replicas', 'a job has one replica')
+    if (!spec.job && (spec.schedule ?? spec.timeoutSeconds)) add('job', 'only a job has a schedule or a timeout')
     const sharing = networkSharingProblem(one, byName)
     if (sharing !== null) add('runtime', sharing)
     const global = globalProblem(spec)

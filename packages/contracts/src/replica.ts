@@ -39,12 +39,14 @@ export const replicaFields = z.object({
   revision: z.string().max(128),
   /** It is started at most once. */
   job: z.boolean().default(false),
+  /** Its program waits for the client of `app run`, who has the key with this SHA-256. */
+  attachHash: sha256.optional(),
   /** By content: somebody may give the name of an image to another one. */
   image: sha256,
   filesImage: sha256.optional(),
   files: serviceDraft.shape.files,
   secrets: serviceDraft.shape.secrets,
-  /** In its networks. */
+  /** In its networks. The guest of a run has none, so that it gets no connections that are meant for its service. */
   names: z.array(z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/)).max(16).default([]),
   /** Without a limit, it shares all CPUs of its node. */
   hasCpuLimit: z.boolean().default(false),
@@ -67,6 +69,8 @@ type Definition = Readonly<Record<string, unknown>>
 export interface ReplicaOrder
   extends Pick<ReplicaFields, 'application' | 'service' | 'revision' | 'isClone' | 'after'> {
   readonly spec: ServiceSpec
+  /** Set for the guest of a run. */
+  readonly run?: Pick<ReplicaFields, 'attachHash'> | undefined
   /** The resources of `spec.image` and `spec.filesImage`. */
   readonly images: { readonly image: Definition, readonly filesImage?: Definition | undefined }
   /** Name of the secret with its private part; empty for none. */
@@ -95,7 +99,7 @@ export function replicaDefinition (order: ReplicaOrder): Definition {
     application, service, revision, job, files, secrets, rights, readOnly, tmpfs, capDrop, hostname, extraHosts,
     image: images.image['sha256'], filesImage: images.filesImage?.['sha256'],
     names: [...new Set([service, ...aliases])], hasCpuLimit: container.cpus !== undefined, isClone,
-    runtime, sharesMemory, concurrent, after
+    runtime, sharesMemory, concurrent, after, ...order.run && { names: [], attachHash: order.run.attachHash }
   }
   return withoutUndefined({
     driver: 'container', image: spec.image, memoryMiB: memoryMiBOf(spec),

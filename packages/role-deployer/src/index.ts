@@ -2,9 +2,10 @@
  * The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See
  * docs/how-to/applications.md.
  */
-import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
+import { jobAsks, jobCommands } from './commands/jobs.ts'
 import { orderAsks } from './commands/orders.ts'
 import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
@@ -24,6 +25,7 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
   about: 'Rolls out applications, and keeps their replicas running.',
   holders: 'one',
   degraded: 'stop',
+  performs: [JOBS],
   watches: {
     members: true, resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name], feeds: READ_TOPICS
   },
@@ -41,8 +43,8 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
     prune: { ms: 5_000, run: async context => await desk.prune(context) },
     expire: { ms: 5_000, run: async context => await desk.expire(context) }
   },
-  asks: { ...orderAsks(desk), ...queryAsks, ...programAsks },
-  commands: { ...queryCommands, ...programCommands }
+  asks: { ...orderAsks(desk), ...jobAsks(desk), ...queryAsks, ...programAsks },
+  commands: { ...queryCommands, ...programCommands, ...jobCommands }
 })
 
 export const role = deployerRole(new OrderDesk(Date.now))

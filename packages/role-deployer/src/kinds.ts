@@ -1,5 +1,5 @@
-/** The kinds of the deployer: an application, its releases, and the revisions of their services. Pure. */
-import { type DefinitionOf, defineKind, type Kind, serviceSpec, shadowOrder } from '@hivemind/contracts'
+/** The kinds of the deployer: an application, its releases, the revisions of their services, and runs. Pure. */
+import { type DefinitionOf, defineKind, type Kind, RUN_STATES, serviceSpec, shadowOrder } from '@hivemind/contracts'
 import * as z from 'zod'
 import { REASON_MAX, rolloutState, shadowResult } from './rollout/state.ts'
 
@@ -13,8 +13,8 @@ const pastRelease = z.object({
 export type PastRelease = z.output<typeof pastRelease>
 
 /**
- * The rollout writes `serving`, `rollout` and, after a shadow, `scale`. Orders of people write the rest, each in one
- * write.
+ * The rollout writes `serving`, `scheduledSince`, `rollout` and, after a shadow, `scale`. Orders of people write the
+ * rest, each in one write.
  */
 export const APP = defineKind('hivemind-app', {
   version: count('Number of the last order. One that was planned before it is refused.'),
@@ -29,6 +29,8 @@ export const APP = defineKind('hivemind-app', {
   preview: z.object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) }).optional()
     .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),
   limited: z.boolean().optional().describe('Whether it gets default limits, because a deployer has ordered a release.'),
+  scheduledSince: z.record(z.string(), z.int()).optional()
+    .describe('By job, since when it has had its schedule, in milliseconds since 1970.'),
   removing: z.boolean().optional().describe('Whether it is being removed.'),
   rollout: rolloutState.optional().describe('How far the last rollout is.')
 })
@@ -64,11 +66,46 @@ export const REVISION = defineKind('hivemind-revision', {
 })
 export type Revision = DefinitionOf<typeof REVISION>
 
-export const KINDS = [APP, RELEASE, REVISION] as const
+const oneOff = z.object({
+  revision: z.string(),
+  program: z.object({ command: z.array(z.string()).optional(), entrypoint: z.array(z.string()).optional() }),
+  readOnly: z.array(z.string())
+})
+export type OneOff = z.output<typeof oneOff>
+
+const time = (about: string): z.ZodInt => z.int().min(0).max(8e15).describe(`${about}, in milliseconds since 1970.`)
+const note = z.string().max(REASON_MAX)
+
+/** One time of a schedule, or one order of `app run` or `app trigger`. */
+export const RUN = defineKind('hivemind-run', {
+  app,
+  service: z.string().describe('Name of its service.'),
+  number: count('Counts the runs of the service.'),
+  release: count('Number of the release that it runs.'),
+  author: z.string().optional().describe('Who ordered it; absent if the schedule did.'),
+  at: time('When it was due or ordered'),
+  oneOff: oneOff.optional()
+    .describe('Unless it is a scheduled job: its revision, its program, and the paths of volumes that it only reads.'),
+  attachHash: z.string().optional().describe('SHA-256 of the key of its client; absent if it is detached.'),
+  state: z.enum(RUN_STATES).describe('How far it is.'),
+  guest: z.object({ vm: z.string(), on: z.string(), node: z.string() }).optional()
+    .describe('The id of the only guest that may run it, and the id and name of its node.'),
+  startedAt: time('When it was started').optional(),
+  ending: z.object({ state: z.enum(['failed', 'cancelled']), note }).optional()
+    .describe('Set when it has to stop early: the result that it gets then.'),
+  endedAt: time('When its result was recorded').optional(),
+  exitCode: z.int().optional().describe('That of its program, if anybody saw it.'),
+  note: note.describe('Why it has not succeeded.')
+})
+export type Run = DefinitionOf<typeof RUN>
+
+export const KINDS = [APP, RELEASE, REVISION, RUN] as const
 
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>
   `${app}.${service}.${number}`
+/** Also the name of its guest. */
+export const runName = ({ app, service, number }: Run): string => `${app}.${service}.run-${number}`
 
 /** The log checks only the types of the fields: it knows no records, and nobody but this role writes them. */
 export function logOutline ({ schema }: Kind) {

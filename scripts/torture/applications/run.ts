@@ -10,6 +10,7 @@ import { Cleanup } from '../../../test/support/cleanup.ts'
 import { expectOk } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 import { hurtReplicas } from './healing.ts'
+import { killDuringJobs } from './jobs.ts'
 import { Kills } from './kills.ts'
 import { rebootNodes } from './reboots.ts'
 import { applyFlawed, update } from './updates.ts'
@@ -19,6 +20,7 @@ export interface ApplicationOptions {
   readonly updates: number
   readonly volumeUpdates: number
   readonly rollouts: number
+  readonly jobs: number
   readonly healing: boolean
   readonly reboots: boolean
   readonly seed: number
@@ -26,7 +28,7 @@ export interface ApplicationOptions {
 
 /** @returns the number of violations */
 export async function tortureApplications (
-  say: (line: string) => void, { updates, volumeUpdates, rollouts, healing, reboots, seed }: ApplicationOptions
+  say: (line: string) => void, { updates, volumeUpdates, rollouts, jobs, healing, reboots, seed }: ApplicationOptions
 ): Promise<number> {
   const lacking = appsUnavailable()
   if (lacking !== false) throw new Error(`applications cannot run here: ${lacking}`)
@@ -50,6 +52,7 @@ export async function tortureApplications (
     const kills = new Kills(cluster, shop, { prng: prng(seed) })
     for (let nth = 0; nth < rollouts; nth++) report(await kills.duringRollout(nth))
     if (rollouts > 0) report(await kills.loseNode())
+    if (jobs > 0) for await (const cycle of killDuringJobs(cluster, shop, jobs, { prng: prng(seed) })) report(cycle)
     say(`applications, seed ${seed}: ${violations} violations`)
     return violations
   } finally { cleanup.run() }

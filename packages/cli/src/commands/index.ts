@@ -108,6 +108,7 @@ export const commands = {
   'app check': () => import('./application/check.ts').then(({ appCheck }) => any(appCheck)),
   'app backup': () => import('./backup/app-backup.ts').then(({ appBackup }) => any(appBackup)),
   'app logs': () => import('./application/logs.ts').then(({ appLogs }) => any(appLogs)),
+  'app run': () => import('./application/run.ts').then(({ appRun }) => any(appRun)),
   'app scale': () => import('./application/orders.ts').then(({ appScale }) => any(appScale)),
   'app restart': () => import('./application/orders.ts').then(({ appRestart }) => any(appRestart)),
   'app rollback': () => import('./application/orders.ts').then(({ appRollback }) => any(appRollback)),

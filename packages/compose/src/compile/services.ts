@@ -8,6 +8,7 @@ import { compileContainer, compileRights } from './container.ts'
 import { Definitions, type Surroundings } from './definitions.ts'
 import { compileExposure } from './exposure.ts'
 import { compileImage } from './image.ts'
+import { compileJob } from './job.ts'
 import { MountCompiler } from './mounts.ts'
 import { remarkOnUnread } from './other-keys.ts'
 import { compileEnvironment, compileSecrets } from './private-part.ts'
@@ -72,7 +73,8 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   if (label === undefined || service.kind === 'scalar' || service.kind === 'list') return undefined
   if (label !== name) service.note(`in the cluster its name is ${label}; other services reach it by both`)
   const image = compileImage(service, surroundings)
-  const { job, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
+  const { job: isJob, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
+  const { job, ...timing } = compileJob(service, isJob)
   const { secrets, contents, plainFiles } = compileSecrets(service, surroundings)
   const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
@@ -85,7 +87,7 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },
     job, replicas, dependsOn: relations.dependenciesOf(name), networks: relations.networksOf(service), volumes, files,
-    secrets, ...compileExposure(service, runtime.hostNetwork === true),
+    secrets, ...timing, ...compileExposure(service, runtime.hostNetwork === true),
     ...Object.keys(rights).length > 0 && { rights }, ...Object.keys(runtime).length > 0 && { runtime }
   }
   const environment = compileEnvironment(service, surroundings)

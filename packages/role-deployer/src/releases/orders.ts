@@ -71,7 +71,7 @@ export async function rollBack (
   if (release === undefined) throw notFound(`${app} has no ${sought}; ${advice}`)
   const services = await contentOf(application, release, context)
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(stateOf(application.app, release.number))
-  if (hasNotServed && services.some(one => one.spec.job))
+  if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
     throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
   return await orderRelease(
     { ...repeating(release, services, application), origin: 'rollback', at },
@@ -105,6 +105,7 @@ function repeating (
 }
 
 function refuseJob ({ name, spec }: Pick<ReleasedService, 'name' | 'spec'>): void {
+  if (spec.schedule) throw new Error(`${name} is a scheduled job: hivemind app trigger starts it, "scale: 0" pauses it`)
   if (spec.job) throw new Error(`${name} is a job: it runs once, when apply changes it or what waits for it`)
 }
 

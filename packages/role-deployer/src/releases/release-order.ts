@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { exposuresOf, type Plan, type ServiceChange, startOrder } from '@hivemind/contracts'
 import { type Application, ownValue, servicesOf } from '../applications.ts'
+import { jobRefusals } from '../jobs/schedules.ts'
 import { APP, type App, type Release } from '../kinds.ts'
 import { type Preview, previewNotes } from '../previews/lifetime.ts'
 import { Cluster, clashesOf, withDependencies } from '../rollout/index.ts'
@@ -131,6 +132,7 @@ const draftRefusals = (app: string, draft: Draft, inventory: Inventory, { view, 
       : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`),
   ...imageVolumeRefusals(draft),
   ...scheduleRefusals(draft.schedules, view),
+  ...jobRefusals(draft.services, view),
   ...exposureRefusals(exposuresOf(draft.services)),
   ...scaleRefusals(draft.services.map(({ change }) => change), draft.scale),
   ...clashesOf(view, app, draft.services.map(one => withReplicas(one, one.change.replicas)))
@@ -145,7 +147,8 @@ function jobsOf ({ services, changed }: Draft, application: Application | undefi
   const byName = new Map(services.map(one => [one.name, one]))
   const order = changed ? startOrder(services).flatMap(name => byName.get(name) ?? []) : []
   const affected = withDependencies(order, ({ name, keeps = 0 }) => keeps !== ownValue(serving, name)?.revision)
-  return new Set(order.filter(one => one.spec.job && one.replicas > 0 && affected.has(one.name)).map(one => one.name))
+  const jobs = order.filter(({ spec, replicas }) => spec.job && !spec.schedule && replicas > 0)
+  return new Set(jobs.map(({ name }) => name).filter(name => affected.has(name)))
 }
 
 const changesIn = ({ services, removed }: Draft, jobs: ReadonlySet<string>): ServiceChange[] => [

@@ -25,7 +25,8 @@ import {
   SHADOW_TALLIES
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
-import { type Application, readApplications } from '../applications.ts'
+import { type Application, readApplications, readRow } from '../applications.ts'
+import { RUN, type Run } from '../kinds.ts'
 import type { View } from '../view.ts'
 import { originalOf, TAGS } from './names.ts'
 
@@ -43,6 +44,8 @@ export interface Replica extends ObservedReplica {
   readonly revision: string
   readonly release: number
   readonly isJob: boolean
+  /** Whether it is the job of a run, with which rollouts have nothing to do. */
+  readonly isRun: boolean
   /** Whether it has volumes or shares a service's network, so that it cannot be replaced on another node. */
   readonly isPinned: boolean
   /** Whether it was told to run, and whether it ever was. */
@@ -56,6 +59,8 @@ export interface Replica extends ObservedReplica {
 /** The new volumes of a restore that is underway. */
 export type Restore = ReplacementSet<ResourceRow>
 
+export interface RecordedRun extends Run { readonly row: ResourceRow }
+
 export interface Machine { readonly row: ResourceRow, readonly node: MemberRow }
 
 /** What follows from the resources alone. */
@@ -64,6 +69,7 @@ class Resources {
   readonly owned: ReadonlyMap<string, readonly ResourceRow[]>
   /** By application. */
   readonly clones: ReadonlyMap<string, readonly string[]>
+  readonly runs: ReadonlyMap<string, readonly RecordedRun[]>
   readonly byName: ReadonlyMap<string, ResourceRow>
   readonly byKey: ReadonlyMap<string, ResourceRow>
   readonly machines: ReadonlyMap<string, readonly ResourceRow[]>
@@ -80,6 +86,7 @@ class Resources {
     this.applications = readApplications(rows)
     this.owned = Map.groupBy(owned.sort(byName), ({ tags }) => tags[TAGS.app] ?? '')
     this.clones = Map.groupBy([...this.owned.keys()].filter(name => originalOf(name) !== name), originalOf)
+    this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
     this.byName = new Map(rows.map(row => [`${row.kind}/${row.name}`, row]))
     this.byKey = new Map(rows.filter(({ kind }) => kind === ROUTE.name).flatMap(row => row.keys.map(key => [key, row])))
     this.machines = Map.groupBy(machines.map(({ row }) => row).sort(byName), row => String(row.definition['pool']))
@@ -92,6 +99,11 @@ class Resources {
     for (const row of rows) this.usedMiB.set(row.parent, (this.usedMiB.get(row.parent) ?? 0) + reservedMiBOf(row))
   }
 }
+
+const readRuns = (rows: readonly ResourceRow[]): RecordedRun[] => rows.flatMap(row => {
+  const run = readRow(RUN, row)
+  return run === undefined ? [] : { ...run, row }
+}).sort((one, other) => other.number - one.number)
 
 const reservedMiBOf = ({ kind, definition }: ResourceRow): number =>
   kind === GUEST_KINDS.guest && definition['wanted'] === 'running'
@@ -138,7 +150,8 @@ export class Cluster {
 
   /** Names of all applications, also of those that are gone and have left something behind. */
   get names (): readonly string[] {
-    return [...new Set([...this.applications.keys(), ...Array.from(this.#resources.owned.keys(), originalOf)])]
+    const { owned, runs } = this.#resources
+    return [...new Set([...this.applications.keys(), ...Array.from(owned.keys(), originalOf), ...runs.keys()])]
   }
 
   /** Names of those of which anything exists. */
@@ -173,6 +186,9 @@ export class Cluster {
       .map(row => this.#replica(row))
   }
 
+  /** Those of each service come with the newest first. */
+  runsOf (app: string): readonly RecordedRun[] { return this.#resources.runs.get(app) ?? [] }
+
   /** What its node has last said about a guest. */
   factOf ({ id, parent }: Pick<ResourceRow, 'id' | 'parent'>): unknown {
     return this.#guests.get(parent)?.[id.toLowerCase()]
@@ -188,7 +204,7 @@ export class Cluster {
       ...replicaStatus(row, isReporting ? this.#guests.get(parent) ?? {} : undefined),
       row, node, service: tags[TAGS.service] ?? '', revision: tags[TAGS.revision] ?? '',
       release: Number(tags[TAGS.release]),
-      isJob: fields?.job === true,
+      isJob: fields?.job === true, isRun: tags[TAGS.run] !== undefined,
       isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined,
       isStarted: definition['wanted'] === 'running', hasRun: Number(definition['run']) > 0,
       isLive: definition['ready'] === true

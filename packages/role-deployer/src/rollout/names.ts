@@ -13,6 +13,8 @@ export const TAGS = {
   revision: 'hivemind-revision',
   /** Number of the release during which the replica or shadow was made. */
   release: 'hivemind-release',
+  /** Number of the run that the guest is for. */
+  run: 'hivemind-run',
   /** The machine of a pool that the replica is for. */
   machine: 'hivemind-machine',
   /** The replica leaves its volumes to another revision. */

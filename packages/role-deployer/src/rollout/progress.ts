@@ -21,8 +21,10 @@ export function serviceProgress (outcome: Outcome, at: Situation): ServiceProgre
   const { service: { name, target }, job, next, passed, replicas } = outcome
   const ready = job === undefined ? passed : Number(job.isFinished)
   const wanted = job === undefined ? next?.wanted ?? target?.replicas ?? 0 : 1
+  const isScheduled = at.target.get(name)?.spec.schedule !== undefined
   return {
     service: name, state: serviceState(outcome, at), ready, wanted, note: noteOf(outcome) || watchNote(outcome, at),
+    ...isScheduled && { state: 'scheduled', ready: 0, wanted: 0 },
     replicas: replicas.map(replica => replicaProgress(replica, outcome, at))
   }
 }

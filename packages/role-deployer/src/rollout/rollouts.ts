@@ -33,13 +33,17 @@ function nameOf (write: Write): string {
 
 export class Rollouts {
   readonly #clockMs: () => number
+  readonly #wallMs: () => number
   #fence = 0
   #timers: Timers | undefined
   #refusals: ReadonlyMap<string, string> = new Map()
   #problems: readonly Problem[] = []
 
   /** @param clockMs - one that is never set */
-  constructor (clockMs = (): number => performance.now()) { this.#clockMs = clockMs }
+  constructor (clockMs = (): number => performance.now(), wallMs = Date.now) {
+    this.#clockMs = clockMs
+    this.#wallMs = wallMs
+  }
 
   get problems (): readonly Problem[] { return this.#problems }
 
@@ -50,8 +54,9 @@ export class Rollouts {
     const { view, fence, again, report } = context
     // What was so before another node held the role may not have been so since.
     const timers = new Timers(this.#clockMs(), fence === this.#fence ? this.#timers : undefined)
-    const decisions = step(view, { timers, now: Date.now(), refusals: this.#refusals })
-    this.#problems = decisions.flatMap(one => problemsOf(one, this.#refusals.get(one.situation.name)))
+    const decisions = step(view, { timers, now: this.#wallMs(), refusals: this.#refusals })
+    this.#problems = decisions
+      .flatMap(one => [...problemsOf(one, this.#refusals.get(one.situation.name)), ...one.runs?.problems ?? []])
     this.#fence = fence
     this.#timers = timers
     if (Number.isFinite(timers.waitMs)) again(Date.now() + Math.ceil(timers.waitMs))

@@ -65,7 +65,8 @@ export interface ServiceProgress {
    * `waiting`: for the services that it depends on. `finished`: a job that has run, or need not. `failed`: only
    * a release that it has made fail had it.
    */
-  readonly state: 'unchanged' | 'waiting' | 'starting' | 'canary' | 'serving' | 'finished' | 'failed' | 'removing'
+  readonly state: 'unchanged' | 'waiting' | 'starting' | 'canary' | 'serving' | 'finished' | 'scheduled' | 'failed' |
+    'removing'
   /** Replicas of the revision that it should have: those that have passed their gates, and how many it needs. */
   readonly ready: number
   readonly wanted: number

@@ -6,6 +6,8 @@
  */
 import { POOL, ROUTE } from '@hivemind/contracts'
 import type { Application } from '../applications.ts'
+import { scheduledSinceAfter } from '../jobs/schedules.ts'
+import { type RunsStep, stepRuns } from '../jobs/step.ts'
 import { APP, type App } from '../kinds.ts'
 import { disposableVolumes } from '../previews/volumes.ts'
 import type { View } from '../view.ts'
@@ -27,11 +29,12 @@ export interface Decision {
   /** Null if the application cannot be read, so that nothing of it is touched. */
   readonly outcomes: readonly Outcome[] | null
   readonly shadow?: ShadowStep
+  readonly runs?: RunsStep
 }
 
 export interface Moment {
   readonly timers: Timers
-  /** In milliseconds since 1970; only for people. */
+  /** In milliseconds since 1970; only for people and for runs. */
   readonly now: number
   /** By application, why the log has refused a write for it in the last step. */
   readonly refusals: ReadonlyMap<string, string>
@@ -46,12 +49,15 @@ export function step (view: View, moment: Moment, only?: readonly string[]): rea
     if (awaitsData(at)) return { situation: at, outcomes: [] }
     stepNetworks(at, around)
     stepVolumes(at)
-    const outcomes = stepServices(at)
+    const replicas = at.cluster.replicasOf(name)
+    const outcomes = stepServices(at, replicas)
+    const runs = stepRuns(at, replicas, moment.now)
     const areRoutesSettled = stepRoutes(outcomes, at)
     stepPools(outcomes, at)
     const shadow = stepShadow(at, around, moment.now)
-    if (at.application !== undefined) advance(at.application, { at, outcomes, areRoutesSettled, shadow, moment })
-    return { situation: at, outcomes, shadow }
+    if (at.application !== undefined)
+      advance(at.application, { at, outcomes, runs, areRoutesSettled, shadow, moment })
+    return { situation: at, outcomes, shadow, runs }
   })
 }
 
@@ -69,6 +75,7 @@ function isReadable ({ application, cluster, name, release, target, fallback, is
 interface Standing {
   readonly at: Situation
   readonly outcomes: readonly Outcome[]
+  readonly runs: RunsStep
   readonly areRoutesSettled: boolean
   readonly shadow: ShadowStep
   readonly moment: Moment
@@ -81,7 +88,7 @@ function advance ({ row, app }: Application, standing: Standing): void {
   const areRestoresOver = endRestores(at)
   if (at.isRemoving) {
     const isEmpty = standing.outcomes.length === 0 && at.writes.length === 0 && areRestoresOver &&
-      at.cluster.clonesOf(at.name).length === 0 &&
+      standing.runs.isEmpty && at.cluster.clonesOf(at.name).length === 0 &&
       [ROUTE.name, POOL.name].every(kind => at.cluster.ownedBy(at.name, kind).length === 0)
     if (!isEmpty) return
     const volumes = disposableVolumes(at.name, at.cluster)
@@ -100,8 +107,10 @@ function advance ({ row, app }: Application, standing: Standing): void {
   const rollout = { ...!isNew && app.rollout, ...state, release: app.wanted, since: now }
   const { reason } = state.failure ?? state.shadow ?? {}
   const why = `release ${app.wanted}: ${rollout.phase}${reason === undefined ? '' : `: ${reason}`}`
-  at.write({ type: 'change', row, fields: { definition: { ...row.definition, serving, scale, rollout } } }, why,
-    state.failure === undefined ? undefined : null)
+  const { scheduledSince: _before, ...kept } = row.definition
+  const since = serving === app.serving ? app.scheduledSince : scheduledSinceAfter(app, at.fallback, at.target, now)
+  const definition = { ...kept, serving, scale, rollout, ...since && { scheduledSince: since } }
+  at.write({ type: 'change', row, fields: { definition } }, why, state.failure === undefined ? undefined : null)
 }
 
 function nextPhase (app: App, standing: Standing): Change | null {

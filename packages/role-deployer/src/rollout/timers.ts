@@ -27,6 +27,12 @@ export class Timers {
     this.#nextMs = Math.min(this.#nextMs, sinceMs + ms)
     return false
   }
+
+  /** Whether a time of the wall clock has come. That clock can be set, so a far time is looked at again and again. */
+  hasCome (time: number, now: number): boolean {
+    if (now < time) this.#nextMs = Math.min(this.#nextMs, this.#nowMs + Math.min(time - now, LIMITS_MS.wallClock))
+    return now >= time
+  }
 }
 
 /** All times of rollouts. docs/concepts/rollouts.md names most of them. */
@@ -35,6 +41,13 @@ export const LIMITS_MS = {
   silent: 8_000,
   /** The same for a job, which cannot be replaced, so that its release fails. */
   silentJob: 60_000,
+  /** The same for a run. The next one may start then, although this one may still be at work. */
+  silentRun: 300_000,
+  /** A run waits for a node, its images and its dependencies; and a time of a schedule for the run before it. */
+  waitingRun: 900_000,
+  overlap: 20_000,
+  /** Between two looks at the wall clock. */
+  wallClock: 30_000,
   /** A replica needs a node, and a service its replicas. */
   placing: 30_000,
   /** Its node fetches its images. */

@@ -8,7 +8,7 @@ import type { ModelLog } from './model-log.ts'
 
 export type Behaviour =
   'good' | 'crashes' | 'unhealthy' | 'fails-test' | 'errors' | 'slow' | 'very-slow' | 'huge' | 'unstartable' |
-  'differs' | 'lags'
+  'differs' | 'lags' | 'endless'
 
 const TIMES_MS = { prepare: 500, young: 1_000, crash: 300, job: 2_000, stop: 500, pause: 1_000, notice: 5_000 } as const
 
@@ -126,7 +126,7 @@ export class ModelNode {
       }
       if (one.signalledAt !== null && now >= one.signalledAt + TIMES_MS.stop) one.end('asked', now)
       else if (one.behaviour === 'crashes' && now >= one.startedAt + TIMES_MS.crash) one.end('failed', now)
-      else if (one.isJob && now >= one.startedAt + TIMES_MS.job) one.end('finished', now)
+      else if (one.isJob && one.behaviour !== 'endless' && now >= one.startedAt + TIMES_MS.job) one.end('finished', now)
       if (one.startedAt === null) this.#events.ended(one)
     }
   }

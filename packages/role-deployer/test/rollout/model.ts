@@ -65,7 +65,7 @@ export class Model {
   readonly violations: string[] = []
   /** What the holder has written, and why. */
   readonly trace: string[] = []
-  #holder = new Rollouts(() => this.now)
+  #holder = new Rollouts(() => this.now, () => this.now)
   #fence = 1
   #seen = ''
   #stepAt = 0
@@ -137,7 +137,7 @@ export class Model {
 
   /** The next holder has a larger fence, and none of the memory. */
   killHolder (): void {
-    this.#holder = new Rollouts(() => this.now)
+    this.#holder = new Rollouts(() => this.now, () => this.now)
     this.#fence++
     this.#seen = ''
     this.#absentUntil = this.now + 3_000 * this.random()

@@ -19,7 +19,7 @@ import { VM_KIND } from '../shared/vm.ts'
 import { archiveAsks, exportAction } from './commands/archives.ts'
 import { consoleAsks } from './commands/console.ts'
 import { discardAsk } from './commands/discard.ts'
-import { execAsks } from './commands/exec.ts'
+import { attachAsks, execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
 import { logsAsk } from './commands/logs.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
@@ -69,6 +69,7 @@ export const role = defineRole({
     discard: discardAsk(id => hypervisor.lookup.workerOf(id)),
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
     ...execAsks(id => hypervisor.lookup.findExecutor(id)), logs: logsAsk(id => hypervisor.lookup.findOutput(id)),
+    ...attachAsks((id, terminal) => hypervisor.lookup.attach(id, terminal)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...archiveAsks(hypervisor.archives, uploads),
     ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads)

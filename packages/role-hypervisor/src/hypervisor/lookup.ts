@@ -48,6 +48,13 @@ export class GuestLookup {
     return { id, name: place.vm.name, openConsole: async () => await driver.console(place) }
   }
 
+  /** Run the program of a guest that waits for its client. @throws when it does not wait on this node */
+  attach (id: string, terminal: ProgramRequest['terminal']): Program {
+    const { driver: { attach }, place } = this.#running(id)
+    if (attach === undefined) throw new Error(`${place.vm.name} is no container`)
+    return attach(place, terminal)
+  }
+
   /** @throws when it does not run on this node, or runs no programs */
   findExecutor (id: string): (request: ProgramRequest) => Program {
     const { driver: { execute }, place } = this.#running(id)

@@ -21,6 +21,8 @@ export async function fitToCluster (context: Context, project: Project): Promise
 
 function withoutRuntime ({ spec: { runtime, ...spec }, ...service }: ProjectService): ProjectService {
   const refused = [...Object.keys(formerlyRefused(runtime)), ...newResourceOptions(spec)]
+  if (spec.schedule !== undefined) refused.push('schedule')
+  if (spec.timeoutSeconds !== undefined) refused.push('timeout')
   if (refused.length === 0) return { ...service, spec }
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${service.name} has options that release 0.1.2 does ` +
     `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`))

@@ -11,7 +11,7 @@ import type { Sink } from '../../output/terminal.ts'
 import { TerminalModes } from '../../output/terminal-modes.ts'
 import { type CommandIo, type Context, throwIfInterrupted } from '../context.ts'
 import { isRow } from './answer-text.ts'
-import { sendCommand } from './requests.ts'
+import { type Sent, sendCommand } from './requests.ts'
 import { exitCodeIn, followSize, opened, sizeOf, valueIn } from './session.ts'
 
 /** Bytes in one request. */
@@ -22,7 +22,7 @@ type Pipe = { readonly pipe: NonNullable<RoleCommand['pipe']> }
 type Send = (input: object) => Promise<unknown>
 
 export async function runPipe (
-  context: Context, role: string, command: RoleCommand & Pipe, input: unknown, on?: string
+  context: Context, role: string, command: Sent & Pipe, input: unknown, on?: string
 ): Promise<ExitCode> {
   const { io } = context
   const ended = new AbortController()

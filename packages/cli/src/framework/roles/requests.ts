@@ -9,7 +9,8 @@ import { isElsewhere, receiveImage } from './image-receivers.ts'
 import type { OfferedFiles } from './uploads.ts'
 
 type RoleCommand = RoleCommands['commands'][number]
-type Sent = Pick<RoleCommand, 'name' | 'ask' | 'reads' | 'next'> & { readonly fields: Readonly<RoleCommand['fields']> }
+export type Sent =
+  Pick<RoleCommand, 'name' | 'ask' | 'reads' | 'next'> & { readonly fields: Readonly<RoleCommand['fields']> }
 
 /** Time for a role to use a whole file. */
 const FILE_MS = 60_000

@@ -4,7 +4,8 @@
  */
 import { appOfImage, ROUTE, RUNTIME_OPTIONS, UNKNOWN_IMAGE } from '@hivemind/contracts'
 import { coversApp, coversHost, isGranted, type ScopeGrant, type TokenScope } from '@hivemind/role'
-import { ownValue } from '../../applications.ts'
+import { ownValue, type ReleasedService } from '../../applications.ts'
+import type { Run } from '../../kinds.ts'
 import { Cluster } from '../../rollout/index.ts'
 import { entrancesOf, TAGS } from '../../rollout/names.ts'
 import type { View } from '../../view.ts'
@@ -12,7 +13,7 @@ import { someOf } from '../plan/changes.ts'
 import { APPLICATIONS_MAX } from '../plan/checks.ts'
 import type { Draft } from '../plan/draft.ts'
 import { type Service, unlimitedRefusals } from './limits.ts'
-import { quotaRefusals, runningReleases } from './quota.ts'
+import { asRun, quotaRefusals, runningReleases } from './quota.ts'
 
 /** Deployers leave the rest to operators. */
 const DEPLOYER_APPLICATIONS_MAX = APPLICATIONS_MAX - 32
@@ -74,4 +75,13 @@ export function scopedScaleRefusals (
   const cluster = new Cluster(view)
   const growing = runningReleases(app, cluster).flat().filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
   return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, cluster, scale), cluster)]
+}
+
+/** The same for a run, which needs room for one more container unless its release has counted that. */
+export function runRefusals (
+  scope: TokenScope | undefined, { app, oneOff }: Run, service: ReleasedService, cluster: Cluster
+): string[] {
+  if (scope === undefined || (oneOff === undefined && service.replicas > 0)) return []
+  const releases = runningReleases(app, cluster).map(services => [...services, asRun(service)])
+  return [...unlimitedRefusals([service]), ...quotaRefusals(scope, app, releases, cluster)]
 }

@@ -2,7 +2,7 @@
  * The quota of a deployer. It counts the limits of all applications that the token covers, whoever has applied them,
  * and the volumes that removed ones have left. Pure.
  */
-import { GUEST_KINDS, REPLICA_DEFAULTS, VOLUME_DRIVER } from '@hivemind/contracts'
+import { GUEST_KINDS, isOpenRun, REPLICA_DEFAULTS, VOLUME_DRIVER } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { servicesOf } from '../../applications.ts'
 import type { App } from '../../kinds.ts'
@@ -34,10 +34,24 @@ function volumeMiB (row: ResourceRow, cluster: Cluster): number {
 }
 
 const countOf = ({ spec, replicas }: ScaledService, cluster: Cluster): number =>
-  spec.runtime?.global ? replicas * Math.max(1, cluster.eligibleNodes(spec).length) : replicas
+  spec.runtime?.global && !spec.job ? replicas * Math.max(1, cluster.eligibleNodes(spec).length) : replicas
+
+export const asRun = ({ name, spec }: Service): ScaledService => ({ name, spec: { ...spec, job: true }, replicas: 1 })
+
+/** The containers of `app run`. A scheduled job counts as the replica that its release has, unless it is paused. */
+function extraRunsOf (app: string, cluster: Cluster): ScaledService[] {
+  const [serving = []] = runningReleases(app, cluster)
+  return cluster.runsOf(app).filter(isOpenRun).flatMap(({ service: name, oneOff }) => {
+    const found = oneOff === undefined
+      ? serving.find(one => one.name === name && one.replicas === 0)
+      : cluster.applications.get(app)?.revisions.get(oneOff.revision)
+    return found === undefined ? [] : asRun({ name, spec: found.spec })
+  })
+}
 
 function usageOf (resource: Resource, app: string, releases: Releases, cluster: Cluster): number {
-  const ofReplicas = Math.max(0, ...releases.map(services =>
+  const runs = extraRunsOf(app, cluster)
+  const ofReplicas = Math.max(0, ...releases.map(services => [...services, ...runs]).map(services =>
     sum(services.map(one => countOf(one, cluster) * (one.spec.container[resource] ?? REPLICA_DEFAULTS[resource])))))
   if (resource === 'memoryMiB') return ofReplicas
   return ofReplicas + sumOfLargest([

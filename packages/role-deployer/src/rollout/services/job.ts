@@ -23,10 +23,19 @@ export interface JobResult {
 export const isAtWork = (job: Replica, at: Situation): boolean =>
   job.isStarted && !['ended', 'lost', 'placing'].includes(job.phase) && !isSilent(job, at, LIMITS_MS.silentJob)
 
+export const describeTimeout = (seconds: number): string => `it took longer than its timeout of ${seconds} s`
+
+/** @returns its timeout, if it has been at work for longer */
+function exceededTimeout (job: Replica, at: Situation): number | undefined {
+  const seconds = isAtWork(job, at) ? at.versionOf(job.revision, 0)?.spec.timeoutSeconds : undefined
+  return seconds !== undefined && at.timers.hasLasted(`timeout ${job.row.id}`, 1_000 * seconds) ? seconds : undefined
+}
+
 /** End the jobs that no trial needs. @returns those that take more steps, except those at work */
 export function retireJobs (jobs: readonly Replica[], at: Situation): readonly Replica[] {
   return jobs.filter(job => {
-    if ((at.isTrial && job.release === at.release) || (!at.isRemoving && isAtWork(job, at))) return false
+    const goesOn = !at.isRemoving && isAtWork(job, at) && exceededTimeout(job, at) === undefined
+    if ((at.isTrial && job.release === at.release) || goesOn) return false
     const remains = remainsOf(job, undefined, at)
     retire(job, remains, at)
     return remains === 'nothing' || !isDown(job)
@@ -65,10 +74,11 @@ function begin (version: Version, at: Situation): JobResult {
 function resultOf (run: Replica, at: Situation): JobResult {
   const { phase, exit, problem } = run
   if (phase === 'ended' && exit?.outcome === 'finished') return { isFinished: true, note: '' }
-  if (isAtWork(run, at)) {
+  const timeout = exceededTimeout(run, at)
+  if (isAtWork(run, at) && timeout === undefined) {
     const failure = isStuck(run, at) ? failureBy(run, `it has not started: ${problem}`) : undefined
     return { isFinished: false, note: problem || 'it runs', failure }
   }
-  const note = describeExit(phase === 'ended' ? exit : undefined)
+  const note = timeout === undefined ? describeExit(phase === 'ended' ? exit : undefined) : describeTimeout(timeout)
   return { isFinished: false, note, failure: failureBy(run, note) }
 }

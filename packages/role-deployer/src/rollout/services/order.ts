@@ -93,7 +93,7 @@ class Walk {
     const at = this.#at
     const run = jobs.find(({ release }) => release === at.release)
     const isApplied = at.application?.releases.get(at.release)?.restores === undefined
-    const isNeeded = this.#affected.has(version.name) && isApplied && version.replicas > 0
+    const isNeeded = this.#affected.has(version.name) && isApplied && version.replicas > 0 && !version.spec.schedule
     if (!isNeeded || at.phase === 'watching') return FINISHED
     return mayBegin || run?.hasRun === true ? stepJob(version, run, this.#earlierJob, at) : WAITING
   }
@@ -141,9 +141,9 @@ function idleFailure (service: string, obstacle: Obstacle | undefined, at: Situa
 }
 
 /** @returns those of the target in their order, then the others */
-export function stepServices (at: Situation): readonly Outcome[] {
+export function stepServices (at: Situation, all = at.cluster.replicasOf(at.name)): readonly Outcome[] {
   const order = startOrder([...at.target.values()]).flatMap(name => at.target.get(name) ?? [])
-  const replicas = makeWay(at.cluster.replicasOf(at.name), at)
+  const replicas = makeWay(all, at).filter(({ isRun }) => !isRun)
   const walk = new Walk(order, replicas, at)
   const names = [...order.map(({ name }) => name), ...at.fallback.keys(), ...replicas.map(({ service }) => service)]
   for (const name of new Set(names)) walk.visit(name)

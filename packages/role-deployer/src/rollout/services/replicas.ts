@@ -10,6 +10,7 @@ import {
   stoppedReplica
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
+import type { Run } from '../../kinds.ts'
 import { listOf, type Machine, type Replica } from '../cluster.ts'
 import { entrancesOf, networkName, TAGS, volumeName, volumeResource } from '../names.ts'
 import type { Cause, Fields, Situation, Version } from '../situation.ts'
@@ -25,6 +26,8 @@ export interface NewReplica {
   /** ID of the node that it should get if it fits there. */
   readonly hint?: string | undefined
   readonly cause?: Cause
+  /** The run that it is for. That has the release that serves, also while another one is on trial. */
+  readonly run?: Pick<Run, 'number' | 'release' | 'attachHash'>
 }
 
 /** The first has the way out, if one does. */
@@ -70,14 +73,14 @@ function awaitedBy ({ spec }: Version, at: Situation): NonNullable<ReplicaFields
 }
 
 export function create (version: Version, replica: NewReplica, at: Situation): void {
-  const { name, isStarted, why, machine, hint, cause } = replica
+  const { name, isStarted, why, machine, hint, cause, run } = replica
   const after = version.spec.runtime === undefined ? [] : awaitedBy(version, at)
   const { revision, secret, images } = version
   const spec = withAliasResources(at.name, version)
   const prepared = replicaDefinition({
     application: at.name, service: version.name, revision, spec, secret, networks: networksOf(at.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
-    volumeName: volume => volumeName(at.name, volume), services: offersOf(version, at),
+    volumeName: volume => volumeName(at.name, volume), services: run ? [] : offersOf(version, at), run,
     after: after.length === 0 ? undefined : after,
     isClone: at.isClone || spec.copy !== undefined || undefined
   })
@@ -87,6 +90,7 @@ export function create (version: Version, replica: NewReplica, at: Situation): v
   const definition = { ...isStarted ? startedReplica(prepared) : prepared, ...place }
   const tags = {
     [TAGS.app]: at.name, [TAGS.service]: version.name, [TAGS.revision]: revision, [TAGS.release]: String(at.release),
+    ...run && { [TAGS.run]: String(run.number), [TAGS.release]: String(run.release) },
     ...machine && { [TAGS.machine]: machine.node.name }
   }
   at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields: { definition, tags } }, why, cause)

@@ -1,11 +1,13 @@
-/** Programs that users run in the guests of this node, for `hivemind vm exec`. */
-import { randomUUID } from 'node:crypto'
+/** Programs that users run in the guests of this node, for `hivemind vm exec`, `app exec` and `app run`. */
+import { hash, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { type Ask, defineAsk } from '@hivemind/role'
+import { replicaFields } from '@hivemind/contracts'
+import { type Ask, type AskContext, defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
 import { argument } from '../../shared/run-options.ts'
 import type { Program, ProgramRequest } from '../drivers/driver.ts'
+import type { View } from '../view.ts'
 import { SHELL, terminalSize } from './console.ts'
 
 /** Time that a request waits until a program has read what it got before. */
@@ -33,6 +35,29 @@ export function execAsks (
       return programs.run(() => execute(rest), signal)
     }, { ...SHELL, audit: ({ vm, command: [program] }) => `${vm} ${program}` }), // Arguments may be secret.
     'exec-input': defineAsk(input, async given => await programs.write(given), { ...SHELL, audit: false })
+  }
+}
+
+const ATTACHES = { ...SHELL, scoped: { app: null, grant: 'run' } } as const
+
+/** The deployer decides who may have a run. It gives that caller a key, so that nobody else takes the run over. */
+export function attachAsks (
+  attach: (vm: string, terminal: ProgramRequest['terminal']) => Program
+): Readonly<Record<string, Ask<unknown, View>>> {
+  const programs = new Programs()
+  return {
+    attach: defineAsk(
+      request.pick({ vm: true, terminal: true }).extend({ key: z.string().max(64) }),
+      ({ vm, key, terminal }, { signal, caller, view }: AskContext<unknown, View>) => {
+        const replica = replicaFields.safeParse(view.vms.get(vm)?.definition['replica']).data
+        requireApp(caller, replica?.application)
+        if (replica?.attachHash !== hash('sha256', key)) throw new Error(`${vm} does not wait for this client`)
+        return programs.run(() => attach(vm, terminal), signal)
+      },
+      { ...ATTACHES, audit: ({ vm }) => vm }
+    ),
+    // Only the client of a program knows its id.
+    'attach-input': defineAsk(input, async given => await programs.write(given), { ...ATTACHES, audit: false })
   }
 }
 

@@ -174,6 +174,8 @@ export interface Driver {
   readonly output?: (place: Pick<GuestPlace, 'directory'>) => OutputFiles
   /** Run a program in a guest that runs. */
   readonly execute?: (place: GuestPlace, request: ProgramRequest) => Program
+  /** Run the program of a guest that waits for its client. */
+  readonly attach?: (place: GuestPlace, terminal: TerminalSize | undefined) => Program
   /** What it uses of the node; null when it does not run. */
   readonly usage?: (place: Pick<GuestPlace, 'vm' | 'directory'>) => Usage | null
   /** Absent if guests must be stopped to be moved. */
@@ -215,7 +217,8 @@ export interface OutputFiles {
 export interface OutputPiece { readonly time?: string, readonly text: string, readonly isComplete: boolean }
 
 export interface ProgramRequest {
-  readonly command: readonly string[]
+  /** By default that of the guest. */
+  readonly command?: readonly string[]
   readonly user?: { readonly uid: number, readonly gid: number } | undefined
   /** With a terminal, all output is in `stdout`. */
   readonly terminal?: TerminalSize | undefined

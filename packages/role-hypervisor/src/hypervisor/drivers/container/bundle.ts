@@ -18,6 +18,7 @@ import { mountPrivate } from './replicas/private-files.ts'
 import { mountProject } from './replicas/project-files.ts'
 import { findRights } from './replicas/rights.ts'
 import { type Supervision, supervision } from './run-record.ts'
+import { isForClient } from './running/attach.ts'
 import { checkOf, servedPorts } from './running/health-rules.ts'
 import { commandOf, configText, runtimeConfig } from './runtime-config.ts'
 import { findSystemdGroup, isInit, SYSTEM_INIT, SYSTEMD_STOP_SIGNAL } from './systemd.ts'
@@ -31,7 +32,7 @@ export async function writeBundle (guest: Guest): Promise<void> {
   const bundle = bundleOf(guest)
   const runtime = vm.replica?.runtime
   const network = findNamespace(guest)
-  const tini = runtime?.init && findTini()
+  const tini = runtime?.init && !isForClient(guest) ? findTini() : undefined
   const mounted = await mountFiles(guest)
   const { path: files, config: image } = mounted
   ensureMountPoints(files)

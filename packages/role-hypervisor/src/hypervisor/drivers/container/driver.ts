@@ -23,6 +23,7 @@ import { bundleOf, diskOf, unpackedOf } from './paths.ts'
 import { prepareReplica } from './replicas/project-files.ts'
 import { exitFactOf, isFinished, planRestart } from './restart.ts'
 import { type Exit, forgetExit, forgetRun, isAlive, type RunRecord, readExit, readRun, writeRun } from './run-record.ts'
+import { attach, endIfAbandoned, isForClient } from './running/attach.ts'
 import { execute } from './running/exec.ts'
 import { HealthChecks } from './running/health.ts'
 import { endLine, keepOutput, limitOutput, outputFiles } from './running/output.ts'
@@ -64,7 +65,7 @@ export const container: Driver = {
     await stop(place)
     await new UnpackedImages(unpackedOf(place)).keep(usedImages(place))
   },
-  start, stop, shutdown, status, execute,
+  start, stop, shutdown, status, execute, attach,
   nextLookMs: place => healthChecks.nextLookMs(place),
   output: outputFiles,
   usage: place => cgroupUsage(cgroupOf(place)),
@@ -90,7 +91,7 @@ async function start (guest: Guest): Promise<void> {
   keepOutput(guest)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   await connect(guest, pid, record)
-  await startContainer(guest)
+  if (!isForClient(guest)) await startContainer(guest)
   writeRun(guest, { ...record, startedAt: Date.now(), pid, ticks: statOf(pid)?.start ?? '' })
 }
 
@@ -147,7 +148,7 @@ async function findProcess (place: GuestPlace): Promise<Process> {
   const running: Process = { ...NONE, process: 'running', run: last.run, program: { young: true } }
   const isMonitored = hasMonitor(place) // First: conmon writes the exit code just before it ends.
   const exit = readExit(place)
-  if (exit !== null) return endedStatus(place, last, exit)
+  if (exit !== null) return endedStatus(place, last, { ...exit, code: last.programCode ?? exit.code })
   if (last.pid > 0) return isMonitored ? running : NONE // Its exit code is about to be written.
   // We were interrupted while it was started.
   const { status: found, pid = 0 } = await findContainer(place) ?? {}
@@ -171,7 +172,8 @@ function runningStatus (place: GuestPlace, last: RunRecord): Process {
   // Without its network it runs for no start that was ordered, so its node restarts it. A job has only one start.
   const run = hasLostOwner(last) && place.vm.replica?.job !== true ? 0 : last.run
   const { program: health, ...problem } = healthChecks.look(place, last)
-  const young = Math.abs(Date.now() - startedAt) < YOUNG_MS
+  if (isForClient(place)) endIfAbandoned(last)
+  const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
   const program = { ...health, ...young && { young }, ...exit && { exit }, ...restartsOf(last) }
   return { ...NONE, process: 'running', run, ...problem, program }
 }

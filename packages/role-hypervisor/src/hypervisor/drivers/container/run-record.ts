@@ -54,6 +54,9 @@ const record = supervision.extend({
   isSignalled: z.boolean().optional(),
   health: programFacts.shape.health,
   wasHealthy: programFacts.shape.wasHealthy,
+  /** For `app run`: the role process that has started the program for its client, and the program's exit code. */
+  attachedBy: z.int().optional(),
+  programCode: z.int().optional(),
   /** How the run before has ended. */
   exit: programFacts.shape.exit
 })

@@ -17,7 +17,7 @@ export const dockerHostName = (guest: string): string => createHash('sha256').up
  * gives it, and each name followed by that of the network.
  */
 function replicaNames ({ name: guest, replica, networks }: Vm, address: string): readonly string[] {
-  if (replica?.runtime === undefined) return replica?.names ?? []
+  if (replica?.runtime === undefined || replica.names.length === 0) return replica?.names ?? []
   const { application, service, hostname = dockerHostName(guest), names } = replica
   const network = networks.find(card => card.address === address)?.network ?? ''
   const limited = new Map(Object.entries(replica.runtime.aliasNetworks ?? {}))

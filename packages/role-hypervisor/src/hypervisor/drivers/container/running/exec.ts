@@ -96,8 +96,8 @@ function processOf (place: Place, { command, user, terminal }: ProgramRequest): 
   const effective = user?.uid === 0 ? first.capabilities.bounding : []
   const lacksTerm = terminal !== undefined && !first.env.some(line => line.startsWith('TERM='))
   return configText({
-    ...first, args: command, env: lacksTerm ? [...first.env, TERM] : first.env, terminal: terminal !== undefined,
-    consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
+    ...first, ...command && { args: command }, env: lacksTerm ? [...first.env, TERM] : first.env,
+    terminal: terminal !== undefined, consoleSize: terminal && { height: terminal.rows, width: terminal.columns },
     ...user !== undefined && { user, capabilities: { ...first.capabilities, permitted: effective, effective } }
   })
 }

@@ -1,0 +1,84 @@
+/** `hivemind app jobs`, `runs`, `trigger` and `cancel`, and the ask behind `app run`. */
+import { applicationName } from '@hivemind/contracts'
+import { type Ask, type CommandInput, defineAsk, type RoleState } from '@hivemind/role'
+import * as z from 'zod'
+import { servicesOf } from '../applications.ts'
+import { cancelRun, orderRun, triggerJob } from '../jobs/orders.ts'
+import { jobStatuses, runStatuses } from '../jobs/status.ts'
+import type { OrderDesk } from '../releases/desk.ts'
+import type { OrderContext } from '../releases/order.ts'
+import { findApplication, findService } from '../releases/orders.ts'
+import { Cluster } from '../rollout/index.ts'
+import { appInput, scoped } from './queries.ts'
+
+/** The record of a run and the definition of its guest both hold the command. */
+const COMMAND_BYTES_MAX = 4_096
+/** The answer to an ask has at most 600,000 characters. */
+const RUNS_SHOWN = 400
+
+const service = applicationName.describe('Name of the service.')
+const target = appInput.extend({ service })
+const word = z.string().regex(/^[^\0]*$/, 'expected no NUL character')
+const runRequest = target.extend({
+  command: z.array(word).max(256).default([]).refine(
+    words => Buffer.byteLength(JSON.stringify(words)) <= COMMAND_BYTES_MAX,
+    `expected at most ${COMMAND_BYTES_MAX} bytes; send a longer script on stdin`),
+  entrypoint: word.max(255).optional(), detach: z.boolean().default(false), writeVolumes: z.boolean().default(false)
+})
+const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
+
+function listRuns ({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
+  const cluster = new Cluster(view)
+  const application = findApplication(name, cluster.applications)
+  const runs = runStatuses(name, cluster, Date.now()).filter(run => run.service === (service ?? run.service))
+  if (service !== undefined && runs.length === 0)
+    findService(service, servicesOf(application, application.app.serving), name)
+  return runs.slice(0, RUNS_SHOWN)
+}
+
+function listJobs ({ name }: z.output<typeof appInput>, { view }: OrderContext) {
+  const cluster = new Cluster(view)
+  return jobStatuses(findApplication(name, cluster.applications), cluster, Date.now())
+}
+
+export function jobAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown, RoleState>>> {
+  const inTurn = <Input>(answer: (input: Input, context: OrderContext, at: number) => Promise<object>) =>
+    async (input: Input, context: OrderContext) => await desk.take(context, async at => await answer(input, context, at))
+  const audit = ({ name, service }: z.output<typeof target>): string => `${name} ${service}`
+  return {
+    'app-jobs': defineAsk(appInput, listJobs, { fromLog: true, scoped }),
+    'app-runs': defineAsk(runsInput, listRuns, { fromLog: true, scoped }),
+    // A command of one's own can print the secrets of its service.
+    'app-run': defineAsk(runRequest, inTurn(orderRun), { needs: 'admin', audit, scoped: { ...scoped, grant: 'run' } }),
+    'app-trigger': defineAsk(target, inTurn(triggerJob), { needs: 'operator', audit, scoped }),
+    'app-cancel': defineAsk(target.extend({ run: z.int().min(1).describe('Number of the run.') }), inTurn(cancelRun),
+      { needs: 'operator', audit, scoped })
+  }
+}
+
+export const jobCommands: Readonly<Record<string, CommandInput>> = {
+  'app jobs': {
+    about: 'List the scheduled jobs of an application, each with its next run and its last success.',
+    arguments: ['name'], columns: ['service', 'schedule', 'timeZone', 'next', 'last', 'lastSuccess'],
+    examples: ['hivemind app jobs shop']
+  },
+  'app runs': {
+    about: 'List the last runs of scheduled jobs and of "app run", with their exit codes.',
+    details: 'The output of run 7 of the service report: hivemind app logs shop --replica shop.report.run-7',
+    arguments: ['name', 'service'],
+    columns: ['service', 'run', 'state', 'exitCode', 'at', 'seconds', 'by', 'command', 'note'],
+    examples: ['hivemind app runs shop', 'hivemind app runs shop report -w']
+  },
+  'app trigger': {
+    about: 'Start a scheduled job now.',
+    details: 'It does not wait for the end, which "app runs" shows. It is refused while the job runs.',
+    arguments: ['name', 'service'], columns: ['service', 'run', 'state', 'replica'],
+    examples: ['hivemind app trigger shop report']
+  },
+  'app cancel': {
+    about: 'End a run of a scheduled job or of "app run".',
+    details: 'Its program gets the stop signal of its service, and is killed after the grace period.',
+    arguments: ['name', 'service', 'run'], columns: ['service', 'run', 'state', 'note'],
+    examples: ['hivemind app cancel shop report 7']
+  }
+}
