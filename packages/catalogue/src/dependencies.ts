@@ -66,7 +66,7 @@ const application: Rule = ({ name: app }, find) => [
       ...links(object, 'related', 'app/', [app]),
       ...links(object, 'part', `app/${app}/`, textsAt(spec, 'dependsOn.service')),
       ...links(object, 'part', 'vm/volume.', volumes),
-      ...haltIf(replicas === '0', object, 'it is scaled to 0 replicas',
+      ...haltIf(replicas === '0' && textAt(spec, 'job') !== 'true', object, 'it is scaled to 0 replicas',
         `Scale it up: hivemind app scale ${app} ${name}=1`)
     ]
   })
@@ -100,7 +100,7 @@ const route: Rule = ({ name, definition, tags }, find) => {
 }
 
 /** A volume, a replica, or a guest of its own. */
-const guest: Rule = ({ name, definition }) => {
+const guest: Rule = ({ name, definition, tags }) => {
   const object = `vm/${name}`
   const common = [
     ...links(object, 'part', 'vm/volume.', textsAt(definition, 'volumes.name')),
@@ -119,11 +119,11 @@ const guest: Rule = ({ name, definition }) => {
       ...haltIf(isStopped, object, 'it is stopped, as it was ordered', `Start it: hivemind vm start ${name}`)
     ]
   }
-  // Its service does not miss a replica that was replaced, or a job that has done its work.
-  const isOver = (isStopped && run !== '0') ||
+  // Its service does not miss a one-off run, a replica that was replaced, or a job that has done its work.
+  const isSpare = 'hivemind-run' in tags || (isStopped && run !== '0') ||
     (textAt(definition, 'exit.run') === run && textAt(definition, 'exit.outcome') === 'finished')
   const service = `app/${app}/${textAt(definition, 'replica.service')}`
-  return [...common, ...links(service, 'part', '', isOver ? [] : [object])]
+  return [...common, ...links(service, 'part', '', isSpare ? [] : [object])]
 }
 
 const user: Rule = ({ name, definition }) => {
