@@ -76,6 +76,8 @@ t.test('it neither sees nor changes the other application, even with its ids and
   t.match(await apply('bank'), refused)
   const replica = (await rowsOf('vm')).find(({ name }) => name.startsWith('bank'))
   t.match(await ci('role', 'ask', 'hypervisor', 'logs', JSON.stringify({ vm: replica?.id }), '--on', 'a'), refused)
+  t.match(await ci('role', 'ask', 'hypervisor', 'app-logs', '{"app":"bank"}', '--on', 'a'), refused)
+  t.match(await ci('app', 'logs', PREVIEW, '--replica', replica?.name ?? ''), { code: 0, stdout: /^$/ })
   const image = (await rowsOf('image')).find(({ name }) => name.startsWith('app-bank.'))
   const alias = { ...image?.definition, name: `app-${PREVIEW}.${'0'.repeat(16)}` }
   t.match(await ci('role', 'ask', 'placement', 'image-add', JSON.stringify(alias)), { stderr: /import it again/ })

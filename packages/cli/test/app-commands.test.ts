@@ -82,11 +82,13 @@ t.test('remove waits until the application is gone, and says what stays', async 
   t.match(await app('remove shop'), { exit: 0, out: 'shop is removed\nthese volumes keep their data\n' })
 })
 
+const UNKNOWN_ASK = { problem: problem({ status: 400, code: 'HIVE_ROLE_ASK', exit: 2, retry: 'no' }) }
 const replica = (name: string): PlacedReplica => ({ name, service: 'web', state: 'serving', on: 'b', vm: name })
 const line = (text: string, second = 0) => ({ node: 'b', value: { time: `2027-01-05T08:00:0${second}Z`, text } })
 
-t.test('logs shows the lines of the nodes that answer, as text only, and exits with 10', async t => {
+t.test('logs shows the lines of the nodes of 0.1.2 that answer, as text only, and exits with 10', async t => {
   const app = await cluster(t, {
+    'app-logs': () => UNKNOWN_ASK,
     'app-replicas': () => item(['one', 'two'].map(replica)),
     'logs': ({ vm }) => vm === 'one' ? { problem: problem({ retry: 'no' }) } : { lines: [line('up\u001b[2J')] }
   })
@@ -103,6 +105,7 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
   }
   const one = inTurn({ lines: [line('first', 1)] }, open(line('first', 1), line('second', 2)))
   const app = await cluster(t, {
+    'app-logs': () => item(null),
     'app-replicas': inTurn(item([replica('one')]), item(['one', 'two'].map(replica))),
     'logs': ({ vm }) => vm === 'one' ? one() : open(line('new'))
   })
@@ -112,6 +115,44 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
     onOut: text => seen.add(text).size === 3 && stop.abort()
   })
   t.same([exit, out.trim().split('\n').sort()], [0, ['one | first', 'one | second', 'two | new']])
+})
+
+const NODES = item({
+  selection: { app: 'shop', services: [] }, nodes: [{ on: 'b', name: 'b', reachable: true, hasReplicas: true }]
+})
+
+t.test('logs resumes a stream that breaks between lines of the same time, and shows each once', async t => {
+  const time = '2027-01-05T08:00:00.000000000Z'
+  const lines = ['x', 'x', 'y'].map(text => ({ node: 'b', value: { replica: 'one', time, text } }))
+  const broken = { lines: [...lines.slice(0, 2), { node: 'b', problem: problem({ retry: 'no' }) }] }
+  const app = await cluster(t, { 'app-logs': ({ name, since }) => name ? NODES : since === time ? { lines } : broken })
+  const { exit, out } = await app('logs shop')
+  t.same([exit, out], [0, 'one | x\none | x\none | y\n'])
+})
+
+t.test('logs selects and orders the lines of nodes of 0.1.2 itself, and refuses --release', async t => {
+  const app = await cluster(t, {
+    'app-logs': () => UNKNOWN_ASK,
+    'app-replicas': () => item(['one', 'two'].map(replica)),
+    'logs': ({ vm }) => ({ lines: (vm === 'one' ? [1, 3] : [2, 4]).map(second => line('up', second)) })
+  })
+  const { out } = await app('logs shop -t --since 2027-01-05T08:00:02Z --until 2027-01-05T09:00:04+01:00')
+  t.equal(out, '2027-01-05T08:00:02.000Z two | up\n2027-01-05T08:00:03.000Z one | up\n')
+  t.match(await app('logs shop --release 1'), { err: /upgrade finish/ })
+})
+
+t.test('logs refuses times that make no sense', async t => {
+  const app = await cluster(t, {})
+  for (const options of ['--since soon', '--since 1h --until 2h', '-f --until 1h', '--release 0'])
+    t.match(await app(`logs shop ${options}`), { exit: 2 }, options)
+})
+
+t.test('the reason of a failure is shown while the cluster still goes back', async t => {
+  const app = await cluster(t, {
+    'app-restart': () => item(PLAN),
+    'app-show': () => shown({ serving: 1, state: 'rolling-back', releases: failed(2) })
+  })
+  t.match(await app('restart shop --wait 1ms'), { err: /release 2 has failed: crash/ })
 })
 
 t.test('the command of a team comes before ours of the same name', async t => {

@@ -75,6 +75,8 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
     }
   }],
   ['network_mode: host\nports: ["81:81"]', { networks: [], ports: [], runtime: { hostNetwork: true } }],
+  ['logging: { driver: journald }', { runtime: { journald: {} } }],
+  ['logging: { driver: journald, options: { tag: shop/web } }', { runtime: { journald: { tag: 'shop/web' } } }],
   ['init: true\ntty: true\nstdin_open: false\ncpus: 0.5', { runtime: { init: true, tty: true, cpuLimit: 0.5 } }],
   ['ulimits: { core: 0, nofile: { soft: 9, hard: -1 } }',
     { runtime: { ulimits: { core: { soft: 0, hard: 0 }, nofile: { soft: 9, hard: -1 } } } }],
@@ -102,6 +104,7 @@ t.test('an external volume has its name in the cluster', async t => {
 })
 
 const NOTES: ReadonlyArray<readonly [string, RegExp]> = [
+  ['logging: { driver: journald, options: { tag: "{{.Name}}" } }', /logging.options.tag: not used/],
   ['logging: { driver: local }', /:4: services.web.logging: not used/],
   ['x-hivemnd: {}', /did you mean "x-hivemind"/],
   ['deploy:\n  resources:\n    reservations: { memory: 1g }', /:6: .*reservations.memory: not used/],

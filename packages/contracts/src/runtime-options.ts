@@ -32,6 +32,7 @@ const SAFE_SYSCTLS: readonly RegExp[] = [
 export const isSafeSysctl = (name: string): boolean => SAFE_SYSCTLS.some(pattern => pattern.test(name))
 
 export const TMPFS_OPTION = /^(ro|(no)?(exec|suid)|nodev|noatime|mode=[0-7]{1,5}|[ug]id=\d{1,9})$/
+export const JOURNAL_TAG = /^[\w./:@-]{1,128}$/
 
 /** The name under which other applications find a network. */
 export const sharedNetworkName = z.string()
@@ -50,6 +51,8 @@ export const runtimeOptions = z.strictObject({
   /** Whether process 1 is a small program that passes on signals and reaps orphans. */
   init: flag,
   noNewPrivileges: flag,
+  /** Set if its output also goes to the journal of its node. */
+  journald: z.strictObject({ tag: z.string().regex(JOURNAL_TAG).optional() }).optional(),
   /** Whether it runs without the filter of system calls. */
   unconfined: flag,
   /** A limit that is no whole number of CPUs. The field `cpus` has it rounded up. */

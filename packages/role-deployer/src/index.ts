@@ -6,6 +6,7 @@ import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD } from
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
+import { logsAsk } from './commands/logs.ts'
 import { orderAsks } from './commands/orders.ts'
 import { programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
@@ -43,7 +44,7 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
     prune: { ms: 5_000, run: async context => await desk.prune(context) },
     expire: { ms: 5_000, run: async context => await desk.expire(context) }
   },
-  asks: { ...orderAsks(desk), ...jobAsks(desk), ...queryAsks, ...programAsks },
+  asks: { ...orderAsks(desk), ...jobAsks(desk), ...queryAsks, ...programAsks, 'app-logs': logsAsk },
   commands: { ...queryCommands, ...programCommands, ...jobCommands }
 })
 

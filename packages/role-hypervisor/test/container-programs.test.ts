@@ -133,6 +133,14 @@ t.test('the health check of the image says whether a container works, and a gues
   t.match(await container.status(slow), { problem: /did not end in 1 s/ })
 })
 
+t.test('of a health check that prints without end, only the beginning is kept', async t => {
+  const guest = await started('noisy', { healthCheck: { command: [BUSYBOX, 'yes'], timeoutSeconds: 1 } })
+  const { failedCheck = '' } = outputFiles(guest)
+  await until(async () =>
+    (await container.status(guest)).program?.health === 'unhealthy' && statSync(failedCheck).size >= 4_096)
+  t.equal(readFileSync(failedCheck, 'utf8').match(/^y$/gm)?.length, 2_048)
+})
+
 t.test('a container gets its stop signal once, and its policy says whether it starts again', async t => {
   const entrypoint = ['/bin/sh', '-c', 'trap "echo quit; trap - QUIT" QUIT; echo up; until [ -e /end ]; do sleep 0.02; done']
   const guest = await started('graceful', { entrypoint, stopSignal: 'quit' })

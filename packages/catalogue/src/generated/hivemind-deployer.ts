@@ -34,7 +34,8 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-show","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-history","reads":true,"permission":{"needs":"viewer","scoped":{}}},
     {"name":"app-replicas","reads":true,"permission":{"needs":"viewer","scoped":{}}},
-    {"name":"app-exec","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"app-exec","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"app-logs","reads":true,"permission":{"needs":"viewer","scoped":{}}}
   ],
   actions: [],
   commands: [

@@ -35,6 +35,7 @@ export const hypervisor: ShippedRole = {
     {"name":"exec","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"exec-input","reads":false,"permission":{"needs":"admin","ownNode":true}},
     {"name":"logs","reads":true,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
+    {"name":"app-logs","reads":true,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"attach","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"run"}}},
     {"name":"attach-input","reads":false,"permission":{"needs":"admin","ownNode":true,"scoped":{"grant":"run"}}},
     {"name":"snapshots","reads":true,"permission":{"needs":"viewer"}},

@@ -15,7 +15,7 @@ const NOTED: Table = {
   '': { version: 'not used; Docker does not read it either' },
   'services.*': {
     'labels label_file annotations': NO_LABELS,
-    'logging attach': 'not used: "hivemind app logs" shows what a service prints',
+    'attach': 'not used: "hivemind app logs" shows what a service prints',
     'develop': 'not used: it is for "docker compose watch"',
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,

@@ -2,6 +2,7 @@
 import {
   adminOptionsOf,
   isSafeSysctl,
+  JOURNAL_TAG,
   type RuntimeOptions,
   runtimeOptions,
   ULIMITS,
@@ -21,6 +22,7 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
     tty: flag('tty'),
     stdinOpen: flag('stdin_open'),
     init: flag('init'),
+    journald: journaldOf(service.get('logging')),
     ...securityOptionsOf(service.get('security_opt')),
     cpuLimit: fractionOf(firstGiven(limits.get('cpus'), service.get('cpus'))),
     ulimits: ulimitsOf(service.get('ulimits')),
@@ -33,6 +35,22 @@ export function compileRuntime (service: Value, network: NetworkOptions): Runtim
   })
   for (const option of adminOptionsOf(options)) service.note(`it has ${option}, which only an admin may apply`)
   return options
+}
+
+/** Release 0.1.2 took any `logging` with a note, so nothing in it is refused. */
+function journaldOf (logging: Value): RuntimeOptions['journald'] {
+  if (!logging.isGiven) return undefined
+  logging.settle()
+  const textOf = (value: Value): string => value.kind === 'scalar' ? value.text() ?? '' : ''
+  if (logging.kind !== 'mapping' || textOf(logging.get('driver')) !== 'journald')
+    return logging.note('not used: "hivemind app logs" shows what a service prints, and the only driver is journald')
+  const options = logging.get('options')
+  const journald: RuntimeOptions['journald'] = {}
+  for (const [name, value] of options.kind === 'mapping' ? options.entries() : []) {
+    if (name === 'tag' && JOURNAL_TAG.test(textOf(value))) journald.tag = textOf(value)
+    else value.note('not used: the only option is "tag", as one word without a template')
+  }
+  return journald
 }
 
 /** The kernel has no smaller quota than a hundredth. */

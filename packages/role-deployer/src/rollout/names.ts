@@ -1,7 +1,7 @@
 /** The names and tags of what an application has in the cluster. They are in the log, so they keep their form. Pure. */
 import { createHash } from 'node:crypto'
 import {
-  APPLICATION_TAG, type ApplicationSettings, type Match, portHostOf, routeKey, routeName, type ServiceSpec,
+  APPLICATION_TAG, type ApplicationSettings, LOG_TAGS, type Match, portHostOf, routeKey, routeName, type ServiceSpec,
   volumeResourceName
 } from '@hivemind/contracts'
 
@@ -12,7 +12,9 @@ export const TAGS = {
   /** Name of the resource of the revision. */
   revision: 'hivemind-revision',
   /** Number of the release during which the replica or shadow was made. */
-  release: 'hivemind-release',
+  release: LOG_TAGS.release,
+  /** ID of the replica's application. */
+  appId: LOG_TAGS.appId,
   /** Number of the run that the guest is for. */
   run: 'hivemind-run',
   /** The machine of a pool that the replica is for. */

@@ -8,7 +8,7 @@ import type { ModelLog } from './model-log.ts'
 
 export type Behaviour =
   'good' | 'crashes' | 'unhealthy' | 'fails-test' | 'errors' | 'slow' | 'very-slow' | 'huge' | 'unstartable' |
-  'differs' | 'lags' | 'endless'
+  'differs' | 'lags' | 'endless' | 'stops-slowly'
 
 const TIMES_MS = { prepare: 500, young: 1_000, crash: 300, job: 2_000, stop: 500, pause: 1_000, notice: 5_000 } as const
 
@@ -124,7 +124,8 @@ export class ModelNode {
         one.health = one.hangs || this.failsChecks ? 'unhealthy' : 'healthy'
         one.wasHealthy ||= one.health === 'healthy'
       }
-      if (one.signalledAt !== null && now >= one.signalledAt + TIMES_MS.stop) one.end('asked', now)
+      const stopMs = one.behaviour === 'stops-slowly' ? Number(one.row.definition['stopSeconds']) * 1e3 : TIMES_MS.stop
+      if (one.signalledAt !== null && now >= one.signalledAt + stopMs) one.end('asked', now)
       else if (one.behaviour === 'crashes' && now >= one.startedAt + TIMES_MS.crash) one.end('failed', now)
       else if (one.isJob && one.behaviour !== 'endless' && now >= one.startedAt + TIMES_MS.job) one.end('finished', now)
       if (one.startedAt === null) this.#events.ended(one)

@@ -49,6 +49,15 @@ t.test('an old replica is stopped after its open requests, and at the latest aft
   t.same([revisionsOf(model), model.balancer.failed], [['shop.web.3'], 1])
 })
 
+t.test('the worker of a failed release stops although the old worker is still in its grace period', async t => {
+  const model = await serving(shop({ worker: { image: 'stops-slowly', container: { stopSeconds: 300 } } }))
+  await rollOut(model, shop({ web: { image: 'errors' }, worker: version(2) }))
+  t.same(model.events.filter(text => text.includes('worker')),
+    ['start shop.worker.2.1', 'start shop.worker.1.2', 'end shop.worker.2.1'])
+  await model.wait(300_000)
+  t.match(model.running.filter(text => text.includes('worker')), { length: 1, 0: /^shop.worker.1 / })
+})
+
 for (const [image, reason] of [
   ['crashes', /exit code 1/], ['unhealthy', /health check/], ['unstartable', /no such program/],
   ['fails-test', /test of its route: balancer lb: status 500/]

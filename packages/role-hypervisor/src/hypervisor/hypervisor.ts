@@ -21,6 +21,7 @@ import { Guests } from './guests/guests.ts'
 import type { NodeServices, Storage } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { adoptionFacts, countKept, keptData, keptImages, logAccess } from './kept/kept-guests.ts'
+import { NodeLogs } from './logs/node-logs.ts'
 import { GuestLookup } from './lookup.ts'
 import { SharedMemory } from './memory/shared-memory.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
@@ -100,6 +101,7 @@ export class Hypervisor {
     services: () => this.#services(), lookup: this.lookup, images: this.images
   }
   readonly archives = new Archives(this.#archiveNeeds)
+  readonly logs = new NodeLogs(() => this.#directory)
   readonly #pauseUsers: PauseUsers = async (names, seconds, work) =>
     await pauseUsers(usersOf(names, this.#now.view, id => this.#guests?.get(id)), seconds, work)
   readonly #copies = new VolumeCopies({
@@ -251,6 +253,7 @@ export class Hypervisor {
     ]
   }
 
+  async pruneLogs (): Promise<void> { if (this.#guests !== null) await this.logs.prune() }
   async adjustMemory (): Promise<void> { if (this.#guests !== null) await this.#memory.adjust() }
   measure (): void { this.#guests?.measure() }
 

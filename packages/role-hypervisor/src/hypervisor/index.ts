@@ -21,13 +21,14 @@ import { consoleAsks } from './commands/console.ts'
 import { discardAsk } from './commands/discard.ts'
 import { attachAsks, execAsks } from './commands/exec.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
-import { logsAsk } from './commands/logs.ts'
+import { logAsks } from './commands/logs.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
 import { uploadPartAsk } from './commands/uploads.ts'
 import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/uploads.ts'
+import { PRUNE_MS } from './logs/node-logs.ts'
 import { ADJUST_MS } from './memory/shared-memory.ts'
 import { WIREGUARD_PORT } from './networks/tunnel.ts'
 import { SYSTEM_PACKAGES } from './system-packages.ts'
@@ -68,7 +69,8 @@ export const role = defineRole({
   asks: {
     discard: discardAsk(id => hypervisor.lookup.workerOf(id)),
     ...consoleAsks(id => hypervisor.lookup.findRunning(id)),
-    ...execAsks(id => hypervisor.lookup.findExecutor(id)), logs: logsAsk(id => hypervisor.lookup.findOutput(id)),
+    ...execAsks(id => hypervisor.lookup.findExecutor(id)),
+    ...logAsks(hypervisor.logs, id => hypervisor.lookup.findOutput(id)),
     ...attachAsks((id, terminal) => hypervisor.lookup.attach(id, terminal)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...archiveAsks(hypervisor.archives, uploads),
@@ -79,6 +81,7 @@ export const role = defineRole({
   every: {
     usage: { ms: MEASURE_MS, run: async () => hypervisor.measure() },
     memory: { ms: ADJUST_MS, run: async () => await hypervisor.adjustMemory() },
+    logs: { ms: PRUNE_MS, run: async () => await hypervisor.pruneLogs() },
     archives: { ms: 60_000, run: async () => await hypervisor.archives.tend() },
     drivers: { ms: 30_000, run: async context => await hypervisor.checkDrivers(context) },
     images: { ms: 60_000, run: async ({ signal }) => await hypervisor.images.tend(signal) }

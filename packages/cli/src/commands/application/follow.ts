@@ -48,7 +48,12 @@ export interface Ending {
 }
 
 /** The result of a command that orders a release. */
-export interface Rollout extends Plan, Ending { readonly seconds: number, readonly lastLines: readonly string[] }
+export interface Rollout extends Plan, Ending {
+  readonly seconds: number
+  readonly lastLines: readonly string[]
+  /** What the health check of that replica has printed, if it has failed. */
+  readonly checkLines?: readonly string[]
+}
 
 const ending = (outcome: Ending['outcome'], serving = 0): Ending => ({ outcome, serving, reason: '', replica: '' })
 
@@ -106,7 +111,9 @@ export async function followRollout (context: Context, plan: Plan, options: Foll
   if (output.form === 'table') output.write(`${planText(plan, output.style)}\n`)
   const end = options.detach === true ? ending('ordered') : await awaitEnding(context, plan, options.wait ?? Infinity)
   const seconds = Math.round((performance.now() - beganMs) / 100) / 10
-  const rollout = { ...plan, ...end, seconds, lastLines: await lastLinesOf(context, end.replica) }
+  const lastLines = await lastLinesOf(context, end.replica)
+  const checkLines = await lastLinesOf(context, end.replica, true)
+  const rollout = { ...plan, ...end, seconds, lastLines, checkLines }
   progress.clear()
   output.show({ kind: 'Rollout', item: rollout, text: style => rolloutText(rollout, style) })
   return isGood(end) && (end.outcome !== 'canary' || options.mayBeCanary === true) ? EXIT.ok : EXIT.failure
@@ -122,7 +129,7 @@ async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promi
   const left = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const shown = new Map(plan.services.flatMap(({ service, action }) => action === 'keep' ? [] : [[service, '']]))
-  for (let isSeen = false; ;) {
+  for (let isSeen = false, isExplained = false; ;) {
     const status = await withRetries(context, left, async () => await statusOf(context, plan.app))
     const waitedMs = performance.now() - beganMs
     if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return ending('replaced')
@@ -131,6 +138,7 @@ async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promi
       showProgress(context, status, shown)
       const end = endingOf(plan, status)
       if (end !== null) return end
+      isExplained ||= explainFailure(context, plan, status)
     }
     if (waitedMs > waitMs) {
       const message = `release ${plan.release} of ${plan.app} does not serve after ${formatDuration(waitMs)}`
@@ -139,6 +147,13 @@ async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promi
     await pause(POLL_MS, context.io.stop)
     throwIfInterrupted(context.io.stop, left)
   }
+}
+
+/** Going back can take minutes, and the reason should not wait for that. @returns whether the release has failed */
+function explainFailure ({ progress }: Context, { release }: Plan, { releases }: AppStatus): boolean {
+  const failed = releases.find(one => one.release === release && one.state === 'failed')
+  if (failed !== undefined) progress.print(`  release ${release} has failed: ${printable(failed.reason)}`)
+  return failed !== undefined
 }
 
 const serviceText = ({ service, state, ready, wanted }: ServiceStatus): string =>
@@ -162,23 +177,31 @@ function showProgress (
   progress.step(notes.slice(0, 3).join('; ') || 'waiting for the rollout to end')
 }
 
-/** They are not in the log, which viewers read. Without them, the failure still has its reason. */
-export async function lastLinesOf (context: Context, replica: string): Promise<readonly string[]> {
+/**
+ * They are not in the log, which viewers read. Without them, the failure still has its reason.
+ *
+ * @param health - set for those of its health check, which release 0.1.2 does not keep
+ */
+export async function lastLinesOf (context: Context, replica: string, health?: true): Promise<readonly string[]> {
   const lines: string[] = []
   if (replica === '') return lines
   try {
-    const reply = await sendCommand(context, 'placement', LOGS, { name: replica, tail: LAST_LINES }, { on: undefined })
+    const input = { name: replica, tail: LAST_LINES, ...health && { health } }
+    const reply = await sendCommand(context, 'placement', LOGS, input, { on: undefined })
     for await (const { value } of reply.type === 'stream' ? reply.rows : [])
       if (value !== undefined) lines.push(outputLine(value))
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    context.progress.hint(`(the output of ${replica} cannot be read: ${error.message})`)
+    if (!health) context.progress.hint(`(the output of ${replica} cannot be read: ${error.message})`)
   }
   return lines
 }
 
 const shadowText = (shadow: RouteShadow, style: Style): string =>
   `${paint(style, 'bold', printable(`shadow ${shadow.name}, of ${shadow.route}`))}\n${shadowReportText(shadow, style)}`
+
+const quoted = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)]
 
 export function rolloutText (rollout: Rollout, style: Style): string {
   const {
@@ -190,6 +213,7 @@ export function rolloutText (rollout: Rollout, style: Style): string {
     replica,
     seconds,
     lastLines,
+    checkLines = [],
     changed,
     verdict,
     shadows = []
@@ -210,6 +234,7 @@ export function rolloutText (rollout: Rollout, style: Style): string {
   return [
     ...shadows.filter(() => verdict !== 'failed').map(shadow => `${shadowText(shadow, style)}\n`),
     `${mark} release ${release} of ${app} ${printable(sentences[outcome])}`,
-    ...lastLines.length === 0 ? [] : [`The last lines of ${printable(replica)}:`, ...lastLines.map(line => `  ${line}`)]
+    ...quoted('Its health check has printed:', checkLines),
+    ...quoted(`The last lines of ${printable(replica)}:`, lastLines)
   ].join('\n')
 }

@@ -82,7 +82,7 @@ function programGate (replica: Replica, version: Version, situation: Situation):
   if (hasCrashed && !isSteady) return waiting(describeExit(exit), restarts >= FIRST_RESTARTS_MAX)
   if (!replica.isStarted) return waiting('it is not started yet')
   if (!isSteady) return waiting(withProblem('it has not started', replica), isStuck(replica, situation))
-  if (health === 'unhealthy') return waiting('it fails its health check', true)
+  if (health === 'unhealthy') return waiting(replica.problem || 'it fails its health check', true)
   return health === 'starting' ? waiting('its health check has not passed yet') : null
 }
 

@@ -62,6 +62,9 @@ function machinesOf ({ spec, replicas }: Version, fit: readonly Replica[], { clu
 export function maintain (version: Version, all: readonly Replica[], isStarted: boolean, at: Situation): ReplicaSet {
   const own = all.filter(({ revision }) => revision === version.revision)
   const unfit = new Map(own.map(one => [one, unfitnessOf(one, version, at)] as const).filter(([, why]) => why !== ''))
+  // It may take all of its grace period before it can start again, and a failed release would work on meanwhile.
+  for (const one of own)
+    if (isStarted && at.phase === 'returning' && one.phase === 'stopping') unfit.set(one, 'it is still stopping')
   const fit = byWorth(own.filter(replica => !unfit.has(replica)))
   if (version.spec.runtime?.global && version.replicas > 0) return maintainGlobal(version, own, fit, isStarted, at)
   const machines = machinesOf(version, fit, at)

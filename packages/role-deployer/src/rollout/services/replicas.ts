@@ -91,6 +91,7 @@ export function create (version: Version, replica: NewReplica, at: Situation): v
   const tags = {
     [TAGS.app]: at.name, [TAGS.service]: version.name, [TAGS.revision]: revision, [TAGS.release]: String(at.release),
     ...run && { [TAGS.run]: String(run.number), [TAGS.release]: String(run.release) },
+    ...at.application && { [TAGS.appId]: at.application.row.id },
     ...machine && { [TAGS.machine]: machine.node.name }
   }
   at.write({ type: 'create', kind: GUEST_KINDS.guest, name, fields: { definition, tags } }, why, cause)

@@ -163,8 +163,15 @@ function failureOf (
   return { service: service.name, replica: '', reason: lack || 'its replicas could not be made' }
 }
 
+/** The kernel may kill only a child, whose parent then fails in some other way. */
+const killNote = ({ memoryKills = 0, exit }: Replica): string =>
+  memoryKills > 0 && exit?.outcome !== 'out-of-memory' ? '; one of its processes was killed for lack of memory' : ''
+
 /** Only one that has run has output. */
-export const failureBy = ({ service, row, hasRun, phase }: Replica, note: string): Failure => ({
-  service, reason: `${row.name}: ${note}`,
-  replica: hasRun && phase !== 'placing' && phase !== 'preparing' ? row.name : ''
-})
+export function failureBy (replica: Replica, note: string): Failure {
+  const { service, row, hasRun, phase } = replica
+  return {
+    service, reason: `${row.name}: ${note}${killNote(replica)}`,
+    replica: hasRun && phase !== 'placing' && phase !== 'preparing' ? row.name : ''
+  }
+}

@@ -211,6 +211,8 @@ export interface OutputFiles {
   readonly paths: readonly string[]
   /** Reads a line of them, if they have a format; null skips it. Texts have a character for each byte. */
   readonly decode?: (line: string) => OutputPiece | null
+  /** A text file with what its health check printed when it was last unhealthy. */
+  readonly failedCheck?: string
 }
 
 /** A line that a guest has printed, or a part of one. */

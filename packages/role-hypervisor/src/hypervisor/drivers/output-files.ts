@@ -146,7 +146,7 @@ export class LineJoiner {
 }
 
 /** As a terminal would show it, without colors: after a carriage return, a line is written again. */
-function textOf (line: OutputLine): OutputLine {
+export function textOf (line: OutputLine): OutputLine {
   const text = Buffer.from(line.text, 'latin1').toString().replace(SEQUENCES, '')
   return { ...line, text: text.split('\r').findLast(part => part !== '') ?? '' }
 }

@@ -13,13 +13,15 @@ const name = guestName.describe('Name of the guest.')
 export const programAsks: Asks = {
   'vm-logs': defineAsk(z.strictObject({
     name, follow: z.boolean().default(false).describe('Keep running and show new lines, also after a restart.'),
-    tail: z.int().min(0).optional().describe('Only so many of the last lines.')
-  }), ({ name, ...options }, { view, caller }) => {
+    tail: z.int().min(0).optional().describe('Only so many of the last lines.'),
+    health: z.boolean().optional().describe('Show what its health check printed when it was last unhealthy instead.')
+  }), ({ name, health, ...options }, { view, caller }) => {
     // `apply` shows the output of a replica that has failed. The error for an unknown name would suggest other names.
     requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
     if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
-    return { on: vm.parent, vm: vm.id, ...options }
+    // A hypervisor of release 0.1.2 would refuse the field.
+    return { on: vm.parent, vm: vm.id, ...options, ...health === true && { health } }
   }, { fromLog: true, scoped: { app: null } }),
   'vm-exec': defineAsk(z.strictObject({ name, ...execOptions }), ({ name, ...program }, { view }) =>
     ({ ...locateRunning(name, view), ...execRequestOf(program) }), { reads: true })
@@ -31,7 +33,8 @@ export const programCommands: Commands = {
     details: 'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their ' +
       'time. A node keeps the last 1 to 4 MiB of stdout and stderr of a container, merged; each line takes 46 bytes more ' +
       'than its text. For a virtual machine it keeps up to 2 MiB of this run and the previous one, and enforces ' +
-      'that limit only while the role runs. Colors are removed, and lines longer than 16 KiB are split.',
+      'that limit only while the role runs. Colors are removed, and lines longer than 16 KiB are split. ' +
+      'Of the replicas of applications it keeps more: see "hivemind app logs".',
     arguments: ['name'], options: { follow: { short: 'f' }, tail: { short: 'n' } }, format: 'lines',
     examples: ['hivemind vm logs web --tail 50', 'hivemind vm logs web -f'],
     next: { role: 'hypervisor', ask: 'logs', reads: true }

@@ -111,6 +111,7 @@ async function stop (place: GuestPlace): Promise<void> {
   const last = readRun(place)
   if (last !== null) unlessFull(() => writeRun(place, { ...last, isAsked: true }))
   await removeContainer(place)
+  keepOutput(place)
   await unmount(place)
   forgetRun(place)
   healthChecks.forget(place)
@@ -160,6 +161,7 @@ async function findProcess (place: GuestPlace): Promise<Process> {
 const restartsOf = ({ failures }: RunRecord) => failures === 0 ? {} : { restarts: failures }
 
 function endedStatus (place: GuestPlace, found: RunRecord, exit: Exit): Process {
+  keepOutput(place) // conmon may have replaced its file in its last moment.
   const ended = isFinished(found, exit) ? found.run : 0
   // A program that fails when its network goes away has not crashed.
   const last = ended === 0 && !found.isAsked && hasLostOwner(found) ? { ...found, isAsked: true } : found

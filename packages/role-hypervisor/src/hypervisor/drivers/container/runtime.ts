@@ -4,6 +4,7 @@
  */
 
 import { spawn } from 'node:child_process'
+import { hash } from 'node:crypto'
 import { chmodSync, closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
@@ -12,18 +13,20 @@ import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/system'
 import * as z from 'zod'
+import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import type { GuestPlace } from '../driver.ts'
 import { bundleOf } from './paths.ts'
 import { hasTerminal } from './runtime-config.ts'
 
 /** runc has a directory for each guest, so that all can have the same name. */
 export const CONTAINER_NAME = 'guest'
-export const OUTPUT_BYTES_MAX = 1_048_576
+const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
 
 type Place = Pick<GuestPlace, 'directory'>
 
 export const outputOf = (place: Place): string => join(bundleOf(place), 'output.log')
+export const outputBytesMax = ({ vm }: GuestPlace): number => vm.type === 'replica' ? SEGMENT_BYTES : OUTPUT_BYTES_MAX
 export const runcOptions = (place: Place): readonly string[] => ['--root', join(bundleOf(place), 'runc')]
 
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
@@ -43,6 +46,13 @@ function lastComplaint (text: string): string {
   return (message === undefined ? line : String(parse(message) ?? message)).slice(0, 400)
 }
 
+/** conmon gives the journal its name and ID of the container, and refuses a short ID. It still writes its file. */
+function journalOptions ({ vm: { id, name, replica } }: GuestPlace): readonly string[] {
+  if (replica?.runtime?.journald === undefined) return [`--cuuid=${CONTAINER_NAME}`, `--name=${CONTAINER_NAME}`]
+  const { tag = `${replica.application}.${replica.service}` } = replica.runtime.journald
+  return [`--cuuid=${hash('sha256', id)}`, `--name=${name}`, '--log-path=journald:', `--log-tag=${tag}`]
+}
+
 const created = z.object({ data: z.int(), message: z.string().optional() })
 
 /** Make the container, whose program waits for `startContainer`. @returns its main process */
@@ -51,14 +61,14 @@ export async function createContainer (place: GuestPlace): Promise<number> {
   mkdirSync(inBundle('exits'), { recursive: true })
   const complaints = openSync(inBundle('conmon.log'), 'w', 0o600)
   const options = {
-    'api-version': '1', cid: CONTAINER_NAME, cuuid: CONTAINER_NAME, name: CONTAINER_NAME, bundle: bundleOf(place),
+    'api-version': '1', cid: CONTAINER_NAME, bundle: bundleOf(place),
     runtime: findProgram('runc') ?? 'runc', 'container-pidfile': inBundle('pid'),
     'conmon-pidfile': inBundle('conmon.pid'), 'exit-dir': inBundle('exits'),
-    'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(OUTPUT_BYTES_MAX)
+    'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(outputBytesMax(place))
   }
   const child = spawn('nice', [
     // Roles run at a low priority, and what they start would do the same.
-    '-n', String(-getPriority()), 'conmon', '--full-attach',
+    '-n', String(-getPriority()), 'conmon', '--full-attach', ...journalOptions(place),
     ...hasTerminal(place.vm) ? ['--terminal'] : [],
     ...place.vm.replica?.runtime?.stdinOpen ? ['--stdin', '--leave-stdin-open'] : [],
     ...runcOptions(place).map(option => `--runtime-arg=${option}`),

@@ -24,11 +24,10 @@ const NOT_RUN = { text: 'exec failed: ', runcCode: 255, dockerCode: 126 } as con
 
 type Place = Pick<GuestPlace, 'directory'> & Partial<Pick<GuestPlace, 'vm'>>
 
-/** With `isSilent`, what a program without a terminal prints does not reach this process. */
-export function execute (place: Place, request: ProgramRequest & { readonly isSilent?: boolean }): Program {
-  const { terminal, isSilent = false } = request
+export function execute (place: Place, request: ProgramRequest): Program {
+  const { terminal } = request
   // `script` gives runc a terminal, whose size runc passes on.
-  const words = terminal === undefined ? ['sh', '-c', isSilent ? `exec >/dev/null 2>&1; ${RUNC}` : RUNC] : [
+  const words = terminal === undefined ? ['sh', '-c', RUNC] : [
     'script', '--quiet', '--return', '--command', `stty -echo ${sizeWords(terminal).join(' ')}; ${RUNC}`, '/dev/null'
   ]
   const [, root] = runcOptions(place)
@@ -37,7 +36,7 @@ export function execute (place: Place, request: ProgramRequest & { readonly isSi
   const child = spawn('nice', ['-n', String(-getPriority()), ...words], { env, detached: true })
   child.on('error', () => {}) // It was not started, and closes with a negative code.
   const { stdin } = child
-  const { stdout, stderr } = terminal === undefined && !isSilent ? outputsOf(child) : child
+  const { stdout, stderr } = terminal === undefined ? outputsOf(child) : child
   stdin.on('error', () => {}) // It has ended, or reads no more.
   const exit = new Promise<number>(resolve => child.once('close', (code, signal) =>
     resolve(signal !== null ? 128 + constants.signals[signal] : (code ?? 0) & 0xFF)))

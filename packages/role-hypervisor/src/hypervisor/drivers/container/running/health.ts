@@ -1,14 +1,21 @@
 /** Runs the health checks of the containers of this node. */
+import type { Readable } from 'node:stream'
+import { setTimeout as delay } from 'node:timers/promises'
+import { replaceFileSync } from '@hivemind/system'
 import type { GuestPlace, Process } from '../../driver.ts'
 import { type RunRecord, readRun, writeRun } from '../run-record.ts'
 import { execute } from './exec.ts'
 import { afterCheck, type Check, type Health, postponed, STARTING, type Stage } from './health-rules.ts'
+import { failedCheckOf } from './output.ts'
 import { stageOf } from './stage.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
 /** How soon the result of a check is noticed. */
 const CHECKING_MS = 100
+/** So much is kept of each of its two outputs. The rest is read with pauses, because it may have no end. */
+const OUTPUT_BYTES_MAX = 4_096
+const SURPLUS_PAUSE_MS = 2
 
 interface Watched {
   readonly startedAt: number
@@ -66,7 +73,8 @@ export class HealthChecks {
       return
     }
     watched.isChecking = true
-    const failure = await runCheck(place, check).catch((error: Error) => error.message)
+    const { failure, output } = await runCheck(place, check)
+      .catch((error: Error) => ({ failure: error.message, output: '' }))
     // A temporary server may have begun or ended during the check.
     const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
     watched.health = afterCheck(watched.health, check, failure, performance.now() - watched.zeroMs, isInitializing)
@@ -74,23 +82,35 @@ export class HealthChecks {
     watched.isChecking = false
     // So that a restart of the role does not make a healthy container `starting`.
     const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
-    if (record?.startedAt !== watched.startedAt || record.health === state) return
+    if (record?.startedAt !== watched.startedAt) return
     try {
-      writeRun(place, { ...record, health: state, wasHealthy })
+      if (state === 'unhealthy') replaceFileSync(failedCheckOf(place), output, { durable: false })
+      if (record.health !== state) writeRun(place, { ...record, health: state, wasHealthy })
     } catch { /* The disk is full; the next check tries again. */ }
   }
 }
 
-/** What it prints may be secret, or have no end. @returns why it has failed; empty if it has not */
-async function runCheck (place: Place, { command, timeoutMs }: Check): Promise<string> {
-  const program = execute(place, { command, isSilent: true })
+async function beginningOf (stream: Readable): Promise<string> {
+  let kept = Buffer.alloc(0)
+  for await (const chunk of stream) {
+    if (kept.length < OUTPUT_BYTES_MAX) kept = Buffer.concat([kept, chunk as Buffer])
+    else await delay(SURPLUS_PAUSE_MS)
+  }
+  return kept.toString('utf8', 0, OUTPUT_BYTES_MAX).trimEnd()
+}
+
+/** `failure` is empty if it has passed. Viewers read that, so it has nothing of the output, which may be secret. */
+async function runCheck (place: Place, { command, timeoutMs }: Check): Promise<{ failure: string, output: string }> {
+  const program = execute(place, { command })
   program.stdin.end()
   let isLate = false
   const timer = setTimeout(() => {
     isLate = true
     program.kill()
   }, timeoutMs).unref()
-  const code = await program.exit
+  const [code, ...texts] = await Promise.all([program.exit, beginningOf(program.stdout), beginningOf(program.stderr)])
   clearTimeout(timer)
-  return isLate ? `it did not end in ${timeoutMs / 1_000} s` : code === 0 ? '' : `it has ended with exit code ${code}`
+  const output = texts.filter(Boolean).map(text => `${text}\n`).join('')
+  if (isLate) return { failure: `it did not end in ${timeoutMs / 1_000} s`, output }
+  return { failure: code === 0 ? '' : `it has ended with exit code ${code}`, output }
 }

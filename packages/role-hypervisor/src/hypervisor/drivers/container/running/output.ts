@@ -1,10 +1,14 @@
 /**
  * What a container has printed, in all its runs on this node. When the file of conmon is full, conmon replaces it by an
- * empty one. So we give each file a second name, which keeps it.
+ * empty one. So we give each file a second name, which keeps it: a replica has a log of many such files, and any
+ * other container keeps one.
  */
-import { appendFileSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { appendFileSync, existsSync, linkSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { addSegment, logDirectoryOf } from '../../../logs/segments.ts'
 import type { GuestPlace, OutputFiles, OutputPiece } from '../../driver.ts'
-import { OUTPUT_BYTES_MAX, outputOf } from '../runtime.ts'
+import { bundleOf } from '../paths.ts'
+import { outputBytesMax, outputOf } from '../runtime.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -13,7 +17,10 @@ function pathsOf (place: Place): readonly [old: string, link: string, newest: st
   return [`${path}.old`, `${path}.link`, path]
 }
 
-export const outputFiles = (place: Place): OutputFiles => ({ paths: pathsOf(place), decode: decodeOutput })
+export const failedCheckOf = (place: Place): string => join(bundleOf(place), 'failed-check.log')
+
+export const outputFiles = (place: Place): OutputFiles =>
+  ({ paths: pathsOf(place), decode: decodeOutput, failedCheck: failedCheckOf(place) })
 
 /** A line of the file that conmon writes: time, stream, `F` for a complete line or `P` for a part of one, and text. */
 export function decodeOutput (record: string): OutputPiece | null {
@@ -21,14 +28,29 @@ export function decodeOutput (record: string): OutputPiece | null {
   return time === undefined ? null : { time, text, isComplete: part === 'F' }
 }
 
-export function keepOutput (place: Place): void {
+export function keepOutput (place: GuestPlace): void {
+  try {
+    if (place.vm.type === 'replica') keepInLog(place)
+    else keepLastFile(place)
+  } catch { /* On a full disk the guest goes on, and its older lines are lost. */ }
+}
+
+function keepLastFile (place: Place): void {
   const [old, link, newest] = pathsOf(place)
   const [linked, found] = [link, newest].map(path => statSync(path, { throwIfNoEntry: false })?.ino)
   if (found === undefined || found === linked) return
-  try {
-    if (linked !== undefined) renameSync(link, old)
-    linkSync(newest, link)
-  } catch { /* On a full disk the guest goes on, and its older lines are lost. */ }
+  if (linked !== undefined) renameSync(link, old)
+  linkSync(newest, link)
+}
+
+function keepInLog (place: GuestPlace): void {
+  const [[old, link, newest], log] = [pathsOf(place), logDirectoryOf(place.directory)]
+  // Release 0.1.2 has kept these.
+  for (const path of [old, link].filter(existsSync)) {
+    addSegment(log, path, place.vm)
+    rmSync(path)
+  }
+  if (statSync(newest, { throwIfNoEntry: false })?.nlink === 1) addSegment(log, newest, place.vm)
 }
 
 /** Before a start, whose first line would otherwise continue the unfinished one of the last run. */
@@ -42,8 +64,8 @@ export function endLine (place: Place): void {
 }
 
 /** Before a start. Each conmon only counts what it writes itself, so a container that crashes would have no limit. */
-export function limitOutput (place: Place): void {
+export function limitOutput (place: GuestPlace): void {
   keepOutput(place)
   const path = outputOf(place)
-  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) >= OUTPUT_BYTES_MAX) rmSync(path)
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) >= outputBytesMax(place)) rmSync(path)
 }

@@ -1,0 +1,84 @@
+/** How the logs of an application are asked for, and how those of many replicas become one. Pure. */
+import * as z from 'zod'
+
+/** Tags of a replica that stay with its log. */
+export const LOG_TAGS = { release: 'hivemind-release', appId: 'hivemind-app-id' } as const
+
+const name = z.string().max(200)
+
+/** The replicas that a request means. The deployer works it out, because only it knows the releases. */
+const logSelection = z.strictObject({
+  app: name,
+  /** The ID of its resource. An application that was removed may have had the same name. */
+  appId: name.optional(),
+  /** None for all. */
+  services: z.array(name).max(256).default([]),
+  /** It lacks `revisions` if the history no longer has the release. */
+  release: z.strictObject({ number: z.int().min(1), revisions: z.array(name).max(256).optional() }).optional()
+})
+
+/** The input of a hypervisor's ask `app-logs`. */
+export const logRequest = logSelection.extend({
+  replica: name.optional(),
+  /** Whether replicas count that were removed. */
+  former: z.boolean().default(false),
+  /** Lines from `since` on, and before `until`. */
+  since: z.iso.datetime().optional(),
+  until: z.iso.datetime().optional(),
+  /** Only so many of the last of these lines, for each replica. */
+  tail: z.int().min(0).optional(),
+  follow: z.boolean().default(false)
+}).refine(({ follow, until }) => !follow || until === undefined, 'expected either follow or until')
+export type LogRequest = z.output<typeof logRequest>
+
+/** The answer to the deployer's ask `app-logs`. That is null while hypervisors may be of release 0.1.2. */
+export interface LogPlaces {
+  readonly selection: z.output<typeof logSelection>
+  /** All hypervisors. One without replicas of these services may have had some. */
+  readonly nodes: ReadonlyArray<{
+    readonly on: string, readonly name: string, readonly reachable: boolean, readonly hasReplicas: boolean
+  }>
+}
+
+export interface LogLine {
+  readonly service: string
+  readonly replica: string
+  /** The release during which the replica was made. Hypervisors of release 0.1.2 do not tell. */
+  readonly release?: number
+  /** In the form of `logTime`. */
+  readonly time: string
+  readonly text: string
+}
+
+/** In an answer that follows, this row comes between the old lines and the new ones. It has the time of the node. */
+export interface CaughtUp { readonly caughtUpAt: string }
+
+/** A time of RFC 3339 in UTC and with nanoseconds, so that times compare as texts. @returns empty if it is invalid */
+export function logTime (text: string): string {
+  const [, seconds, fraction = '', zone] = /^(\d{4}-\d\d-\d\dT[\d:]{8})(?:\.(\d+))?(Z|[+-]\d\d:\d\d)$/.exec(text) ?? []
+  const utc: string | null = new Date(`${seconds}${zone}`).toJSON()
+  return utc === null ? '' : `${utc.slice(0, 19)}.${fraction.padEnd(9, '0').slice(0, 9)}Z`
+}
+
+export interface TimedLines<Line> {
+  /** No line is earlier. It is not read before then, so a week of short jobs needs little memory. */
+  readonly from: string
+  readonly lines: AsyncIterator<Line, void>
+}
+
+/** Merge lines by their time. Those of one source keep their order, even if its clock was set back. */
+export async function * mergeByTime<Line extends { readonly time: string }> (
+  sources: ReadonlyArray<TimedLines<Line>>
+): AsyncGenerator<Line, void, void> {
+  interface Head { readonly time: string, readonly line?: Line, readonly lines: AsyncIterator<Line, void> }
+  // The earliest is the last.
+  const heads: Head[] = sources.map(({ from, lines }) => ({ time: from, lines }))
+    .sort((one, other) => Number(one.time > other.time) - Number(one.time < other.time)).reverse()
+  for (let head = heads.pop(); head !== undefined; head = heads.pop()) {
+    if (head.line !== undefined) yield head.line
+    const next = await head.lines.next()
+    if (next.done === true) continue
+    const { time } = next.value
+    heads.splice(heads.findLastIndex(other => other.time >= time) + 1, 0, { time, line: next.value, lines: head.lines })
+  }
+}
