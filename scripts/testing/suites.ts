@@ -23,7 +23,7 @@ const WITH_MORE_PROGRAMS: readonly string[] = [
   ...inPackage('cli', 'completion'),
   ...inPackage('role-dns', 'challenges dynamic-update resolver resolvers secondary'),
   ...inPackage('role-hypervisor', `archives forwarding guest-image image-pull image-stores images machines migration
-    network-site qemu replicas strangers transfer volume-copies`),
+    journald network-site qemu replicas strangers transfer volume-copies`),
   ...inPackage('role-nginx', 'grpc')
 ]
 

@@ -63,7 +63,7 @@ async function seekTail (segments: readonly Segment[], range: Range, count: numb
   while (end > range.start) {
     const start = Math.max(range.start, end - CHUNK_BYTES)
     const records = await recordsIn(segments, { start, end })
-    if (records.length === 0) end = start
+    if (records.length === 0) end -= CHUNK_BYTES / 2 // A record before this damaged part may reach into it.
     for (const { offset, text, isComplete } of records.reverse()) {
       lineBytes += text.length
       if (isComplete || lineBytes > LINE_BYTES_MAX) [lines, lineBytes] = [lines + 1, text.length]
