@@ -14,7 +14,7 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
-    installed('applications', 'releases', 'README', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
+    installed('applications', 'releases', 'logs', 'README', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
   ],
   guests: [
     installed('vms'),
