@@ -36,7 +36,7 @@ enterOwnNetwork()
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 
-const service = (line: string, replicas = HOSTS.length) =>
+const service = (line: string, replicas: number = HOSTS.length) =>
   ({ image: 'box', command: ['/bin/busybox', 'sh', '-c', line], mem_limit: '32M', deploy: { replicas } })
 
 /** Each burst has about 3 MiB. */
@@ -78,7 +78,9 @@ async function measureSince () {
     return !(await cluster.hivemind('app', 'logs', 'shop', 'large', '--tail', '1')).includes('x')
   })
   await pause(60_000)
-  const load = setInterval(() => { for (const address of cluster.addresses) void get(address, 'web.test') }, 100).unref()
+  const load = setInterval(() => {
+    for (const address of cluster.addresses) void get(address, 'web.test')
+  }, 100).unref()
   const [small, large]: [number[], number[]] = [[], []]
   while (small.length < Number(values.runs)) {
     small.push(await lastMinuteMs('small'))

@@ -7,9 +7,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
+import { whilePaused } from '../src/hypervisor/archives/pause.ts'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { NodeLogs } from '../src/hypervisor/logs/node-logs.ts'
-import { ContainerNode, ended, until } from './container-node.ts'
+import { ContainerNode, ended, shell, until } from './container-node.ts'
 import { dockerArchive } from './tar-archive.ts'
 
 const [BUSYBOX, JOURNALD] = ['/bin/busybox', '/lib/systemd/systemd-journald']
@@ -34,10 +35,14 @@ execFileSync('mount', ['--bind', '/run/machine-id', '/etc/machine-id'])
 const node = new ContainerNode(dockerArchive({}, [[{ type: 'file', name: 'bin/sh', text: readFileSync(BUSYBOX) }]]))
 t.teardown(async () => await node.remove())
 
+async function startReplica (name: string, line: string, journald?: object) {
+  const replica = { application: 'shop', service: 'web', revision: '1', image: 'a'.repeat(64), runtime: { journald } }
+  return await node.start(name, { replica, command: ['/bin/sh', '-c', line] })
+}
+
 /** @returns the lines that `app logs` would show */
 async function runReplica (name: string, journald?: object): Promise<string[]> {
-  const replica = { application: 'shop', service: 'web', revision: '1', image: 'a'.repeat(64), runtime: { journald } }
-  const guest = await node.start(name, { replica, command: ['/bin/sh', '-c', 'echo good; echo bad >&2'] })
+  const guest = await startReplica(name, 'echo good; echo bad >&2', journald)
   await ended(guest)
   const lines = new NodeLogs(() => dirname(dirname(guest.directory))).readReplica(name, {})
   return (await Readable.from(lines).toArray()).map(({ text }) => text).sort()
@@ -51,6 +56,13 @@ function entries (): string[] {
 
 t.test('on a node without a journal, the replica runs and keeps its log', async t => {
   t.same(await runReplica('early', {}), ['bad', 'good'])
+})
+
+t.test('under its longer ID, the container can be paused, runs programs, and has an exit code', async t => {
+  const guest = await startReplica('long', 'until [ -e /end ]; do sleep 0.02; done; exit 3', {})
+  await whilePaused([guest], async () => {})
+  await shell(guest, 'touch /end')
+  t.match(await ended(guest), { program: { exit: { code: 3 } } })
 })
 
 t.test('lines go to the journal with their tag, replica and priority, and stay in the log', async t => {

@@ -1,18 +1,18 @@
 /** Pauses containers, so that their files can be copied as they are at one moment. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { bundleOf } from '../drivers/container/paths.ts'
-import { CONTAINER_NAME, findContainer, resumeContainer, runcOptions } from '../drivers/container/runtime.ts'
+import { bundleOf, containerIdOf } from '../drivers/container/paths.ts'
+import { findContainer, resumeContainer, runcOptions } from '../drivers/container/runtime.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
 import { type Holder, startHolder } from '../holder.ts'
 
 /** It exits with 0 only if the container was paused until its input has ended. */
-const PAUSER = `seconds=$1; shift
-runc "$@" pause ${CONTAINER_NAME} || exit
+const PAUSER = `seconds=$1; id=$2; shift 2
+runc "$@" pause "$id" || exit
 echo paused
 timeout --foreground --signal=KILL "$seconds" cat
 held=$?
-runc "$@" resume ${CONTAINER_NAME} && exit $held`
+runc "$@" resume "$id" && exit $held`
 
 /** It is written first, so that the container goes on also if this process and the holder are both killed. */
 const markOf = (place: GuestPlace): string => join(bundleOf(place), 'paused')
@@ -26,8 +26,8 @@ export type PausedWork = (resume: () => Promise<void>) => Promise<void>
  */
 export async function whilePaused (places: readonly GuestPlace[], work: PausedWork, seconds = 0): Promise<void> {
   for (const place of places) writeFileSync(markOf(place), '')
-  const pausers: readonly Holder[] = places.map(place =>
-    startHolder(PAUSER, [String(seconds), ...runcOptions(place)], `${place.vm.name} cannot be paused`))
+  const pausers: readonly Holder[] = places.map(place => startHolder(
+    PAUSER, [String(seconds), containerIdOf(place), ...runcOptions(place)], `${place.vm.name} cannot be paused`))
   const release = async (): Promise<readonly boolean[]> => await Promise.all(pausers.map(one => one.release()))
   const resume = async (): Promise<void> => {
     const early = places[(await release()).indexOf(false)]

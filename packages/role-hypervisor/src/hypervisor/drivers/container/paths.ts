@@ -1,5 +1,6 @@
 /** Files of a container on this node. */
-import { lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
 import type { GuestPlace } from '../driver.ts'
 
@@ -8,6 +9,16 @@ export const LINKS_MAX = 40
 
 /** What belongs to its run: the bundle of runc, where conmon also puts its sockets. */
 export const bundleOf = ({ directory }: Pick<GuestPlace, 'directory'>): string => join(directory, 'container')
+
+/** This file exists if its output also goes to the journal. */
+export const journalMarkOf = (place: Pick<GuestPlace, 'directory'>): string => join(bundleOf(place), 'journald')
+
+/**
+ * Its ID for runc and conmon. runc has a directory for each guest, so all could have the same. But conmon also gives
+ * the ID to the journal, and refuses a short one then.
+ */
+export const containerIdOf = (place: Pick<GuestPlace, 'directory'>): string =>
+  existsSync(journalMarkOf(place)) ? hash('sha256', basename(place.directory)) : 'guest'
 
 /** What differs from the image. It moves with the guest. */
 export const diskOf = ({ disks }: Pick<GuestPlace, 'disks'>): string => join(disks, 'root')

@@ -6,7 +6,7 @@ import { replaceFileSync, statOf } from '@hivemind/system'
 import * as z from 'zod'
 import { programFacts, RESTART_POLICIES } from '../../../shared/run-options.ts'
 import type { GuestPlace } from '../driver.ts'
-import { bundleOf } from './paths.ts'
+import { bundleOf, containerIdOf } from './paths.ts'
 import { check } from './running/health-rules.ts'
 
 const processId = z.object({
@@ -64,7 +64,7 @@ export type RunRecord = z.output<typeof record>
 
 type Place = Pick<GuestPlace, 'directory'>
 const pathOf = (place: Place): string => join(bundleOf(place), 'run.json')
-const exitOf = (place: Place): string => join(bundleOf(place), 'exits', 'guest')
+const exitOf = (place: Place): string => join(bundleOf(place), 'exits', containerIdOf(place))
 const outOfMemoryOf = (place: Place): string => join(bundleOf(place), 'oom')
 
 export function readRun (place: Place): RunRecord | null {

@@ -4,8 +4,7 @@
  */
 
 import { spawn } from 'node:child_process'
-import { hash } from 'node:crypto'
-import { chmodSync, closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { chmodSync, closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -15,11 +14,9 @@ import { commandLineOf, findProgram, type ProgramError, run } from '@hivemind/sy
 import * as z from 'zod'
 import { SEGMENT_BYTES } from '../../logs/retention.ts'
 import type { GuestPlace } from '../driver.ts'
-import { bundleOf } from './paths.ts'
+import { bundleOf, containerIdOf, journalMarkOf } from './paths.ts'
 import { hasTerminal } from './runtime-config.ts'
 
-/** runc has a directory for each guest, so that all can have the same name. */
-export const CONTAINER_NAME = 'guest'
 const OUTPUT_BYTES_MAX = 1_048_576
 const EXECUTE_MS = 3_000
 
@@ -31,7 +28,7 @@ export const runcOptions = (place: Place): readonly string[] => ['--root', join(
 
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
-  const { stdout } = await run('runc', [...runcOptions(place), ...command, CONTAINER_NAME, ...after])
+  const { stdout } = await run('runc', [...runcOptions(place), ...command, containerIdOf(place), ...after])
     .catch((error: ProgramError) => { throw failureOf(error) })
   return stdout
 }
@@ -46,11 +43,11 @@ function lastComplaint (text: string): string {
   return (message === undefined ? line : String(parse(message) ?? message)).slice(0, 400)
 }
 
-/** conmon gives the journal its name and ID of the container, and refuses a short ID. It still writes its file. */
-function journalOptions ({ vm: { id, name, replica } }: GuestPlace): readonly string[] {
-  if (replica?.runtime?.journald === undefined) return [`--cuuid=${CONTAINER_NAME}`, `--name=${CONTAINER_NAME}`]
+/** conmon still writes its file, so `app logs` needs no journal. */
+function journalOptions ({ vm: { replica } }: GuestPlace): readonly string[] {
+  if (replica?.runtime?.journald === undefined) return []
   const { tag = `${replica.application}.${replica.service}` } = replica.runtime.journald
-  return [`--cuuid=${hash('sha256', id)}`, `--name=${name}`, '--log-path=journald:', `--log-tag=${tag}`]
+  return ['--log-path=journald:', `--log-tag=${tag}`]
 }
 
 const created = z.object({ data: z.int(), message: z.string().optional() })
@@ -60,15 +57,18 @@ export async function createContainer (place: GuestPlace): Promise<number> {
   const inBundle = (name: string): string => join(bundleOf(place), name)
   mkdirSync(inBundle('exits'), { recursive: true })
   const complaints = openSync(inBundle('conmon.log'), 'w', 0o600)
+  const journal = journalOptions(place)
+  if (journal.length > 0) writeFileSync(journalMarkOf(place), '')
+  const id = containerIdOf(place)
   const options = {
-    'api-version': '1', cid: CONTAINER_NAME, bundle: bundleOf(place),
+    'api-version': '1', cid: id, cuuid: id, name: place.vm.name, bundle: bundleOf(place),
     runtime: findProgram('runc') ?? 'runc', 'container-pidfile': inBundle('pid'),
     'conmon-pidfile': inBundle('conmon.pid'), 'exit-dir': inBundle('exits'),
     'log-path': `k8s-file:${outputOf(place)}`, 'log-size-max': String(outputBytesMax(place))
   }
   const child = spawn('nice', [
     // Roles run at a low priority, and what they start would do the same.
-    '-n', String(-getPriority()), 'conmon', '--full-attach', ...journalOptions(place),
+    '-n', String(-getPriority()), 'conmon', '--full-attach', ...journal,
     ...hasTerminal(place.vm) ? ['--terminal'] : [],
     ...place.vm.replica?.runtime?.stdinOpen ? ['--stdin', '--leave-stdin-open'] : [],
     ...runcOptions(place).map(option => `--runtime-arg=${option}`),
@@ -125,7 +125,7 @@ export const signalContainer = async (place: Place, signal: number): Promise<unk
  * @param program - in the container, without options
  */
 export async function executeInside (place: Place, program: string): Promise<void> {
-  await run('runc', [...runcOptions(place), 'exec', CONTAINER_NAME, program], { timeoutMs: EXECUTE_MS }).catch(
+  await run('runc', [...runcOptions(place), 'exec', containerIdOf(place), program], { timeoutMs: EXECUTE_MS }).catch(
     (error: ProgramError) => { if (error.code !== 'ETIMEDOUT') throw failureOf(error) }
   )
 }

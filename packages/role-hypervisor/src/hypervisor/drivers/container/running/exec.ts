@@ -5,7 +5,7 @@ import { constants, getPriority } from 'node:os'
 import { join } from 'node:path'
 import { run, sendSignal } from '@hivemind/system'
 import type { GuestPlace, Program, ProgramRequest, TerminalSize } from '../../driver.ts'
-import { bundleOf } from '../paths.ts'
+import { bundleOf, containerIdOf } from '../paths.ts'
 import { runcOptions } from '../runtime.ts'
 import { configText, TERM } from '../runtime-config.ts'
 import { childrenOf, OutputEnd } from './output-end.ts'
@@ -17,7 +17,7 @@ const HANG_UP_MS = 2_000
  * runc reads the process from a file. This one is a pipe, so it also works on a full disk. The shell does not look into
  * the values of variables.
  */
-const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 guest 3<<END\n$RUNC_PROCESS\nEND\n'
+const RUNC = 'exec runc --root "$RUNC_ROOT" --log /dev/null exec --process /dev/fd/3 "$RUNC_ID" 3<<END\n$RUNC_PROCESS\nEND\n'
 
 /** How runc says that it cannot run a program, and the exit code that Docker has for that. */
 const NOT_RUN = { text: 'exec failed: ', runcCode: 255, dockerCode: 126 } as const
@@ -31,7 +31,10 @@ export function execute (place: Place, request: ProgramRequest): Program {
     'script', '--quiet', '--return', '--command', `stty -echo ${sizeWords(terminal).join(' ')}; ${RUNC}`, '/dev/null'
   ]
   const [, root] = runcOptions(place)
-  const env = { PATH: process.env['PATH'], SHELL: '/bin/sh', RUNC_ROOT: root, RUNC_PROCESS: processOf(place, request) }
+  const env = {
+    PATH: process.env['PATH'], SHELL: '/bin/sh', RUNC_ROOT: root, RUNC_ID: containerIdOf(place),
+    RUNC_PROCESS: processOf(place, request)
+  }
   // Roles run at a low priority, and what they start would do the same.
   const child = spawn('nice', ['-n', String(-getPriority()), ...words], { env, detached: true })
   child.on('error', () => {}) // It was not started, and closes with a negative code.
