@@ -1,5 +1,7 @@
 /** The manual pages `hivemind(1)` and `hivemind-lite(1)`, made from the tables of the commands. Pure. */
-import { EXIT_CODES, globalOptions, LITE_COMMANDS, liteOptions, loadAll, optionRows, roleNote } from '@hivemind/cli'
+import {
+  EXIT_CODES, globalOptions, isListed, LITE_COMMANDS, liteOptions, loadAll, optionRows, roleNote
+} from '@hivemind/cli'
 
 type Rows = ReadonlyArray<readonly [term: string, about: string]>
 
@@ -29,7 +31,7 @@ const FILES: Rows = [
 
 /** All commands with their options and examples. */
 export async function hivemindPage (version: string): Promise<string> {
-  const commands = (await loadAll()).map(command => {
+  const commands = (await loadAll()).filter(isListed).map(command => {
     const { name, about, details, operands, options, examples } = command
     const rows: Rows = [...operands.map(({ name, about }) => [name, about] as const), ...optionRows(options)]
     const more = [...details === undefined ? [] : [details], ...roleNote(command)].map(paragraph)

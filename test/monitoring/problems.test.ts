@@ -139,7 +139,7 @@ const FAULTS: readonly Fault[] = [{
     'provider-refuses pool/px': /401 .*unauthorized/, 'below-minimum pool/px': /0 ready machines.*401/,
     'provider-refuses pool/poor': /401/, 'budget-exhausted budget/poor': /budget of 1\.00/
   },
-  lists: ['fleet list', 'fleet pool', 'scale status'],
+  lists: ['fleet list', 'fleet pool', 'scale status', 'pool list'],
   async make () {
     await setToken('revoked')
     await all('pool change px --minimum 1 --maximum 1', 'pool change poor --maximum 1')()

@@ -1,6 +1,6 @@
 /** The command line for other programs of this repository. */
 export { errors } from './errors.ts'
-export { loadAll } from './framework/catalogue.ts'
+export { isListed, loadAll } from './framework/catalogue.ts'
 export { completionScript } from './framework/completion.ts'
 export type { CommandIo } from './framework/context.ts'
 export { cliPage } from './framework/docs.ts'

@@ -1,8 +1,9 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { commands, groups } from '../src/commands/index.ts'
-import { aboutWord, commandNames, commandsUnder, firstWords, loadAll } from '../src/framework/catalogue.ts'
+import { commands } from '../src/commands/index.ts'
+import { NOUNS, SECTIONS } from '../src/commands/menu.ts'
+import { commandNames, firstWords, loadAll } from '../src/framework/catalogue.ts'
 import { ran, ranLite } from './running.ts'
 
 t.test('the help of every command shows usage, options and examples', async t => {
@@ -60,25 +61,41 @@ t.test('no option shadows a global one, except --output with more formats', asyn
 })
 
 t.test('a noun without a verb shows its commands', async t => {
-  for (const group of [...Object.keys(groups), 'route', 'vm']) {
+  for (const group of Object.keys(NOUNS)) {
     const { exit, out } = await ran([group])
     t.equal(exit, 0)
     t.match(out, `hivemind ${group} <command>`)
   }
 })
 
-t.test('every noun has a description', async t => {
-  for (const word of firstWords().filter(word => !Object.hasOwn(commands, word)))
-    t.notMatch(aboutWord(word, await commandsUnder(word)), /role \.$/, word)
+t.test('every noun has a description, and every first word is in one section', async t => {
+  t.same(Object.keys(NOUNS).sort(), firstWords().filter(word => !Object.hasOwn(commands, word)).sort())
+  t.same(SECTIONS.flatMap(({ main, more }) => [...main, ...more]), firstWords())
 })
 
-t.test('help shows every command', async t => {
+t.test('the overview names every first word within 45 lines', async t => {
   for (const words of [[], ['help'], ['--help'], ['-h']]) {
     const { exit, out } = await ran(words)
     t.equal(exit, 0)
-    for (const name of commandNames()) t.match(out, name)
-    t.match(out, /Exit codes:/)
+    t.ok(out.trimEnd().split('\n').length < 45, 'one line is left for the commands of a team')
+    for (const word of firstWords()) t.match(out, new RegExp(`^ {2}${word} |[:, ] ${word}(,|$)`, 'm'))
   }
+})
+
+t.test('help --all shows every command', async t => {
+  const { out } = await ran(['help', '--all'])
+  for (const name of commandNames()) t.match(out, `\n  ${name}`)
+  t.match(out, /Exit codes:/)
+})
+
+t.test('a noun lists its commands in the order of use, whether the client or a role runs them', async t => {
+  const verbs = (await ran(['route'])).out.match(/(?<=^ {2})[a-z-]+/gm) ?? []
+  t.same([...verbs.slice(0, 3), verbs.at(-1)], ['list', 'show', 'add', 'remove'])
+})
+
+t.test('a superseded command is not listed, and its help names its successor', async t => {
+  t.notMatch((await ran(['fleet'])).out, /^ {2}(pool|simulate) /m)
+  t.match((await ran(['fleet', 'pool', '--help'])).out, 'hivemind pool list')
 })
 
 t.test('help --json prints all commands as data', async t => {

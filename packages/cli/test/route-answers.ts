@@ -2,7 +2,7 @@
 import { type Answers, member, PLACE, TIME } from './answering.ts'
 
 const written = { ...PLACE, member: { id: '12D3Koob', name: 'b' } }
-const request = {
+export const request = {
   id: 'J-1',
   claim: { id: '12D3Kooz', name: 'z', addresses: ['127.0.0.1:9'], version: '0.1.0' },
   voter: false,

@@ -1,4 +1,4 @@
-/** The table of commands, in the order of the help. A command's module is loaded when the command runs. */
+/** The commands that run in the client. A command's module is loaded when the command runs. */
 import type { AnyCommand, Command, OptionTable } from '../framework/command.ts'
 
 /** Drop the type of a command's options. `run` only receives values that its own table produced. */
@@ -198,36 +198,3 @@ export const commands = {
 } as const satisfies Record<string, () => Promise<AnyCommand>>
 
 export type CommandName = keyof typeof commands
-
-/** Nouns that need a verb, with their help. */
-export const groups: Readonly<Record<string, string>> = {
-  'agent': 'Run, start and stop the agent of a data directory.',
-  'node': 'Manage the nodes of the cluster.',
-  'member': 'Show the health of nodes as this agent measures it.',
-  'role': 'Manage roles, the programs that act on the applied state.',
-  'task': 'Run actions of roles and show their results.',
-  'cron': 'Schedule actions of roles.',
-  'process': 'Manage the processes that the cluster runs or watches on its nodes.',
-  'resource': 'Manage resources: VMs, sites or any other kind of thing the cluster knows by name.',
-  'kind': 'Manage the schemas of resource kinds.',
-  'key': 'Manage unique keys: addresses, ports or names with one holder at a time.',
-  'secret': 'Manage secrets that roles read.',
-  'service': 'Manage the services of this node and their health checks.',
-  'dns': 'Manage the DNS records of the cluster and query its name server.',
-  'cp': 'Manage the control plane, the nodes that vote.',
-  'upgrade': 'Upgrade the cluster to another release, node by node.',
-  'person': 'Manage the people who may use the cluster from anywhere.',
-  'access-token': 'Manage the access tokens of people and programs.',
-  'auth': 'Sign in to and out of an agent, and see what is allowed.',
-  'context': 'Choose the cluster that commands are about: this one, or one elsewhere.',
-  'join-token': 'Manage tokens that let nodes join.',
-  'join-request': 'Approve or deny nodes that asked to join without a token.',
-  'log': 'Read and write the replicated log.',
-  'epoch': 'Show and increase the epoch, which fences off members of an older cluster.',
-  'config': 'Manage the settings of the cluster.',
-  'recover': 'Recover the cluster after the permanent loss of a majority of voters.',
-  'state': 'Export and import the applied state, without the log.',
-  'backup': 'Make, list, check and restore backups.',
-  'lab': 'Run a test cluster on this machine.',
-  'debug': 'Look into an agent, and collect what a bug report needs.'
-}

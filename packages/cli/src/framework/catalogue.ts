@@ -3,24 +3,31 @@
  * answer (@hivemind/catalogue). None needs an agent to be found.
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { commands, groups } from '../commands/index.ts'
+import { commands } from '../commands/index.ts'
+import { byUse, NOUNS, SUPERSEDED } from '../commands/menu.ts'
 import type { AnyCommand } from './command.ts'
 import { commandName, commandOf } from './roles/commands.ts'
 
 type Entry = readonly [name: string, load: () => Promise<AnyCommand>]
 
-const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
+export const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
 
 const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
   commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
 const ENTRIES: readonly Entry[] =
-  [...Object.entries(commands), ...[...Map.groupBy(ofRoles, ([name]) => firstWordOf(name)).values()].flat()]
+  [...Object.entries(commands), ...ofRoles].sort(([one], [other]) => byUse(one, other))
 
 const load = async (entries: readonly Entry[]): Promise<AnyCommand[]> =>
   await Promise.all(entries.map(async ([, one]) => await one()))
 
 /** Every command, in the order of the help. */
 export const loadAll = async (): Promise<AnyCommand[]> => await load(ENTRIES)
+
+/** The command that does the job of a superseded one. A team's command of the same name has none. */
+export const successorOf = ({ name, role }: AnyCommand): string | undefined =>
+  SHIPPED_ROLES.some(shipped => shipped.name === role) ? SUPERSEDED[name] : undefined
+
+export const isListed = (command: AnyCommand): boolean => successorOf(command) === undefined
 
 export const commandsUnder = async (word: string): Promise<AnyCommand[]> =>
   await load(ENTRIES.filter(([name]) => firstWordOf(name) === word))
@@ -30,7 +37,8 @@ export const firstWords = (): string[] => [...new Set(commandNames().map(firstWo
 
 /** What the commands under a word are for. */
 export function aboutWord (word: string, under: readonly AnyCommand[]): string {
+  if (Object.hasOwn(NOUNS, word)) return NOUNS[word] ?? ''
   const roles = [...new Set(under.flatMap(({ role }) => role ?? []))]
-  const about = SHIPPED_ROLES.find(({ name }) => name === roles[0])?.about ?? ''
-  return groups[word] ?? `Commands of the role${roles.length > 1 ? 's' : ''} ${roles.join(' and ')}. ${about}`.trim()
+  return under.find(({ name }) => name === word)?.about ??
+    `Commands of the role${roles.length > 1 ? 's' : ''} ${roles.join(' and ')}.`
 }

@@ -1,7 +1,7 @@
 /** Makes docs/reference/cli.md from the tables of the commands. Run as a program, it prints the page. */
 
 import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
-import { aboutWord, commandNames, firstWords, loadAll } from './catalogue.ts'
+import { aboutWord, commandNames, firstWords, isListed, loadAll } from './catalogue.ts'
 import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
 import { EXIT_CODES, roleNote } from './help.ts'
 import { aboutOption } from './help-layout.ts'
@@ -9,7 +9,7 @@ import { globalOptions } from './options.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */
 export async function cliPage (): Promise<string> {
-  const sections = Map.groupBy(await loadAll(), ({ name }) => nounOf(name))
+  const sections = Map.groupBy((await loadAll()).filter(isListed), ({ name }) => nounOf(name))
   return `${[
     '# Command line',
     '<!-- Made by `npm run docs -- --fix` from packages/cli/src/commands and the roles; edit there. -->',

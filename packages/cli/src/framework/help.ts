@@ -1,7 +1,8 @@
 /** Help texts, made from the tables of the commands. */
 import { EXIT } from '@hivemind/base'
 import { enableCommandOf, permissionText } from '@hivemind/catalogue'
-import { aboutWord, loadAll } from './catalogue.ts'
+import { SECTIONS, SUPERSEDED } from '../commands/menu.ts'
+import { aboutWord, commandsUnder, firstWordOf, isListed, loadAll, successorOf } from './catalogue.ts'
 import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
 import type { Found } from './command-lookup.ts'
 import type { CommandIo } from './context.ts'
@@ -32,6 +33,7 @@ export function commandHelp (command: AnyCommand): string {
   const parts = [
     `${usageOf(command)}\n\n${wrap(command.about, WIDTH).join('\n')}`,
     ...(command.details === undefined ? [] : [wrap(command.details, WIDTH).join('\n')]),
+    ...isListed(command) ? [] : [`The manual uses "hivemind ${successorOf(command)}" for this.`],
     ...roleNote(command),
     ...section('Arguments', command.operands.map(({ name, about }) => [name, about])),
     ...section('Options', optionRows(command.options)),
@@ -75,27 +77,45 @@ function groupHelp (word: string, commands: readonly AnyCommand[]): string {
 /** @param location - of the agent that knows the commands of a team's roles */
 export async function helpFor (found: Found, io: CommandIo, location: Location | null): Promise<string> {
   if (found.type === 'command') return commandHelp(found.command)
-  if (found.type === 'group') return groupHelp(found.name, found.commands)
+  if (found.type === 'group') return groupHelp(found.name, found.commands.filter(isListed))
   return await overview(location === null ? [] : await allTeamCommands(location, io))
 }
 
-/** Help of the program. */
+const USAGE = 'hivemind <command> [options]'
+const TEAM_TITLE = 'Commands of your own roles'
+/** The first column of the overview, so that all its sections line up. */
+const WORD_WIDTH = 8
+
+/** Help of the program, on one screen. */
 async function overview (ofTeam: readonly AnyCommand[]): Promise<string> {
-  const rowsOf = (commands: readonly AnyCommand[] = []): Array<readonly [string, string]> =>
-    commands.map(({ name, about }) => [name, about])
-  const { core, roles } = Object.groupBy(await loadAll(), ({ role }) => role === undefined ? 'core' : 'roles')
+  const row = (word: string, text: string): readonly [string, string] => [word.padEnd(WORD_WIDTH), text]
+  const sections = await Promise.all(SECTIONS.map(async ({ title, main, more }) => section(title, [
+    ...await Promise.all(main.map(async word => row(word, aboutWord(word, await commandsUnder(word))))),
+    row('', `Also: ${more.join(', ')}`)
+  ])))
+  const teamWords = [...new Set(ofTeam.map(({ name }) => firstWordOf(name)))]
   return [
-    'hivemind <command> [options]\n\nManage a hivemind cluster through the agent of this node.',
-    `Get started:\n${columns([
-      ['hivemind lab up', 'Start a test cluster on this machine.'],
-      ['hivemind init', 'Create a cluster with this node as its first member.'],
-      ['hivemind join --help', 'Add another node to a cluster.']
-    ])}`,
-    ...section('Commands', rowsOf(core)),
-    ...section('Commands of roles', rowsOf(roles)),
-    ...section('Commands of your own roles', rowsOf(ofTeam)),
-    `Global options:\n${columns(optionRows(globalOptions))}`,
-    `Exit codes:\n${columns(Object.entries(EXIT_CODES).map(([code, about]) => [code, about]))}`,
+    USAGE, '', ...sections.flat(),
+    ...teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH),
+    '',
+    '"hivemind app" lists the commands of a noun, and "hivemind app logs --help" explains one.',
+    '"hivemind help --all" has every command, the global options and the exit codes.\n'
+  ].join('\n')
+}
+
+/** Every command, with the global options and the exit codes. */
+export async function fullHelp (io: CommandIo, location: Location): Promise<string> {
+  const rowsOf = (commands: readonly AnyCommand[]): Array<readonly [string, string]> =>
+    commands.map(({ name, about }) => [name, about])
+  const listed = (await loadAll()).filter(isListed)
+  return [
+    USAGE,
+    ...SECTIONS.flatMap(({ title, main, more }) =>
+      section(title, rowsOf(listed.filter(({ name }) => [...main, ...more].includes(firstWordOf(name)))))),
+    ...section(TEAM_TITLE, rowsOf(await allTeamCommands(location, io))),
+    ...section('Older commands that still work', Object.entries(SUPERSEDED).map(([name, now]) => [name, `See ${now}.`])),
+    ...section('Global options', optionRows(globalOptions)),
+    ...section('Exit codes', Object.entries(EXIT_CODES)),
     'Help for a command: hivemind join --help. Fast, read-only access: hivemind-lite --help.\n'
   ].join('\n\n')
 }

@@ -25,6 +25,7 @@ import { listMachines } from './fleet.ts'
 import { askPrice, checkOrder } from './order-check.ts'
 import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import { refreshText } from './refresh.ts'
+import { statusInput, statusOf } from './scale.ts'
 import { type CommandContext, type FleetAsks, longestBaselineMs, poolName, unknownPool } from './shared.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
@@ -63,10 +64,7 @@ export const poolAsks = (holder: FleetHolder): FleetAsks => ({
     }
   }),
   'pool-remove': defineAsk(nameInput, removePool, { needs: 'operator', dryRun: true, audit: ({ name }) => name }),
-  'pool-list': defineAsk(z.strictObject({}), (_input, context: CommandContext) => [
-    ...context.view.pools.map(pool => describe(pool, context)),
-    ...context.view.invalid.map(({ name, problem }) => ({ name, state: `invalid: ${problem}` }))
-  ].sort((one, other) => one.name < other.name ? -1 : 1), { fromLog: true }),
+  'pool-list': defineAsk(statusInput, ({ explain }, context) => listPools(explain, holder, context), { fromLog: true }),
   'pool-show': defineAsk(nameInput, async ({ name }, context: CommandContext) => {
     const pool = readDefinition(POOLS, (await findRow(name, context)).definition)
     if (typeof pool === 'string') throw new Error(`pool ${name} cannot be read: ${pool}`)
@@ -95,7 +93,15 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind pool change px --maximum 8 --budget 200', 'hivemind pool change web --service ""'],
     arguments: ['name'], columns, notes: 'notes'
   },
-  'pool list': { about: 'List the pools.', examples: ['hivemind pool list'], columns },
+  'pool list': {
+    about: 'List the pools, with what each one decides now, and why.',
+    details: 'With -o json, inputs has the policy, and each machine with its report and the age of that. Free ' +
+      'connections are counted on machines that are ready or on their way, unless they are drained or report ' +
+      '"accepting: false". Nodes outside the pool count only for growth, and only if they report "accepting: true" ' +
+      'and a single pool follows connections. The log records a spare as ready.',
+    examples: ['hivemind pool list', 'hivemind pool list --explain'],
+    columns: [...columns, 'change', 'reason', 'problem'], notes: 'notes'
+  },
   'pool show': {
     about: 'Show the settings and the machines of a pool.', examples: ['hivemind pool show px'], arguments: ['name']
   },
@@ -126,6 +132,16 @@ function describe (pool: Pool & Pick<PoolRow, 'name'>, context: CommandContext) 
     refresh: refreshText(pool, machinesOf(name, context)),
     price: pool.price === 0 ? null : amountText(pool.price), budget: pool.budget === 0 ? null : amountText(pool.budget)
   }
+}
+
+/** The settings come from the log. The decisions are missing while the holder is down. */
+function listPools (isExplained: boolean, holder: FleetHolder, context: CommandContext): object[] {
+  const fleet = holder.find(context)
+  return [
+    ...context.view.pools.map(pool =>
+      ({ ...fleet && statusOf(pool, isExplained, fleet, context), ...describe(pool, context) })),
+    ...context.view.invalid.map(({ name, problem }) => ({ name, state: `invalid: ${problem}` }))
+  ].sort((one, other) => one.name < other.name ? -1 : 1)
 }
 
 async function findRow (name: string, { resources, view }: CommandContext): Promise<ResourceRow> {

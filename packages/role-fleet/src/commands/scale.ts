@@ -35,7 +35,7 @@ const limit = z.int().min(0).max(1_000_000)
 /** As many as a pool may have. */
 const machineLimit = z.int().min(0).max(1_000)
 
-const statusInput = z.strictObject({
+export const statusInput = z.strictObject({
   explain: z.boolean().default(false).describe('Say of each number whether it was measured, set, or is a default.')
 })
 
@@ -79,10 +79,6 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
 export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   'scale status': {
     about: 'Show what each pool decides now, why, and from what.',
-    details: 'With -o json, inputs has the policy, and each machine with its report and the age of that. Free ' +
-      'connections are counted on machines that are ready or on their way, unless they are drained or report ' +
-      '"accepting: false". Nodes outside the pool count only for growth, and only if they report "accepting: true" ' +
-      'and a single pool follows connections. The log records a spare as ready.',
     examples: ['hivemind scale status', 'hivemind scale status --explain'], notes: 'notes',
     columns: ['pool', 'machines', 'connections', 'capacity', 'reported', 'missing', 'change', 'reason', 'problem']
   },
@@ -123,7 +119,8 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   }
 }
 
-function statusOf (pool: PoolRow, isExplained: boolean, fleet: Fleet, { view, config }: CommandContext): object {
+/** What the holder decides about a pool now. */
+export function statusOf (pool: PoolRow, isExplained: boolean, fleet: Fleet, { view, config }: CommandContext): object {
   const { inputs, decision } = fleet.scaler.decide(pool, view)
   const status = {
     pool: pool.name,

@@ -12,21 +12,22 @@ import { type Check, check, clusterChecks, localChecks, type Row } from './check
 import { hypervisorWarnings } from './hypervisor-warnings.ts'
 import { nameServerRows } from './name-server-check.ts'
 import { openDirectoryRows } from './open-directory-check.ts'
+import { productionRows } from './production-checks.ts'
 
 export const doctor = defineCommand({
   name: 'doctor',
   about: 'Check the agent of this node and its cluster, and show how to fix problems.',
   details: 'This changes nothing. Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
     'and problems do not affect the exit code. The last check, health, has the word that hivemind status shows.',
-  examples: ['hivemind doctor', 'hivemind doctor -o json'],
+  examples: ['hivemind doctor', 'hivemind doctor --production', 'hivemind doctor -o json'],
   operands: [],
-  options: {},
-  async run (_given, context) {
+  options: { production: { kind: 'flag', about: 'Also check that backups and notices are set up.' } },
+  async run ({ options }, context) {
     const { location } = context
     const local = isLocal(location)
       ? [...localChecks(location.dataDir), ...openDirectoryRows(location.dataDir).map(row => check('local', row))]
       : []
-    const { checks, degraded } = await checkCluster(context)
+    const { checks, degraded } = await checkCluster(context, options.production)
     const items = [...local, ...checks]
     context.output.show({ kind: 'CheckList', items, text: style => checksText(items, style) })
     if (degraded) return EXIT.degraded
@@ -66,7 +67,7 @@ const verdictRow = ({ state, reasons: [worst] }: Verdict): Row => worst === unde
   ? ['health', 'ok', state.toUpperCase()]
   : ['health', 'warning', `${state.toUpperCase()}: ${worst.text}`, worst.remedy]
 
-async function checkCluster (context: Context): Promise<{ checks: Check[], degraded: boolean }> {
+async function checkCluster (context: Context, isProduction: boolean): Promise<{ checks: Check[], degraded: boolean }> {
   try {
     const client = await context.client()
     const [reply, settings, roles] =
@@ -75,9 +76,10 @@ async function checkCluster (context: Context): Promise<{ checks: Check[], degra
     const warnings = roles.items.some(({ name }) => name === 'placement') ? await hypervisorWarnings(client) : []
     const unlisted = warnings.filter(({ object }) => !problems.some(([name]) => name === object))
       .map(({ object, cause, remedy }): Row => [object, 'warning', cause, remedy])
+    const production = isProduction ? await productionRows(client, roles.items.map(({ name }) => name)) : []
     const checks = [
       ...clusterChecks(reply.item, reply.meta, Date.now()), rightsCheck(settings.items),
-      ...[...nameServerRows(roles.items), ...unlisted, ...problems].map(row => check('cluster', row)),
+      ...[...nameServerRows(roles.items), ...production, ...unlisted, ...problems].map(row => check('cluster', row)),
       check('cluster', verdictRow(verdictOf(reply.item, reply.meta)))
     ]
     return { checks, degraded: hasNoQuorum(reply.item) }

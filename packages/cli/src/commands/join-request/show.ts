@@ -3,6 +3,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { ageText, fields, resultOf } from '../../output/reply.ts'
 import { printable } from '../../output/terminal.ts'
 import { showOrWatch } from '../../output/watch.ts'
+import { requestIdOf, requestOperand } from './lookup.ts'
 import { replacementText } from './replacement-text.ts'
 
 export const joinRequestShow = defineCommand({
@@ -11,11 +12,12 @@ export const joinRequestShow = defineCommand({
   details: 'The node ID is verified by the connection; name, addresses and version are not. Before you approve a ' +
     'request, compare the ID with the one that the joining node prints.',
   examples: ['hivemind join-request show J-5512'],
-  operands: [{ name: 'ID', about: 'ID of a request from hivemind join-request list.' }],
+  operands: [requestOperand],
   options: {},
   watches: true,
-  async run ({ operands: [id = ''] }, context) {
+  async run ({ operands: [word = ''] }, context) {
     const client = await context.client()
+    const id = await requestIdOf(word, client)
     return await showOrWatch(context, async () => {
       const reply = await client.call('join-request-show', { params: { id } })
       const request = reply.item

@@ -58,7 +58,7 @@ export async function findRoleCommand (
 function unknownCommand (word: string, verb: string, under: readonly AnyCommand[]): HivemindError {
   const verbs = [...new Set(under.map(({ name }) => name.split(' ')[1] ?? ''))]
   return verbs.length === 0
-    ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show all commands: hivemind help.')
+    ? usageError(`there is no command "${word}"${didYouMean(word, firstWords())}`, 'Show the commands: hivemind help.')
     : usageError(
         `there is no command "${word} ${verb}"${didYouMean(verb, verbs)}`,
         `Its commands: ${verbs.join(', ')}.`

@@ -1,0 +1,41 @@
+/**
+ * The items of docs/start/production.md that `doctor --production` adds. A cluster without them is healthy, so they are
+ * advice and no problems. A backup or a notice that is set up and fails is a problem, which `doctor` always lists.
+ */
+import type { Client } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { BACKUP_ROLE } from '@hivemind/contracts'
+import type { Row } from './checks.ts'
+
+const NOTIFIER_ROLE = 'hivemind-notifier'
+const NAMES_SHOWN = 8
+
+interface Volume { readonly name: string, readonly backup?: unknown }
+
+/** @param roles - names of the enabled roles */
+export async function productionRows (client: Client, roles: readonly string[]): Promise<readonly Row[]> {
+  return [
+    roles.includes(BACKUP_ROLE)
+      ? ['backups', 'ok', 'enabled']
+      : ['backups', 'warning', 'not enabled', 'Choose where they go: hivemind backup enable REPOSITORY'],
+    ...roles.includes('placement') ? [await volumesRow(client)] : [],
+    roles.includes(NOTIFIER_ROLE)
+      ? ['notices', 'ok', 'enabled']
+      : ['notices', 'warning', 'nobody is told of problems, unless Prometheus watches the cluster',
+          `Send mails or webhooks: hivemind role enable ${NOTIFIER_ROLE}`]
+  ]
+}
+
+async function volumesRow (client: Client): Promise<Row> {
+  try {
+    const { item } = await client.call('role-look', { params: { name: 'placement', ask: 'volume-list' }, query: {} })
+    const names = (item.answer as unknown as readonly Volume[]).flatMap(one => one.backup === undefined ? one.name : [])
+    if (names.length === 0) return ['volumes', 'ok', 'each has a backup schedule']
+    const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
+    return ['volumes', 'warning', `without a backup: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,
+      'Give each one "x-hivemind: { backup: hourly }" in its Compose file, or: hivemind volume define NAME --backup hourly']
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return ['volumes', 'warning', `unknown: ${error.message}`, error.hint]
+  }
+}
