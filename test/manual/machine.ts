@@ -12,6 +12,7 @@ import { BRIDGE, GATEWAY } from '../support/host-network.ts'
 import { Shell } from './shell.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
+const LITE = join(import.meta.dirname, '../../packages/cli/bin/hivemind-lite.js')
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 /** The last byte of their addresses. */
 const MACHINES: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4, laptop: 9 }
@@ -60,6 +61,7 @@ export class Machine {
     if (name === 'laptop') this.#install('/usr/local/bin/ssh', SSH)
     // The machines share a few cores with other tests.
     this.#install('/usr/local/bin/hivemind', `#!/bin/sh\nexec '${process.execPath}' '${PROGRAM}' --timeout 60s "$@"\n`)
+    this.#install('/usr/local/bin/hivemind-lite', `#!/bin/sh\nexec '${process.execPath}' '${LITE}' --timeout 60s "$@"\n`)
     const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc']
     const boot = [join(import.meta.dirname, 'boot.sh'), name, this.#folder]
     this.#unshare = spawn('unshare', [...spaces, ...boot], { env: this.#env, cwd: '/' })

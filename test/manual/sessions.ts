@@ -1,7 +1,7 @@
 /** The pages that one reader follows on one set of machines, in order. A page says which earlier ones it needs. */
 
 const installed = (...names: readonly string[]): readonly string[] =>
-  ['install', ...names].map(name => name === 'README' ? 'README.md' : `docs/how-to/${name}.md`)
+  ['install', ...names].map(name => `docs/how-to/${name}.md`)
 
 export const SESSIONS = {
   cluster: [
@@ -14,9 +14,10 @@ export const SESSIONS = {
   ],
   applications: [
     ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
-    installed('applications', 'releases', 'logs', 'README', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
+    installed('applications', 'releases', 'logs', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
   ],
   guests: [
+    ['README.md', 'docs/start/migrating.md', 'docs/start/production.md'],
     installed('vms'),
     installed('containers', 'images', 'guest-data', 'guest-networks')
   ],

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { commands } from '../src/commands/index.ts'
+import { commandNames } from '../src/framework/catalogue.ts'
 import { ran } from './running.ts'
 
 const installed = (shell: string): boolean => spawnSync(shell, ['-c', ':']).status === 0
@@ -42,7 +42,7 @@ t.test(
     t.strictSame(await offered('hivemind join-'), ['join-token', 'join-request'])
     t.strictSame(
       await offered('hivemind log '),
-      Object.keys(commands)
+      commandNames()
         .filter(name => name.startsWith('log '))
         .map(name => name.slice(4))
     )
@@ -57,6 +57,6 @@ t.test(
 t.test('every script contains every command', async t => {
   for (const shell of ['bash', 'zsh', 'fish']) {
     const { out } = await ran(['completion', shell])
-    for (const word of Object.keys(commands).flatMap(name => name.split(' '))) t.match(out, word)
+    for (const word of commandNames().flatMap(name => name.split(' '))) t.match(out, word)
   }
 })
