@@ -98,7 +98,7 @@ function shortage ({ name, minimum, machines, reasons }: PoolSituation, obstacle
   return ready + expected >= minimum ? [] : [{
     type: 'below-minimum', object: `pool/${name}`, severity: ready === 0 ? 'critical' : 'warning',
     cause: `pool ${name} has ${ready} ready machines, below its minimum of ${minimum}: ${obstacle ?? reasons.join('; ')}`,
-    remedy: `See why (hivemind scale status), and its machines: hivemind fleet list --pool ${name}`
+    remedy: `See why (hivemind pool list), and its machines: hivemind fleet list --pool ${name}`
   }]
 }
 

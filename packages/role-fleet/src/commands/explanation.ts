@@ -1,4 +1,4 @@
-/** `hivemind scale status --explain`: each number behind the decisions of a pool, and where it comes from. Pure. */
+/** `hivemind pool list --explain`: each number behind the decisions of a pool, and where it comes from. Pure. */
 import { amountText } from '../budgets/spending.ts'
 import { isDoubted } from '../demand/capacity.ts'
 import type { DemandMeter } from '../demand/demand-meter.ts'
