@@ -35,6 +35,9 @@ export class LastGoodSettings {
   /** Settings of the present process, or the last one. */
   get used (): Settings['config'] { return this.#used }
 
+  /** Those with which the role was last ready on this node; null if it never was. */
+  get good (): Settings['config'] | null { return this.#good?.config ?? null }
+
   /** Settings for a new process of the role. After it was disabled its revisions start again, and old ones are void. */
   begin ({ revision, config }: Settings): Pick<Begin, 'config' | 'lastGood'> {
     this.#problem = ''

@@ -229,10 +229,12 @@ export class Roles {
     await this.#footprint.stop()
   }
 
-  /** Settings with which roles work here, by role. */
+  /** By role. Programs outlive a role's process, and use its last good settings until it is ready again. */
   #presentSettings (): Record<string, Record<string, unknown>> {
-    return Object.fromEntries([...this.#supervisors].flatMap(([name, { presentSettings }]) =>
-      presentSettings === null ? [] : [[name, { ...presentSettings }]]))
+    return Object.fromEntries([...this.#supervisors].flatMap(([name, { presentSettings, settings }]) => {
+      const present = presentSettings ?? settings.good
+      return present === null ? [] : [[name, { ...present }]]
+    }))
   }
 
   #directory (role: string): string { return join(this.#needs.dataDirectory, 'roles', role) }

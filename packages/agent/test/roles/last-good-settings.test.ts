@@ -37,3 +37,29 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
   t.match(report.body, { revision: 3, problem: /there is no key/ })
   await roles.stop()
 })
+
+t.test('a role that is not ready yet after a restart of the agent knows the port of its own program', async t => {
+  const hold = join(root, 'hold')
+  const at = writeRole('server', `import { existsSync } from 'node:fs'
+    export const role = defineRole({
+      name: 'server', version: '1.2.0', holders: 'one',
+      config: z.object({ port: z.int(), isProposed: z.boolean().optional() }),
+      checkConfig: ({ port, isProposed }, { present }) => isProposed && present?.port !== port ? 'it is taken' : null,
+      select: () => 0, reconcile () { if (existsSync(${JSON.stringify(hold)})) throw new Error('not yet') }
+    })`)
+  const enabled = role('server', at, { config: { port: 80 } })
+  const start = () => {
+    const { roles, enable, grant } = makeNode()
+    enable(enabled)
+    grant('server', 5)
+    return roles
+  }
+  const first = start()
+  await until('the role', () => first.localStatus('server')?.state === 'ready')
+  await first.stop()
+  writeFileSync(hold, '')
+  const second = start()
+  t.teardown(async () => await second.stop())
+  await t.resolves(second.inspection.describe(enabled.source, { port: 80, isProposed: true }))
+  await t.rejects(second.inspection.describe(enabled.source, { port: 81, isProposed: true }), /it is taken/)
+})

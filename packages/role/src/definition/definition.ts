@@ -29,7 +29,7 @@ export interface ConfigCheck<Config> {
   readonly self: Self
   /** Whether the role may run on this node. If not, files and addresses of this node do not matter. */
   readonly runsHere: boolean
-  /** Settings with which the role works on this node now, so its ports are in use by itself; null when it does not. */
+  /** Settings with which the role was last ready on this node, so it may use those ports itself; otherwise null. */
   readonly present: Config | null
 }
 
