@@ -22,6 +22,7 @@ import { KeptInstances, preferListed } from './instances/kept-instances.ts'
 import { BALANCER_TAG } from './instances/offers.ts'
 import { AdmittedElsewhere } from './limits/shared-limits.ts'
 import { Listeners } from './listeners/listeners.ts'
+import { singleAddress } from './listeners/ports.ts'
 import { proxyMetrics } from './metrics.ts'
 import { RouteMonitor } from './monitoring/route-monitor.ts'
 import { ConfigLoader } from './nginx/config-loader.ts'
@@ -105,10 +106,10 @@ export class WebProxy {
       await this.#load(view, context, settings)
     } finally { clearInterval(timer) }
     await this.send(context)
-    const address = addressOf(config, self.name)
+    const address = singleAddress(addressOf(config, self.name))
     await serve(config.service, {
       port: portOf(config), process: PROGRAM, tags: [BALANCER_TAG], yields: true,
-      ...address === undefined ? {} : { address }
+      ...address === null ? {} : { address }
     })
     this.#bucketProblem = await this.#bucketKeys.send(context, (await program.status()).pid)
     await this.clusters.readSecret(view.routes, context)

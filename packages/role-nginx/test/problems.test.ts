@@ -1,7 +1,10 @@
 /** The problems and metrics of routes, as tables. */
+import { writeFileSync } from 'node:fs'
 import t from 'tap'
+import { FloatingAddress } from '../src/listeners/floating.ts'
 import { proxyMetrics } from '../src/metrics.ts'
 import { ErrorWindow } from '../src/monitoring/error-window.ts'
+import { FILES } from '../src/nginx/files.ts'
 import { proxyProblems, type RouteSituation, routeProblem } from '../src/problems.ts'
 import { instanceAt } from '../src/view.ts'
 import { route } from './nginx.ts'
@@ -89,4 +92,16 @@ t.test('the classes of times become buckets', async t => {
     .map(([{ le }, value, suffix]) => `${le ?? suffix}=${value}`)
     .join(' ')
   t.match(lines, /^0.005=3 0.011=4 .* 7.482=4 \+Inf=6 _count=6 _sum=20$/)
+})
+
+t.test('a new process does not take address=0.0.0.0 for a floating address that was removed', async t => {
+  t.chdir(t.testdir())
+  const problemWith = (address: string): string => {
+    writeFileSync(FILES.config, `listen ${address}:80 default_server; listen 0.0.0.0:80;`)
+    const floating = new FloatingAddress()
+    floating.isFloating(address, 80, [])
+    return floating.problem
+  }
+  t.equal(problemWith('0.0.0.0'), '')
+  t.match(problemWith('203.0.113.9'), /no floating address any more/)
 })

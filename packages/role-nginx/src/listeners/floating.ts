@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { FILES } from '../nginx/files.ts'
 import { serverId } from '../routes/target.ts'
+import { singleAddress } from './ports.ts'
 import { canonicalAddress, ownAddresses } from './sockets.ts'
 
 export class FloatingAddress {
@@ -12,7 +13,7 @@ export class FloatingAddress {
 
   /** @param port - that for HTTP */
   isFloating (address: string | undefined, port: number, floating: readonly string[]): boolean {
-    const host = address === undefined ? null : canonicalAddress(address)
+    const host = singleAddress(address)
     const isListed = floating.some(one => canonicalAddress(one) === host)
     const isRemoved = host !== null && !isListed &&
       (this.#known === undefined ? wasLoadedAsFloating(host, port) : this.#known === host)

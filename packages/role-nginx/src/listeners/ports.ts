@@ -32,6 +32,12 @@ const POLL_MS = 10
 const isIpv6 = (host: string): boolean => host.includes(':')
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'
 
+/** @returns null if the setting `address` stands for all addresses of the node */
+export function singleAddress (address: string | undefined): string | null {
+  const host = canonicalAddress(address ?? '0.0.0.0')
+  return isWildcard(host) ? null : host
+}
+
 /** @param address - undefined for all. nginx does not start with an IPv6 address on a system without IPv6. */
 export function hostsOf (address: string | undefined): readonly string[] {
   if (address !== undefined) return [canonicalAddress(address)]
