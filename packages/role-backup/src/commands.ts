@@ -7,7 +7,7 @@ import * as z from 'zod'
 import type { Config } from './config.ts'
 import { enable, enableInput } from './enable.ts'
 import type { Holder } from './holder.ts'
-import { READ_ONLY } from './problems.ts'
+import { readOnlyProblem } from './problems.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
 import { type Backup, type BackupView, CLUSTER, hasData, type Subject } from './view.ts'
 import { mayWrite, type Worker } from './worker.ts'
@@ -49,7 +49,10 @@ async function workerOf (holder: Holder, subject: string, context: Asked): Promi
     const { tenure, obstacle, workers } = holder
     if (obstacle !== null) throw new Error(obstacle)
     if (tenure === null) throw new Error('backups have no repository yet; run hivemind backup enable')
-    if (tenure !== undefined && !mayWrite(tenure)) throw new Error(`${READ_ONLY.cause}. ${READ_ONLY.remedy}`)
+    if (tenure !== undefined && !mayWrite(tenure)) {
+      const { cause, remedy } = readOnlyProblem(tenure.target.location)
+      throw new Error(`${cause}. ${remedy}`)
+    }
     const worker = workers.get(subject)
     if (worker !== undefined) return worker
   }

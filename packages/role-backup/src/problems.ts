@@ -7,25 +7,28 @@ import { type Activity, CLUSTER_INTERVAL_MS, newestAt } from './steps.ts'
 import { CLUSTER, hasData } from './view.ts'
 import { mayWrite, type Worker } from './worker.ts'
 
-const ENABLE = 'hivemind backup enable REPOSITORY --keys-file FILE --recovery-key-file FILE'
 const OF_ROLE = { object: `role/${BACKUP_ROLE}`, severity: 'warning' } as const
 
-export const READ_ONLY: Problem = {
+/** Only S3 takes a keys file. The location itself is left out, because viewers read problems. */
+const enableCommand = (location = ''): string =>
+  `hivemind backup enable REPOSITORY${location.startsWith('s3:') ? ' --keys-file FILE' : ''} --recovery-key-file FILE`
+
+export const readOnlyProblem = (location: string): Problem => ({
   ...OF_ROLE, type: 'backups-read-only',
   cause: 'this cluster makes no backups: after a restore, a recovery or --read-only, it only reads the repository',
-  remedy: `If no other cluster writes there, confirm it: ${ENABLE} --yes`
-}
+  remedy: `If no other cluster writes there, confirm it: ${enableCommand(location)} --yes`
+})
 
 /** One failure is normal, as when a node restarts. */
 const TRIES_MIN = 2
 /** A backup is overdue after two intervals, and this time for its upload. */
 const GRACE_MS = 10 * MINUTE_MS
 
-const FAILURES: Readonly<Record<Activity, readonly [type: string, what: string]>> = {
-  'backup': ['backup-failed', 'cannot be backed up'],
-  'save-images': ['image-backup-failed', 'has images that cannot be backed up'],
-  'fetch-images': ['image-restore-failed', 'has images that cannot be restored'],
-  'prune': ['backup-prune-failed', 'has old backups that cannot be deleted']
+const FAILURES: Readonly<Record<Activity, Pick<Problem, 'type' | 'cause'>>> = {
+  'backup': { type: 'backup-failed', cause: 'cannot be backed up' },
+  'save-images': { type: 'image-backup-failed', cause: 'has images that cannot be backed up' },
+  'fetch-images': { type: 'image-restore-failed', cause: 'has images that cannot be restored' },
+  'prune': { type: 'backup-prune-failed', cause: 'has old backups that cannot be deleted' }
 }
 
 /** For each thing with a schedule, the time of its last backup. */
@@ -40,12 +43,15 @@ export function problemsOf ({ tenure, obstacle, workers, now }: Holder): Problem
     [{ ...OF_ROLE, type: 'backups-stopped', cause: `no backups are made: ${why}`, remedy }]
   if (obstacle !== null)
     return stopped(obstacle, `The role needs a voter that can read secrets: hivemind role show ${BACKUP_ROLE}`)
-  if (tenure === null) return stopped('there is no repository', `Choose one: ${ENABLE}`)
-  const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now())])
-  return tenure === undefined || mayWrite(tenure) ? ofSubjects : [READ_ONLY, ...ofSubjects]
+  if (tenure === null)
+    return stopped('there is no repository', `Choose one, with --keys-file for S3: ${enableCommand()}`)
+  const enable = enableCommand(tenure?.target.location)
+  const ofSubjects = [...workers.values()].flatMap(worker => [...subjectProblems(worker, now(), enable)])
+  if (tenure === undefined || mayWrite(tenure)) return ofSubjects
+  return [readOnlyProblem(tenure.target.location), ...ofSubjects]
 }
 
-function * subjectProblems (worker: Worker, now: number): Generator<Problem, void, void> {
+function * subjectProblems (worker: Worker, now: number, enable: string): Generator<Problem, void, void> {
   const { subject: { name: object, backups }, failures, lost, since } = worker
   const about = { object, severity: 'warning' } as const
   const late = schedulesOf(worker, now).find(({ at = since, intervalMs }) => now - at > 2 * intervalMs + GRACE_MS)
@@ -64,15 +70,15 @@ function * subjectProblems (worker: Worker, now: number): Generator<Problem, voi
       }
       continue
     }
-    const [type, what] = FAILURES[activity]
-    const remedy = `Remove the cause; it is tried again by itself. If the keys have changed: ${ENABLE}`
-    if (tries >= TRIES_MIN) yield { ...about, type, cause: `${object} ${what}: ${cause}`, remedy }
+    const failure = FAILURES[activity]
+    const remedy = `Remove the cause; it is tried again by itself. If the place or keys have changed: ${enable}`
+    if (tries >= TRIES_MIN) yield { ...about, ...failure, cause: `${object} ${failure.cause}: ${cause}`, remedy }
   }
   const missing = backups.filter(({ name }) => lost.includes(name)).length
   if (missing === 0) return
   yield {
     ...about, type: 'backup-missing', cause: `the repository of ${object} lacks ${missing} of its backups`,
-    remedy: `Bring its files back, or take these backups off the list: ${ENABLE} --forget-missing`
+    remedy: `Bring its files back, or take these backups off the list: ${enable} --forget-missing`
   }
 }
 

@@ -29,8 +29,8 @@ export function problemOf (one: Certificate, view: Known, agreed: boolean, now: 
   const isUsed = view.hosts.some(host => needed.some(name => covers(name, host)))
   const isUsable = Date.parse(one.expiresAt) > now
   return {
-    type: found.type, object: `certificate/${name}`, severity: isUsed && !isUsable ? 'critical' : 'warning',
-    cause: found.cause, remedy: remedyOf(one, agreed)
+    ...found, object: `certificate/${name}`, severity: isUsed && !isUsable ? 'critical' : 'warning',
+    remedy: remedyOf(one, agreed)
   }
 }
 

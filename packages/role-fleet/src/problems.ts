@@ -34,7 +34,11 @@ export interface Situation {
 /** A machine is usually ready in a minute or two. */
 const LATE_MINUTES = 5
 const STARTING: ReadonlySet<Condition['state']> = new Set(['wanted', 'requested', 'booting', 'joined'])
-const BUDGET_STEPS = [100, 80, 50]
+const BUDGET_STEPS = [
+  [100, { type: 'budget-100', severity: 'info' }],
+  [80, { type: 'budget-80', severity: 'info' }],
+  [50, { type: 'budget-50', severity: 'info' }]
+] as const
 
 export const fleetProblems = ({ pools, invalid, budgets, now }: Situation): readonly Problem[] => [
   ...pools.flatMap(pool => poolProblems(pool, now)),
@@ -62,8 +66,8 @@ function refusals ({ name, provider, machines, failure }: PoolSituation): readon
   return message === undefined ? [] : [{
     type: 'provider-refuses', object: `pool/${name}`, severity: waiting.length > 0 ? 'critical' : 'warning',
     cause: `requests to ${provider} fail: ${message}`,
-    remedy: `Check the account at ${provider}, its token (hivemind secret set ${secret}), and the size, ` +
-      `region and image: hivemind pool show ${name}`
+    remedy: `Check the account at ${provider}, its token (hivemind secret set ${secret} --add-roles fleet), ` +
+      `and the size, region and image: hivemind pool show ${name}`
   }]
 }
 
@@ -107,6 +111,7 @@ function unreachableMachines ({ name, machines }: PoolSituation): readonly Probl
   return lost.length === 0 ? [] : [{
     type: 'machine-unreachable', object: `pool/${name}`, severity: 'warning',
     cause: `these machines do not answer, and still cost money: ${lost.join(', ')}`,
+    dependsOn: [`node/${lost[0]}`],
     remedy: `Start them at the provider, or delete them: hivemind fleet delete ${lost[0]}`
   }]
 }
@@ -138,7 +143,7 @@ function budgetProblems ({ pool, spent, budget, isExhausted }: BudgetUse, now: n
     const cause = `a machine is needed, and ${what} does not allow it`
     return [{ ...about, type: 'budget-exhausted', severity: 'critical', cause }]
   }
-  const step = BUDGET_STEPS.find(percent => spent * 100 >= budget * percent)
-  const cause = `${step} % of ${what} is spent in ${monthOf(now)}`
-  return step === undefined ? [] : [{ ...about, type: `budget-${step}`, severity: 'info', cause }]
+  const [percent, step] = BUDGET_STEPS.find(([percent]) => spent * 100 >= budget * percent) ?? []
+  const cause = `${percent} % of ${what} is spent in ${monthOf(now)}`
+  return step === undefined ? [] : [{ ...about, ...step, cause }]
 }

@@ -22,12 +22,14 @@ export function problemOf (one: AddressView, isMissing: boolean): Problem | null
   const isAnyReady = candidates.some(({ ready }) => ready)
   if (!isHolderPresent || isMissing) {
     const why = isAnyReady ? 'none has taken it yet, which needs a quorum' : whyNotReady(one)
-    return { ...about, type: 'no-node', cause: `${ip} is on no node: ${why}` }
+    const dependsOn = isHolderPresent || holderName === '' ? [] : [`node/${holderName}`]
+    return { ...about, type: 'no-node', cause: `${ip} is on no node: ${why}`, dependsOn }
   }
   if (held?.refusal !== undefined) {
     return {
       ...about, type: 'provider-refuses', cause: `${provider} does not send ${ip} to ${holderName}: ${held.refusal}`,
-      remedy: `Check the address at ${provider}, and the token: hivemind secret set ${provider}-token`
+      remedy: `Check the address at ${provider}, and the token: ` +
+        `hivemind secret set ${provider}-token --add-roles floating-ip`
     }
   }
   return isAnyReady ? null : { ...about, type: 'not-ready', cause: `${ip} stays on ${holderName}: ${whyNotReady(one)}` }

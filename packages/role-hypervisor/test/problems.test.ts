@@ -4,9 +4,10 @@ import { GuestReport, NO_FACT } from '../src/hypervisor/guests/guest-report.ts'
 import { Restarts } from '../src/hypervisor/guests/restarts.ts'
 import { placementProblems } from '../src/placement/problems.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
+import { startAdvice, whereAdvice } from '../src/shared/advice.ts'
 import { factName, type GuestFact, hypervisorFact } from '../src/shared/facts.ts'
 import { classify, newVm, type Vm } from '../src/shared/vm.ts'
-import { OFFER } from './placement-cluster.ts'
+import { Cluster, OFFER } from './placement-cluster.ts'
 
 const NOW = 3_600_000
 const VM: Vm = { ...newVm('web'), id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 }
@@ -54,4 +55,22 @@ t.test('progress is no failure', async t => {
   t.equal(report.failure, '')
   report.complain('no space left')
   t.equal(report.failure, 'no space left')
+})
+
+t.test('errors about a replica name its application, and those about a guest a vm command', async t => {
+  const replica = classify({ ...VM, driver: 'container', replica: { application: 'shop', service: 'web' } as never })
+  t.same([startAdvice(replica), whereAdvice(replica)],
+    ['see why: hivemind app show shop', 'hivemind app show shop shows where it is'])
+  t.same([startAdvice(VM), whereAdvice(VM)], ['start it with: hivemind vm start web', 'hivemind vm list shows where it is'])
+})
+
+t.test('vm nodes and vm show say where virtual machines are emulated', async t => {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  Object.assign(cluster.offers, { a: { features: ['kvm'] }, b: { features: ['emulated'] } })
+  cluster.update()
+  await cluster.run('define', { name: 'web', hint: 'b' })
+  await cluster.run('start', { names: ['web'] })
+  t.match(await cluster.role.ask('vm-nodes', {}), ['kvm', 'emulated', null].map(virtualization => ({ virtualization })))
+  t.match(await cluster.role.ask('vm-show', { name: 'web' }), { node: 'b', virtualization: 'emulated' })
 })

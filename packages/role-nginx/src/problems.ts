@@ -22,6 +22,8 @@ export interface RouteSituation {
   readonly errors: Errors | null
   /** Those that have failed again after they were ejected, with the last status. */
   readonly ejected: ReadonlyArray<Instance & { readonly status: number }>
+  /** The application that the route belongs to. */
+  readonly application?: string | undefined
   readonly exchange?: Exchange | undefined
   /** That a target leads to a closed address. */
   readonly closed?: Omit<Problem, 'object'> | undefined
@@ -58,13 +60,13 @@ export const proxyProblems = (
   })),
   ...ofRole('https-fails', https, 'Check the setting "httpsPort", and the certificates: hivemind certificate list'),
   ...ofRole('address-removed', address, 'Add it again, or set another: hivemind role update nginx --set address=IP'),
-  ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys'),
+  ...ofRole('bucket-keys', buckets, 'Correct the keys: hivemind secret set bucket-keys --add-roles nginx'),
   ...[...auth].map(([name, cause]): Problem => ({
     type: 'auth-secret', object: `secret/${name}`, severity: 'critical', cause,
     remedy: `Set the users: hivemind secret set ${name} --roles nginx --file FILE`
   })),
   ...exaggerating.map((node): Problem => ({
-    type: 'false-report', object: `node/${node}`, severity: 'warning',
+    type: 'false-report', object: `node/${node}`, severity: 'warning', adminOnly: true,
     cause: `node ${node} reports more requests of a client than any rate limit admits`,
     remedy: `It may have been broken into. Examine it, or remove it: hivemind node remove ${node}`
   }))
@@ -73,10 +75,15 @@ export const proxyProblems = (
 export const offerProblems = (
   refused: readonly Offer[], isUpgrading: boolean
 ): readonly Problem[] => refused.map(offer => ({
-  type: 'target-refused', object: `service/${offer.service}`, severity: 'warning',
+  type: 'target-refused', object: `service/${offer.service}`, severity: 'warning', adminOnly: true,
   cause: `the instance on ${offer.node} gets no requests${isUpgrading ? ' after upgrade finish' : ''}, since ${offer.refusal}`,
   remedy: `Register it at an address of its node. Otherwise ${permissionAdvice(permitFor(offer))}.`
 }))
+
+export const idleShadowProblem = (name: string, why: string): Problem => ({
+  type: 'shadow-idle', object: `shadow/${name}`, severity: 'info', cause: `no copies are sent: ${why}`,
+  remedy: `Repair that, or end the shadow: hivemind shadow stop ${name}`
+})
 
 const ofRole = (type: string, cause: string, remedy: string): readonly Problem[] =>
   cause === '' ? [] : [{ type, object: 'role/nginx', severity: 'critical', cause, remedy }]
@@ -94,8 +101,9 @@ type Finding = Omit<Problem, 'object'> | null
 /** Why requests of a route do not even reach an instance. */
 export const outage = (situation: RouteSituation): Finding => noInstance(situation) ?? refusedConnections(situation)
 
-function noInstance ({ route, instances, untested, exchange }: RouteSituation): Finding {
-  const { name, host, targets: [target], to, groups } = route
+function noInstance (situation: RouteSituation): Finding {
+  const { route, instances, untested, exchange } = situation
+  const { host, targets: [target], to, groups } = route
   if (instances.length > 0 || target === undefined || !isProxied(target)) return null
   const isService = target.type === 'service'
   const over = isUdp({ host }) ? ' over UDP' : ''
@@ -110,15 +118,29 @@ function noInstance ({ route, instances, untested, exchange }: RouteSituation): 
   return {
     type: 'no-instance', severity: substitutes === '' ? 'critical' : 'warning',
     cause: `the route has no instance, and ${effect}: ${untested || why}`,
-    remedy: admitsByName(route)
-      ? `A balancer reaches guests only if it has the role hypervisor too. See: hivemind route show ${name}`
-      : isService && untested === '' && groups === undefined
-      ? 'Start the application, and register it. For the checks of a node: hivemind service list'
-      : `See hivemind route show ${name}`
+    dependsOn: providersOf(situation), remedy: noInstanceRemedy(situation)
   }
 }
 
-function refusedConnections ({ instances }: RouteSituation): Finding {
+/** The objects from which a route gets its instances. */
+function providersOf ({ route: { targets: [target] }, application }: RouteSituation): readonly string[] {
+  if (application !== undefined) return [`app/${application}`]
+  return target?.type === 'service' ? [`service/${target.service}`] : []
+}
+
+function noInstanceRemedy ({ route, untested, application }: RouteSituation): string {
+  const show = `hivemind route show ${route.name}`
+  if (application !== undefined || admitsByName(route)) {
+    const replicas = application === undefined ? '' : `See whether its replicas run: hivemind app show ${application}. `
+    return `${replicas}A balancer reaches guests only if it has the role hypervisor too. See: ${show}`
+  }
+  return route.targets[0]?.type === 'service' && untested === '' && route.groups === undefined
+    ? 'Start the application, and register it. For the checks of all nodes: hivemind service list --on all'
+    : `See ${show}`
+}
+
+function refusedConnections (situation: RouteSituation): Finding {
+  const { instances } = situation
   const failing = instances.filter(({ failure }) => failure !== '')
   const [first] = failing
   if (first === undefined) return null
@@ -130,12 +152,16 @@ function refusedConnections ({ instances }: RouteSituation): Finding {
   return {
     type: 'connection-refused', severity: failing.length === instances.length ? 'critical' : 'warning',
     cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}`,
+    dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(situation)],
     remedy: `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
       'the nodes with the role nginx.'
   }
 }
 
-function serverErrors ({ errors: counted }: RouteSituation): Finding {
+const logAdvice = (application: string | undefined): string =>
+  `See the log of the application${application === undefined ? '' : ` (hivemind app logs ${application})`}`
+
+function serverErrors ({ errors: counted, application }: RouteSituation): Finding {
   if (counted === null) return null
   const { requests, errors, status } = counted
   if (errors < ERRORS_MIN || errors < requests * SHARES.warning) return null
@@ -145,18 +171,18 @@ function serverErrors ({ errors: counted }: RouteSituation): Finding {
     cause: `${isMost ? 'most' : 'more than a tenth of the'} requests fail, the last one with status ${status}`,
     remedy: status === LOOP_DETECTED
       ? 'The route leads back into a balancer that the request has passed. Give it the application as its target.'
-      : 'See the log of the application, and that of nginx: hivemind role logs nginx'
+      : `${logAdvice(application)}, and that of nginx: hivemind role logs nginx`
   }
 }
 
-function ejections ({ ejected: [first, ...others] }: RouteSituation): Finding {
+function ejections ({ ejected: [first, ...others], application }: RouteSituation): Finding {
   if (first === undefined) return null
   const more = others.length === 0 ? '' : `; ${others.length} more instances are ejected too`
   return {
     type: 'instance-ejected', severity: 'warning',
     cause: `instance ${first.id} on ${first.node} is ejected: it fails far more than the others, last with status ` +
       `${first.status}${more}`,
-    remedy: `See the log of the application on ${first.node}. It gets requests again when it answers a probe.`
+    remedy: `${logAdvice(application)} on ${first.node}. It gets requests again when it answers a probe.`
   }
 }
 

@@ -177,6 +177,7 @@ export class WebProxy {
         .map(route => this.#monitor.situationOf(route, poolsFor(route), this.tests.problemOf(route, candidates)))
         .map(one => ({
           ...one,
+          application: view.applications[one.route.id],
           exchange: this.clusters.exchangeOf(one.route),
           closed: this.guard.problemOf(one.route, view.targetRule)
         })),

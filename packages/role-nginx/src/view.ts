@@ -2,7 +2,7 @@
 
 import {
   ADDRESS,
-  adminNetworksIn,
+  APPLICATION_TAG, adminNetworksIn,
   matchText,
   pickFields,
   publishersOf,
@@ -90,6 +90,8 @@ export interface View extends Certificates {
   readonly offered: Pools
   /** The resources of routes that have groups, also invalid ones. */
   readonly grouped: ReadonlyArray<Pick<Row, 'id' | 'version'>>
+  /** The application of each route that belongs to one, by the ID of the route. */
+  readonly applications: Readonly<Record<string, string>>
   /** By the pool of a service. */
   readonly reports: Readonly<Record<string, ServiceReport>>
   /** The agents whose instances may stay while they are away, by name. */
@@ -140,6 +142,8 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     ...selectCertificates(state.resources), isCpuWatched: isCpuWatched(state),
     grouped: state.resources.filter(({ kind, definition }) => kind === ROUTE.name && 'groups' in definition)
       .map(({ id, version }) => ({ id, version })),
+    applications: Object.fromEntries(state.resources.flatMap(({ id, kind, tags: { [APPLICATION_TAG]: name } }) =>
+      kind === ROUTE.name && name !== undefined ? [[id, name]] : [])),
     ownServices: offers.filter(({ node }) => node === state.self.name).map(instanceOf),
     ownGuests: offers.filter(({ node, name }) => node === state.self.name && name !== node).map(({ host }) => host),
     floating: readRows(ADDRESS_IP, state.resources).map(({ definition }) => definition.ip).sort(),

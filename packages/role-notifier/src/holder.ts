@@ -9,6 +9,7 @@ import { openChannel, type Send } from './channels.ts'
 import { CHANNELS, type Channel, type Config, SECRETS } from './config.ts'
 import { Delay, keyOf, type Notice, type Situation, unsent } from './due.ts'
 import { digestOf, messageOf } from './message.ts'
+import { channelProblems } from './problems.ts'
 import { NOTICE, type NotifierView, type Sent } from './view.ts'
 
 export type NotifierContext = Context<Config, NotifierView>
@@ -93,25 +94,7 @@ export class NotifierHolder {
   }
 
   problems (): readonly Problem[] {
-    const outboxes = [...this.#held?.outboxes ?? []]
-    const failures = outboxes.flatMap(([channel, { failure }]): Problem[] => failure === null ? [] : [{
-      type: 'not-sent', object: `channel/${channel}`, severity: 'warning',
-      cause: `notices cannot be sent by ${channel}: ${failure.cause}`,
-      remedy: `Correct the secret ${SECRETS[channel]} or the settings, and try it: hivemind notice test`
-    }])
-    for (const [channel, { refused }] of outboxes.filter(([, { refused, send }]) => refused.length > 0 && send)) {
-      failures.push({
-        type: 'recipient-refused', object: `channel/${channel}`, severity: 'warning',
-        cause: `the mail server refuses ${refused.join(', ')}`,
-        remedy: 'Correct the setting mail: hivemind role update hivemind-notifier --set mail=JSON'
-      })
-    }
-    const isUnused = failures.length === 0 && outboxes.length > 0 && outboxes.every(([, one]) => one.send === null)
-    return !isUnused ? failures : [{
-      type: 'no-channel', object: 'role/hivemind-notifier', severity: 'warning',
-      cause: 'no notices are sent, since neither a web hook nor mail is set up',
-      remedy: `Set the URL of a web hook: hivemind secret set ${SECRETS.webhook} --roles hivemind-notifier`
-    }]
+    return channelProblems([...this.#held?.outboxes ?? []])
   }
 }
 

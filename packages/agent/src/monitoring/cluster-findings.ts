@@ -2,7 +2,8 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { enableCommandOf, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
-  type Control, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey, type Role, runsOn
+  type Control, dataOn, holdersOf, isDraining, isUnreachable, mayHold, missingCapabilities, presentSecretKey,
+  type Role, runsOn
 } from '@hivemind/control'
 import type { Finding } from './finding.ts'
 
@@ -21,7 +22,8 @@ function unreachableNodes (control: Control): readonly Finding[] {
   )
   return failures.map(({ id, at, stopped }) => {
     const [name, isVoter] = [nameOf(control, id), control.voters.includes(id)]
-    const forGood = isVoter ? `hivemind cp replace ${name} NEW` : `hivemind node remove ${name}`
+    const force = [...dataOn(control, id)].length > 0 ? ' --force --reason TEXT' : ''
+    const forGood = isVoter ? `hivemind cp replace ${name} NEW` : `hivemind node remove ${name}${force}`
     return {
       role: '', type: 'unreachable', object: `node/${name}`, severity: isVoter ? 'critical' : 'warning', since: at,
       cause: `${isVoter ? 'voter' : 'node'} ${name} ${stopped === true ? 'was stopped' : 'is unreachable'}`,
@@ -83,12 +85,13 @@ function unserved (control: Control, { name, monitoring: { serves = [] } = {} }:
   if (wanted === undefined) return []
   const { noun, count, list } = wanted
   const [why, repair] = role === undefined
-    ? [`role ${name} is disabled`, `enable it, with the nodes and settings that it had: ${enableCommandOf(name)}`]
-    : [`no node has the tags of role ${name}`, `give it to a node: hivemind node add NODE --role ${name}`]
+    ? [`role ${name} is disabled`, `Enable it, with the nodes and settings that it had: ${enableCommandOf(name)}`]
+    : [`no node has the tags of role ${name}`, `Give it to a node: hivemind node add NODE --role ${name}`]
   return [{
     role: '', type: 'unserved', object: `role/${name}`, severity: 'critical',
     cause: `${why}, so nobody serves ${count} ${noun}${count === 1 ? '' : 's'}`,
-    remedy: `Remove the ${noun}s if you no longer need them (hivemind ${list}). Otherwise ${repair}`,
+    // The commands that list and remove them need the role too.
+    remedy: `${repair}. To do without it, then remove the ${noun}s (hivemind ${list}) before you disable it`,
     dependsOn: SHIPPED_ROLES.filter(({ companion }) => companion === name).map(main => `role/${main.name}`)
   }]
 }

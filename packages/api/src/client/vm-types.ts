@@ -76,6 +76,8 @@ export interface Hypervisor {
   readonly memoryMiB: number | null
   readonly freeMemoryMiB: number | null
   readonly drivers: readonly string[]
+  /** How it runs virtual machines; null if it runs none, or does not say. */
+  readonly virtualization?: 'kvm' | 'emulated' | null
 }
 
 export interface VmSnapshot { readonly name: string, readonly createdAt: string, readonly sizeMiB: number }

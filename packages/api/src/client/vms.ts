@@ -10,7 +10,8 @@ const ROLE = 'placement'
 const WAIT_MS = 600_000
 
 /** Fields of `vm show` that are no part of a definition. */
-const OBSERVED = ['state', 'node', 'address', 'problem', 'since', 'changed', 'health', 'usage', 'exit']
+const OBSERVED =
+  ['state', 'node', 'address', 'problem', 'since', 'changed', 'health', 'usage', 'exit', 'virtualization']
 const IDENTITY = ['id', 'name', 'nodeId', 'tags']
 
 export interface Vms {

@@ -5,6 +5,7 @@ import type { Replica } from './cluster.ts'
 import { volumeName, volumeResource } from './names.ts'
 import { noteOf } from './progress.ts'
 import { healingRestartsOf } from './services/healing.ts'
+import { isAtWork } from './services/job.ts'
 import type { Outcome } from './services/order.ts'
 import type { Situation, Version } from './situation.ts'
 import type { Decision } from './step.ts'
@@ -38,7 +39,7 @@ function failed ({ name, application, isRemoving }: Situation): readonly Problem
   if (rollout?.failure === undefined || isRemoving) return []
   const { service, reason, replica } = rollout.failure
   const state = serving === 0 ? 'has failed' : `has failed, and ${serving} serves`
-  const output = replica === '' ? '' : ` (its output: hivemind vm logs ${replica})`
+  const output = replica === '' ? '' : ` (its output: hivemind app logs ${name} ${service})`
   return [{
     type: 'release-failed', object: `app/${name}`, severity: 'warning', since: rollout.since,
     cause: `release ${rollout.release} ${state}: ${service}: ${reason}`,
@@ -66,11 +67,26 @@ function stalled (outcomes: readonly Outcome[], at: Situation): readonly Problem
   const cause = isRemoving
     ? `it is not removed yet${left === undefined ? '' : `: ${left.row.name} on ${left.node?.name} has not stopped`}`
     : `release ${release} does not get on${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
-  const remedy = isRemoving
-    ? 'Bring that node back, or remove it from the cluster.'
-    : `See why (hivemind app show ${name}), and end a job that hangs (hivemind vm stop REPLICA) or go back: ` +
-      `hivemind app rollback ${name}`
-  return [{ type: 'rollout-stalls', object: `app/${name}`, severity: 'warning', cause, remedy }]
+  const remedy = isRemoving ? removalRemedy(left, name) : startRemedy(outcomes, at)
+  const waiting = isRemoving ? left : late?.replicas.find(({ node }) => node?.reachable === false)
+  const dependsOn = absentNodeOf(waiting)
+  return [{ type: 'rollout-stalls', object: `app/${name}`, severity: 'warning', cause, remedy, dependsOn }]
+}
+
+const absentNodeOf = (replica: Replica | undefined): readonly string[] =>
+  replica?.node?.reachable === false ? [`node/${replica.node.name}`] : []
+
+const removalRemedy = (left: Replica | undefined, app: string): string => left?.node?.reachable === false
+  ? `Bring that node back. If it is lost for good: hivemind node remove ${left.node.name} --force --reason TEXT`
+  : `See what is left: hivemind app show ${app}`
+
+/** A first release has nothing to go back to, and a rollback lets a job run to its end. */
+function startRemedy (outcomes: readonly Outcome[], at: Situation): string {
+  const { serving = 0 } = at.application?.app ?? {}
+  const job = outcomes.flatMap(({ replicas }) => replicas).find(one => one.isJob && isAtWork(one, at))
+  const next = job !== undefined ? `If its job hangs, end it: hivemind vm stop ${job.row.name}`
+    : serving === 0 ? 'Correct it, and run: hivemind apply' : `To go back: hivemind app rollback ${at.name}`
+  return `See why: hivemind app show ${at.name}. ${next}`
 }
 
 /** A revision on trial fails instead. */
@@ -84,6 +100,7 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   const remedy = remedyFor(target, replica, at)
   return [{
     type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
+    dependsOn: dependenciesOf(target, replica, at),
     cause: `${passed} of ${next.wanted} replicas work: ${replica?.row.name ?? name}: ${noteOf(outcome)}`
   }]
 }
@@ -99,6 +116,12 @@ function relapsing ({ service: { name, replicas } }: Outcome, { name: app }: Sit
   }]
 }
 
+/** The objects whose problem would explain why a replica does not work. */
+function dependenciesOf ({ spec }: Version, replica: Replica | undefined, { name }: Situation): readonly string[] {
+  const guests = [replica?.row.name ?? [], spec.volumes.map(volume => volumeResource(name, volume))].flat()
+  return [...absentNodeOf(replica), ...guests.map(guest => `vm/${guest}`)]
+}
+
 function remedyFor ({ name, spec }: Version, replica: Replica | undefined, { name: app, cluster }: Situation): string {
   const followed = spec.volumes.find(volume => {
     const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
@@ -106,16 +129,23 @@ function remedyFor ({ name, spec }: Version, replica: Replica | undefined, { nam
   })
   if (followed !== undefined) {
     const volume = followed.external ? followed.name : volumeName(app, followed.name)
-    return `Bring the node of its volumes back, or lose their last changes: hivemind volume promote ${volume}`
+    const hasLeft = cluster.find(GUEST_KINDS.guest, volumeResource(app, followed))?.parent === ''
+    const choice = hasLeft ? 'Use the standby of its volumes, and' : 'Bring the node of its volumes back, or'
+    return `${choice} lose their last changes: hivemind volume promote ${volume}`
   }
-  if (replica?.phase === 'unknown' && replica.isPinned)
-    return `Its volumes are on ${replica.node?.name}. Bring that node back, or restore them: hivemind app restore ${app}`
-  const lost = spec.volumes.find(volume => {
+  const lost = spec.volumes.flatMap(volume => {
     const row = cluster.find(GUEST_KINDS.guest, volumeResource(app, volume))
-    return row === undefined || isStranded(row, node => cluster.isReachable(node))
+    const hasNoBackup = row !== undefined && row.definition['backup'] === undefined
+    return row === undefined || isStranded(row, node => cluster.isReachable(node)) ? [{ ...volume, hasNoBackup }] : []
   })
-  if (lost !== undefined) return `No node that answers has its volume ${lost.name}. Restore it: hivemind app restore ${app}`
+  // Without `--volume`, the volumes of other services would go back to the backup too.
+  const options = lost.map(({ name, hasNoBackup }) => ` --volume ${name}${hasNoBackup ? ` --empty ${name}` : ''}`)
+  const how = lost.some(({ hasNoBackup }) => hasNoBackup) ? 'lose the data that has no backup' : 'restore the data'
+  const restore = `${how}: hivemind app restore ${app}${options.join('')}`
+  if (replica?.phase === 'unknown' && replica.isPinned && replica.node !== undefined)
+    return `Its volumes are on ${replica.node.name}. Bring that node back${lost.length > 0 ? `, or ${restore}` : '.'}`
+  if (lost[0] !== undefined) return `No node that answers has its volume ${lost[0].name}. To go on, ${restore}`
   return replica?.phase === 'placing'
-    ? 'Add a node that can run it, or make room on one: hivemind vm list'
+    ? `Add a node that can run it, or make room on one. See what it waits for: hivemind app show ${app}`
     : `Read its output (hivemind app logs ${app} ${name}), then try: hivemind app restart ${app} ${name}`
 }

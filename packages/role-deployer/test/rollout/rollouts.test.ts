@@ -70,7 +70,7 @@ for (const [image, reason] of [
     t.same([model.running, [...model.balancer.served.keys()], model.balancer.failed], [FIRST, ['shop.web.1'], 0])
     const kept = model.log.find('vm', rollout?.failure?.replica ?? '')
     t.equal(kept?.definition['wanted'], 'stopped', 'its output is kept')
-    t.match(model.problems, [{ type: 'release-failed', remedy: /vm logs shop\.web\.2\./ }])
+    t.match(model.problems, [{ type: 'release-failed', remedy: /app logs shop web/ }])
     await rollOut(model, shop({ web: version(3) }))
     await model.wait(5_000)
     t.same([model.replicas.length, model.problems], [6, []], 'five replicas, and the last job for its output')

@@ -1,4 +1,5 @@
 /** Finds the guests of this node for those who ask for one: commands, and the other node of a move. */
+import { whereAdvice } from '../shared/advice.ts'
 import type { Context } from '@hivemind/role'
 import { factName, type GuestFact } from '../shared/facts.ts'
 import { readVm, type Vm, withDefinition } from '../shared/vm.ts'
@@ -69,7 +70,7 @@ export class GuestLookup {
     const vm = this.find(id)
     const directory = this.#node.guests()?.directoryOf(id)
     if (vm === null || directory === undefined || vm.parent !== self.id)
-      throw new Error(`${vm?.name ?? id} is not on ${self.name}; hivemind vm list shows where it is`)
+      throw new Error(`${vm?.name ?? id} is not on ${self.name}; ${whereAdvice(vm)}`)
     const { output } = this.#node.driver(vm.driver)
     if (output === undefined) throw new Error(`the driver ${vm.driver} does not keep the output of its guests`)
     return output({ directory })
@@ -80,7 +81,7 @@ export class GuestLookup {
     const vm = this.find(id)
     const worker = this.#node.guests()?.get(id)
     if (vm === null || worker === undefined || !HAS_CONSOLE.has(worker.fact?.state ?? 'stopped'))
-      throw new Error(`${vm?.name ?? id} does not run on ${self.name}; hivemind vm list shows where it is`)
+      throw new Error(`${vm?.name ?? id} does not run on ${self.name}; ${whereAdvice(vm)}`)
     return { driver: this.#node.driver(vm.driver), place: worker.placeOf(vm) }
   }
 
@@ -90,7 +91,7 @@ export class GuestLookup {
     const vm = this.find(id)
     const worker = this.#node.guests()?.get(id)
     if (vm === null || worker === undefined || vm.parent !== self.id)
-      throw new Error(`${vm?.name ?? id} is not on ${self.name}; hivemind vm list shows where it is`)
+      throw new Error(`${vm?.name ?? id} is not on ${self.name}; ${whereAdvice(vm)}`)
     if (worker.fact?.kept !== undefined) throw new Error(`the disks of ${vm.name} are kept; see hivemind vm disks`)
     if (vm.moveTo !== '') throw new Error(`${vm.name} moves to another node; try again when it is there`)
     const { snapshots } = this.#node.driver(vm.driver)

@@ -1,7 +1,8 @@
-/** Guests that fail on this node, and storages that it cannot use or that are nearly full. Pure. */
+/** What fails on this node: its guests, their disks and networks, and its storages. Pure. */
 import type { Problem } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
-import type { Vm } from '../shared/vm.ts'
+import { showCommand, titleOf } from '../shared/advice.ts'
+import { isVolume, type Vm, type Volume } from '../shared/vm.ts'
 import { MIB, NEARLY_FULL_PERCENT } from './storages.ts'
 
 export interface GuestSituation {
@@ -16,7 +17,8 @@ export interface GuestSituation {
 export const fullStorageProblems = (names: readonly string[], node: string): readonly Problem[] => names.map(name => ({
   type: 'storage-full', object: `storage/${name}`, severity: 'warning',
   cause: `storage ${name} on ${node} is at least ${NEARLY_FULL_PERCENT} % full; when it is full, its guests cannot write`,
-  remedy: 'Remove snapshots, images or kept disks that you do not need, move a guest away, or make the storage larger.'
+  remedy: 'Remove snapshots, images (hivemind image list) or kept disks (hivemind vm disks) that you do not need, ' +
+    'move a guest away, or make the storage larger.'
 }))
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
@@ -39,14 +41,16 @@ export function memoryKillProblem (
 }
 
 /** `vm define` refuses to change a replica. */
-function remedyFor (name: string, vm: Vm | undefined): string {
-  switch (vm?.type) {
+function remedyFor (vm: Vm): string {
+  const { name } = vm
+  switch (vm.type) {
     case 'volume':
       return vm.grows === true
         ? `Make space on the node, or move the volume with its containers (hivemind vm migrate ${name} --to NODE).`
         : 'Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.'
     case 'replica':
-      return `Correct the node, or correct the service ${vm.replica.service} in the Compose file and apply that again.`
+      return `Read its output (hivemind app logs ${vm.replica.application} ${vm.replica.service}). Correct the node, ` +
+        `or correct the service ${vm.replica.service} in the Compose file and apply that again.`
     default: return `Correct the node or the guest (hivemind vm define ${name} OPTIONS) and start it again, or stop it.`
   }
 }
@@ -63,8 +67,10 @@ export const hypervisorProblems = (
         type: 'guest-fails',
         object: `vm/${name}`,
         severity: shouldRun ? 'critical' : 'warning',
-        cause: `guest ${name} on ${node}: ${failure}`,
-        remedy: `${remedyFor(name, vm)} For details: hivemind vm show ${name}`
+        cause: `${titleOf(vm ?? { name })} on ${node}: ${failure}`,
+        remedy: vm === undefined
+          ? `The node no longer has to run it. See why it cannot clean up: hivemind role logs hypervisor --on ${node}`
+          : `${remedyFor(vm)} For details: ${showCommand(vm)}`
       })
     ),
   ...[...storages].map(
@@ -73,7 +79,54 @@ export const hypervisorProblems = (
       object: `storage/${name}`,
       severity: 'warning',
       cause: `storage ${name} cannot be used: ${cause}`,
-      remedy: 'Mount it, or correct the setting "storages" of the role.'
+      remedy: 'Mount it, or correct the setting "storages": hivemind role show hypervisor'
     })
   )
 ]
+
+export const unusableRuncProblem = (node: string, why: string): Problem => ({
+  type: 'runc-unusable', object: `node/${node}`, severity: 'warning', adminOnly: true,
+  cause: `${node} uses the runc of its system, and not that of the setting "runc": ${why}`,
+  remedy: 'Put that program on the node, or correct the setting: hivemind role update hypervisor --set runc=PATH'
+})
+
+export const sharedMemoryProblem = (node: string, why: string): Problem => ({
+  type: 'shared-memory-fails', object: `node/${node}`, severity: 'critical',
+  cause: `${node} cannot cap the memory of its services without mem_limit: ${why}`,
+  remedy: 'Let the agent write to the memory controller in /sys/fs/cgroup, or give these services a mem_limit.'
+})
+
+export function growthProblem (owner: Vm, node: string, why: string): Problem {
+  const what = isVolume(owner) ? `the volume ${owner.volumeName}` : `the disk of ${owner.name}`
+  return {
+    type: 'growth-fails', object: `vm/${owner.name}`, severity: 'warning',
+    cause: `${what} on ${node} needs more space: ${why}`,
+    remedy: 'Delete files in it, or stop all containers that use it: it also grows when the first one starts.'
+  }
+}
+
+export const conversionProblem = ({ name, volumeName }: Volume, node: string, why: string): Problem => ({
+  type: 'conversion-fails', object: `vm/${name}`, severity: 'warning', adminOnly: true,
+  cause: `the volume ${volumeName} on ${node} gets no backup or standby before it is converted: ${why}`,
+  remedy: 'Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.'
+})
+
+export const forwardingProblem = (node: string): Problem => ({
+  type: 'forwarding-unfiltered', object: `node/${node}`, severity: 'info', adminOnly: true,
+  cause: `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
+  remedy: 'This ends with its next reboot. If it is no router, run there: sysctl -w net.ipv4.ip_forward=0. Within ' +
+    '30 seconds it is turned on again, for guests only; until then they have no way out.'
+})
+
+export const networkProblem = (name: string, node: string, why: string): Problem => ({
+  type: 'network-fails', object: `network/${name}`, severity: 'warning', cause: `network ${name} on ${node}: ${why}`,
+  remedy: 'Correct that on the node. It tries again every 30 seconds.'
+})
+
+export const refusedPortProblem = (vm: Pick<Vm, 'name' | 'replica'>, node: string, why: string): Problem => ({
+  type: 'port-refused', object: `vm/${vm.name}`, severity: 'warning',
+  cause: `a port of ${titleOf(vm)} is not published on ${node}: ${why}`,
+  remedy: vm.replica === undefined
+    ? `Choose another one (hivemind vm define ${vm.name} --publish PORT:PORT), or move it: hivemind vm migrate ${vm.name}`
+    : `Free that port, or give the service ${vm.replica.service} another one in the Compose file: hivemind apply`
+})

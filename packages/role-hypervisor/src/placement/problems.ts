@@ -1,13 +1,14 @@
 /** Guests without a node, and those that are not as they were ordered. Their nodes report why one fails. Pure. */
 
 import type { Problem } from '@hivemind/role'
+import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
 import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
 import { clearNetworkProblems } from './checks/clear-networks.ts'
 import { runcProblems } from './checks/runc.ts'
 import { guestState } from './guest-state.ts'
 import { keptProblems } from './kept/kept-disks.ts'
-import { WAITS_TO_LEAVE } from './revise.ts'
+import { DISKS_LOST, WAITS_TO_LEAVE } from './revise.ts'
 import { setsOf } from './standbys/groups.ts'
 import { standbyProblems } from './standbys/status.ts'
 import type { PlacementView } from './view.ts'
@@ -44,20 +45,34 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   // The deployer knows whether a service is down without this replica: in a drain, its predecessor still serves.
   const isSuccessor = vm.type === 'replica' && state === 'placing'
   const about = {
-    object: `vm/${name}`, severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning',
-    remedy: `See its state (hivemind vm show ${name}), and where it fits: hivemind vm place ${name} --explain`
+    object: `vm/${name}`, remedy: remedyFor(vm, problem, view),
+    severity: wanted === 'running' && state !== 'running' && !isSuccessor ? 'critical' : 'warning'
   } as const
-  if (state === 'placing')
-    return problem === '' ? null : { ...about, type: 'no-node', cause: `guest ${name} has no node: ${problem}` }
   const host = view.hosts.get(vm.parent)
-  if (vm.type === 'volume' && vm.standbySeconds !== undefined && host?.reachable === false) return null // `volume-lost`
+  const isAbsent = host?.reachable === false
+  const isLost = isAbsent || problem === DISKS_LOST
+  if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null // `volume-lost`
+  if (state === 'placing')
+    return problem === '' ? null : { ...about, type: 'no-node', cause: `${titleOf(vm)} has no node: ${problem}` }
   const fact = host?.reachable === true ? host.guests.get(factName(vm.id)) : undefined
   if (vm.parent === '' || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
   const why = problem === WAITS_TO_LEAVE ? '' : problem
   if (why === '' && !isSlow) return null
-  const found = isSettled
-    ? `guest ${name} is ${state} on ${node}`
-    : `guest ${name} should be ${wanted}, and is ${state}`
-  return { ...about, type: 'not-as-ordered', cause: why === '' ? found : `${found}: ${why}` }
+  // A volume never runs, so its wanted state says nothing.
+  const found = vm.type === 'volume' ? `is on ${node}`
+    : isSettled ? `is ${state} on ${node}` : `should be ${wanted}, and is ${state}`
+  return {
+    ...about, type: 'not-as-ordered', cause: `${titleOf(vm)} ${found}${why && `: ${why}`}`,
+    dependsOn: isAbsent ? [`node/${node}`] : []
+  }
+}
+
+function remedyFor (vm: Vm, problem: string, { hosts }: PlacementView): string {
+  const host = hosts.get(vm.parent)
+  if (host?.reachable === false) return `Bring ${host.name} back. For its state: ${showCommand(vm)}`
+  if (vm.type === 'volume' && problem === DISKS_LOST) return `Its node cannot come back, so ${restoreAdvice(vm)}`
+  return vm.type === 'replica' || vm.type === 'volume'
+    ? `See its state: ${showCommand(vm)}`
+    : `See its state (${showCommand(vm)}), and where it fits: hivemind vm place ${vm.name} --explain`
 }

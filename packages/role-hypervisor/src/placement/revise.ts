@@ -94,7 +94,7 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
       const isFound = capacity.rank(vm).some(({ score }) => score !== null)
       return isFound ? '' : `no node can run it: ${capacity.explainRefusal(vm)}`
     }
-    if (!isOnShared(vm, hosts.values())) return 'its disks were on a node that has left the cluster'
+    if (!isOnShared(vm, hosts.values())) return DISKS_LOST
     return 'its node has left the cluster, and may still run it. If it is off, choose another one: ' +
       `hivemind resource change vm/${vm.name} --parent NODE`
   }
@@ -102,6 +102,8 @@ export function whyNot (vm: Vm, { hosts }: Pick<PlacementView, 'hosts'>, capacit
   if (capacity.rank(vm).some(({ id, score }) => score !== null && id !== vm.parent)) return WAITS_TO_LEAVE
   return `it cannot leave ${host.name}: ${capacity.explainRefusal(vm)}`
 }
+
+export const DISKS_LOST = 'its disks were on a node that has left the cluster'
 
 /** How the problem of a guest begins whose move was given up. */
 export const NOT_MOVED = 'it did not move'

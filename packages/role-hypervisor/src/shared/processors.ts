@@ -44,3 +44,10 @@ export const processorOf = ({ processor = BEST, commonProcessor = '' }: Pick<Vm,
 /** How the offer of a node says that it has one, or firmware for UEFI. */
 export const processorFeature = (name: string): string => `processor ${name}`
 export const UEFI_FEATURE = 'uefi'
+
+/** A node with QEMU lists one of these among its features, unless it runs release 0.1.2 or earlier. */
+export const ACCELERATION = { kvm: 'kvm', tcg: 'emulated' } as const
+
+/** How a node runs virtual machines; undefined if it does not say. */
+export const accelerationOf = (features: readonly string[] = []): 'kvm' | 'emulated' | undefined =>
+  Object.values(ACCELERATION).find(one => features.includes(one))

@@ -1,4 +1,5 @@
 /** Runs the shadows of the cluster on this balancer, and publishes their tallies. */
+import { idleShadowProblem } from '../problems.ts'
 import { readFileSync, rmSync } from 'node:fs'
 import {
   SHADOW_TALLIES, SHADOWS_MAX, type ShadowExample, type ShadowTally, shadowFactName, shadowTally
@@ -79,10 +80,7 @@ export class Shadows {
   problems ({ shadows }: Pick<View, 'shadows'>): readonly Problem[] {
     return shadows.flatMap(({ id, name }) => {
       const cause = this.#runs.get(id)?.problem ?? ''
-      return cause === '' ? [] : [{
-        type: 'shadow-idle', object: `shadow/${name}`, severity: 'info', cause: `no copies are sent: ${cause}`,
-        remedy: `Repair that, or end the shadow: hivemind shadow stop ${name}`
-      }]
+      return cause === '' ? [] : [idleShadowProblem(name, cause)]
     })
   }
 }

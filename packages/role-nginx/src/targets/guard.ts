@@ -85,9 +85,10 @@ export class TargetGuard {
     const remedy = `If that is intended, an admin ${rule.behind === null ? '' : 'finishes the upgrade, and '}` +
       `adds ${permitFor(at)} to the setting "tcpPermitted" of the role nginx` +
       (isStream(route) ? '.' : `, or names the target again: hivemind route change ${route.name} ${option}`)
+    const about = { remedy, adminOnly: true } as const
     return isServed
-      ? { type: 'target-unconfirmed', severity: 'info', cause: `no admin has confirmed ${text}, and ${why}`, remedy }
-      : { type: 'target-refused', severity: 'critical', cause: `${text} is closed, since ${why}`, remedy }
+      ? { ...about, type: 'target-unconfirmed', severity: 'info', cause: `no admin has confirmed ${text}, and ${why}` }
+      : { ...about, type: 'target-refused', severity: 'critical', cause: `${text} is closed, since ${why}` }
   }
 
   #closedOf (route: Route, rule: TargetRule): readonly Closed[] {

@@ -11,7 +11,7 @@ export interface Situation {
 
 export const usageProblems = ({ missing, exaggerating, megabits }: Situation): readonly Problem[] => [
   ...exaggerating.map((node): Problem => ({
-    type: 'false-report', object: `node/${node}`, severity: 'warning',
+    type: 'false-report', object: `node/${node}`, severity: 'warning', adminOnly: true,
     cause: `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
     remedy: 'If it is that fast, raise the setting "megabitsMax" of the role accounts. Otherwise it may have been ' +
       `broken into. Examine it, or remove it: hivemind node remove ${node}`

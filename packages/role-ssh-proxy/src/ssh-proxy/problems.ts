@@ -47,7 +47,7 @@ export function proxyProblems ({
   }
   if (guard !== '') {
     problems.push({
-      type: 'targets-unchecked', object: `node/${node}`, severity: 'critical',
+      type: 'targets-unchecked', object: `node/${node}`, severity: 'critical', adminOnly: true,
       cause: `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
         `deny or forwardLogDays is set: ${guard}`,
       remedy: 'Name single hosts and ports. Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.'
@@ -73,7 +73,7 @@ export function proxyProblems ({
     problems.push({
       type: 'no-room', object: 'role/ssh-proxy', severity: 'warning',
       cause: 'no proxy has room for new clients: each is full or drained',
-      remedy: 'Add a node, or raise the setting "capacity" or "bandwidth" of the role.'
+      remedy: 'Add a proxy (hivemind node add NODE --role ssh-proxy), or raise the setting "capacity" or "bandwidth".'
     })
   }
   return problems

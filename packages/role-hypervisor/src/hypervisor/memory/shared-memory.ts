@@ -11,7 +11,7 @@ import type { Vm } from '../../shared/vm.ts'
 import { cgroupUsage } from '../drivers/container/running/usage.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import { countRecentKills, recordKill } from '../guests/incidents.ts'
-import { memoryKillProblem } from '../problems.ts'
+import { memoryKillProblem, sharedMemoryProblem } from '../problems.ts'
 import { MIB } from '../storages.ts'
 import { cgroupOf, sharedCgroupOf } from './cgroup-paths.ts'
 import { groupsBelow, limitMemory, processesOf, removeGroup } from './controller.ts'
@@ -74,11 +74,7 @@ export class SharedMemory {
       const count = vm.replica === undefined ? 0 : countRecentKills(this.#directoryOf(vm.id))
       return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB)
     })
-    return this.#failure === '' ? kills : [...kills, {
-      type: 'shared-memory-fails', object: `node/${node}`, severity: 'critical',
-      cause: `${node} cannot cap the memory of its services without mem_limit: ${this.#failure}`,
-      remedy: 'Let the agent write to the memory controller in /sys/fs/cgroup, or give these services a mem_limit.'
-    }]
+    return this.#failure === '' ? kills : [...kills, sharedMemoryProblem(node, this.#failure)]
   }
 
   #directoryOf (id: string): string { return join(this.#node.directory(), id) }

@@ -3,6 +3,7 @@
  *
  * Disabling the role removes only the networks that no guest uses.
  */
+import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
 import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
 import { type Context, type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'
@@ -126,32 +127,11 @@ export class GuestNetworks {
 
   problems (): readonly Problem[] {
     const { name: node } = this.#sources.context().self
-    const unfiltered: Problem = {
-      type: 'forwarding-unfiltered', object: `node/${node}`, severity: 'info',
-      cause: `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
-      remedy: 'This ends with its next reboot. If it is no router, run there: sysctl -w net.ipv4.ip_forward=0. Within ' +
-        '30 seconds it is turned on again, for guests only; until then they have no way out.'
-    }
+    const vms = new Map(this.known.map(({ vm }) => [vm.name, vm]))
     return [
-      ...this.node.forwarding.isUnfiltered ? [unfiltered] : [],
-      ...[...this.node.failures].map(
-        ([name, why]): Problem => ({
-          type: 'network-fails',
-          object: `network/${name}`,
-          severity: 'warning',
-          cause: `network ${name} on ${node}: ${why}`,
-          remedy: 'Correct that on the node. It tries again every 30 seconds.'
-        })
-      ),
-      ...[...this.#forwards.refused].map(
-        ([name, why]): Problem => ({
-          type: 'port-refused',
-          object: `vm/${name}`,
-          severity: 'warning',
-          cause: `a port of guest ${name} is not published on ${node}: ${why}`,
-          remedy: `Choose another one (hivemind vm define ${name} --publish PORT:PORT), or move it: hivemind vm migrate ${name}`
-        })
-      )
+      ...this.node.forwarding.isUnfiltered ? [forwardingProblem(node)] : [],
+      ...[...this.node.failures].map(([name, why]) => networkProblem(name, node, why)),
+      ...[...this.#forwards.refused].map(([name, why]) => refusedPortProblem(vms.get(name) ?? { name }, node, why))
     ]
   }
 }

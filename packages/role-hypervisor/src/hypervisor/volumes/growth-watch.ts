@@ -4,6 +4,7 @@
  * Where the kernel does not let a mounted file system grow, the replicas that use it are restarted for that, but only
  * when it is urgent. Jobs and containers of `vm define` are never interrupted.
  */
+import { growthProblem } from '../problems.ts'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
@@ -82,12 +83,7 @@ export class GrowthWatch {
     return [...this.#disks.values()].flatMap(({ owner, points }): Problem[] => {
       const { failure = '' } = this.#attempts.get(owner.id) ?? {}
       if (failure === '' || !points.some(point => this.#needsSpace(point))) return []
-      const what = isVolume(owner) ? `the volume ${owner.volumeName}` : `the disk of ${owner.name}`
-      return [{
-        type: 'growth-fails', object: `vm/${owner.name}`, severity: 'warning',
-        cause: `${what} on ${node} needs more space: ${failure}`,
-        remedy: 'Delete files in it, or stop all containers that use it: it also grows when the first one starts.'
-      }]
+      return [growthProblem(owner, node, failure)]
     })
   }
 

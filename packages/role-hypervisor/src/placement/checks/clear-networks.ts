@@ -20,7 +20,7 @@ export function clearNetworkProblems (
       return host !== undefined && !PRIVATE.some(subnet => contains({ subnet }, host))
     }).map(member => member.name).sort()
     return nodes.length < 2 || exposed.length === 0 ? [] : [{
-      type: 'network-unencrypted', object: `network/${name}`, severity: 'warning',
+      type: 'network-unencrypted', object: `network/${name}`, severity: 'warning', adminOnly: true,
       cause: `network ${name} is not encrypted, and crosses the public addresses of ${exposed.slice(0, 5).join(', ')}` +
         `${exposed.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
       remedy: 'Move its guests to an encrypted one: hivemind network add NAME SUBNET --encrypted'

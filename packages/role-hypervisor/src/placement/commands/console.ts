@@ -1,5 +1,6 @@
 /** `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console. */
 
+import { startAdvice } from '../../shared/advice.ts'
 import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
 import { guestState } from '../guest-state.ts'
@@ -12,7 +13,7 @@ export function locateRunning (name: string, view: PlacementView): { readonly on
   const vm = findVm(name, view)
   const { state, node } = guestState(vm, view)
   if (node === '' || state === 'stopped')
-    throw new Error(`${vm.name} does not run; start it with: hivemind vm start ${vm.name}`)
+    throw new Error(`${vm.name} does not run; ${startAdvice(vm)}`)
   return { on: vm.parent, vm: vm.id }
 }
 

@@ -1,6 +1,7 @@
 /** `hivemind vm nodes`: the nodes that run guests, and what they have left; what `doctor` and a drain warn of. */
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
+import { accelerationOf } from '../../shared/processors.ts'
 import { isGuest } from '../../shared/vm.ts'
 import { runcWarnings } from '../checks/runc.ts'
 import { strandedGuests } from '../scoring/drain-forecast.ts'
@@ -24,6 +25,7 @@ export const hypervisorAsks: Asks = {
       return {
         id, name, state: stateOf(host), guests: guests.get(id)?.length ?? 0, cpus: offer?.cpus ?? null,
         memoryMiB: offer?.memoryMiB ?? null, freeMemoryMiB, drivers: offer?.drivers ?? [],
+        virtualization: accelerationOf(offer?.features) ?? null,
         memory: offer === null ? '' : `${sizeText(freeMemoryMiB ?? 0)} of ${sizeText(offer.memoryMiB)} free`
       }
     })
@@ -36,6 +38,8 @@ export const hypervisorAsks: Asks = {
 export const hypervisorCommands: Commands = {
   'vm nodes': {
     about: 'List the nodes that run guests, and what they have left.', examples: ['hivemind vm nodes'],
-    columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers']
+    details: 'Virtualization is "kvm", or "emulated" on a node without a usable /dev/kvm, where virtual machines are ' +
+      'many times slower. It does not affect containers.',
+    columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers', 'virtualization']
   }
 }

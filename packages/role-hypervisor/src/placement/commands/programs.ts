@@ -4,6 +4,7 @@
 import { execOptions, execRequestOf } from '@hivemind/contracts'
 import { defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
+import { startAdvice } from '../../shared/advice.ts'
 import { findVm, guestName } from '../lookup.ts'
 import type { Asks, Commands } from './asks.ts'
 import { locateRunning } from './console.ts'
@@ -19,7 +20,7 @@ export const programAsks: Asks = {
     // `apply` shows the output of a replica that has failed. The error for an unknown name would suggest other names.
     requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
-    if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
+    if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
     // A hypervisor of release 0.1.2 would refuse the field.
     return { on: vm.parent, vm: vm.id, ...options, ...health === true && { health } }
   }, { fromLog: true, scoped: { app: null } }),

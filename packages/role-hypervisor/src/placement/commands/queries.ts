@@ -3,6 +3,7 @@
 import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
 import { factName, type GuestFact } from '../../shared/facts.ts'
+import { accelerationOf } from '../../shared/processors.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
 import { matcherOf } from '../../shared/selection.ts'
 import { isGuest, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
@@ -74,6 +75,7 @@ export const queryAsks: Asks = {
         ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
         changed: fact?.changed === true, driver, image, cpus, memoryMiB,
         ...vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' },
+        ...driver === 'qemu' && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) },
         disks, networks, storage, tags, nodeTags, hint,
         volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment,
         processor: vm.processor, firmware: vm.firmware, aliases: vm.aliases, services: vm.services, ports: vm.ports,

@@ -7,6 +7,7 @@ import { promotionOrder } from '../standbys/promotion.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { guardedHosts, judgeLoss, needsConfirmation, type Verdict } from './policy.ts'
 import { findSwitch } from './power-switch.ts'
+import { failing, unconfirmed, withheld } from './problems.ts'
 
 type PlacementContext = Context<Config, PlacementView>
 
@@ -101,25 +102,6 @@ export class Fencing {
     })
   }
 }
-
-const unconfirmed = ({ lineage }: PlacementView): Problem => ({
-  type: 'fence-unconfirmed', object: 'role/placement', severity: 'warning',
-  cause: 'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
-  remedy: `If no other cluster uses its machines: hivemind role update placement --set fence.lineage=${lineage}`
-})
-
-const failing = ({ name, reachable }: Host, error: string): Problem => ({
-  type: 'fence-fails', object: `node/${name}`, severity: reachable ? 'warning' : 'critical',
-  cause: `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
-  remedy: 'Correct the token of the provider, or the setting "fence": hivemind role show placement'
-})
-
-const withheld = ({ name }: Host, obstacles: readonly string[]): Problem => ({
-  type: 'failover-withheld', object: `node/${name}`, severity: 'warning',
-  cause: `${name} does not fail over by itself: ${obstacles.join('; ')}`,
-  remedy: 'Bring it back, or switch it off yourself. Then run hivemind volume promote NAME for each volume with a ' +
-    `standby, and hivemind vm fence ${name} for guests on a shared storage.`
-})
 
 async function switchOff (host: Host, { failedIndex }: Loss, context: PlacementContext): Promise<void> {
   const power = await findSwitch(host, context)

@@ -1,6 +1,7 @@
 /** What users learn about standbys: their state in lists, their problems, and their ages. Pure. */
-import { BEHIND_INTERVALS } from '@hivemind/contracts'
+import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
+import { restoreAdvice } from '../../shared/advice.ts'
 import type { Volume } from '../../shared/vm.ts'
 import { isReachable } from '../replacements/sets.ts'
 import type { PlacementView } from '../view.ts'
@@ -70,12 +71,17 @@ function loss (name: string, group: StandbyGroup, view: PlacementView): Finding 
   const others = group.volumes.map(({ volumeName }) => volumeName).filter(other => other !== name)
   const subject = others.length === 0 ? name : `${name}, together with ${others.join(', ')},`
   const found = `the volume ${subject} is on ${node === undefined ? 'a node that has left' : `${node}, which is unreachable`}`
-  const about = { type: 'volume-lost', severity: 'critical' } as const
-  if (typeof promotion === 'string')
-    return { ...about, cause: `${found}, and ${promotion}`, remedy: 'Bring a node back, or restore a backup.' }
+  const about = { type: 'volume-lost', severity: 'critical', dependsOn: node ? [`node/${node}`] : [] } as const
+  const first = node === undefined ? 'Its node cannot come back, so' : 'Bring that node back, or'
+  if (typeof promotion === 'string') {
+    const [volume = group.volumes[0]] = group.followed
+    const absent = group.sites.find(({ host, receivedAt }) => !host.reachable && receivedAt !== null)?.host.name
+    const standby = absent === undefined ? '' : ` bring back ${absent}, which has its standby, or`
+    return { ...about, cause: `${found}, and ${promotion}`, remedy: `${first}${standby} ${restoreAdvice(volume)}` }
+  }
   return {
     ...about, cause: `${found}; its standby is on ${promotion.host.name}`,
-    remedy: `Bring that node back, or lose what was written after ${timeText(promotion.receivedAt)}: ` +
+    remedy: `${first} lose what was written after ${timeText(promotion.receivedAt)}: ` +
       `hivemind volume promote ${name}`
   }
 }
@@ -96,7 +102,10 @@ function lag (name: string, group: StandbyGroup, view: PlacementView, now: numbe
   const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${timeText(receivedAt)}`
   return [{
     type: 'standby-behind', cause: `the standby of the volume ${name} on ${node} ${state}${failure && `: ${failure}`}`,
-    remedy: 'It catches up by itself. If it does not, check both nodes and their network, or choose a longer interval.'
+    dependsOn: site.host.reachable ? [] : [`node/${node}`],
+    remedy: site.host.reachable
+      ? 'It catches up by itself. If it does not, check both nodes and their network, or choose a longer interval.'
+      : `Bring ${node} back. The standby then catches up by itself.`
   }]
 }
 
@@ -115,22 +124,23 @@ function obstacles (name: string, group: StandbyGroup, view: PlacementView): rea
       ? []
       : standbys.map(one => ({ ...stuck, object: `vm/${one.name}` }))
   }
-  const lacking = group.volumes.find(volume => !group.followed.includes(volume))?.volumeName
+  const lacking = group.volumes.find(volume => !group.followed.includes(volume))
   if (lacking !== undefined) {
-    return [unusable(`cannot be promoted without one of the volume ${lacking}`,
-      `Give it one: hivemind volume define ${lacking} --standby ${group.everySeconds}s`)]
+    const remedy = lacking.tags[APPLICATION_TAG] === undefined
+      ? `Give it one: hivemind volume define ${lacking.volumeName} --standby ${group.everySeconds}s`
+      : 'Give it one with x-hivemind.standby in the Compose file, and run: hivemind apply'
+    return [unusable(`cannot be promoted without one of the volume ${lacking.volumeName}`, remedy)]
   }
   const refusal = serviceRefusals(group, view).get(host.id)
   if (refusal !== undefined)
     return [
       unusable(`has no room for its containers: ${refusal}`, 'Make room on a node, or add one: hivemind vm nodes')
     ]
-  return standbys
-    .filter(({ problem }) => problem !== '')
-    .slice(0, 1)
-    .map(({ problem }) => ({
-      type: 'promotion-failed',
-      cause: `the volume ${name} has lost nothing, but ${problem}`,
-      remedy: `A drain moves the volume instead. Otherwise try again: hivemind volume promote ${name}`
-    }))
+  const failed = standbys.find(({ problem }) => problem !== '')
+  return failed === undefined ? [] : [failedPromotion(name, failed.problem)]
 }
+
+export const failedPromotion = (name: string, why: string): Finding => ({
+  type: 'promotion-failed', cause: `the volume ${name} has lost nothing, but ${why}`,
+  remedy: `A drain moves the volume instead. Otherwise try again: hivemind volume promote ${name}`
+})

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { run } from '@hivemind/system'
 import * as z from 'zod'
-import { PROCESSORS, processorFeature, UEFI_FEATURE } from '../../../shared/processors.ts'
+import { ACCELERATION, PROCESSORS, processorFeature, UEFI_FEATURE } from '../../../shared/processors.ts'
 import { once } from '../once.ts'
 import { chooseAccelerator } from './accelerator.ts'
 import { architecture } from './architecture.ts'
@@ -36,6 +36,8 @@ const findProcessors = once(async (): Promise<readonly string[]> => {
 /** What guests can ask for. Those on arm64 always have UEFI, and the processor of their node. */
 export async function features (): Promise<readonly string[]> {
   const { uefi } = architecture()
-  if (uefi === undefined) return [UEFI_FEATURE]
-  return [...(await findProcessors()).map(processorFeature), ...existsSync(uefi.code) ? [UEFI_FEATURE] : []]
+  const acceleration = ACCELERATION[await chooseAccelerator()]
+  if (uefi === undefined) return [acceleration, UEFI_FEATURE]
+  const processors = (await findProcessors()).map(processorFeature)
+  return [acceleration, ...processors, ...existsSync(uefi.code) ? [UEFI_FEATURE] : []]
 }

@@ -4,6 +4,7 @@
  * The space is reserved first, and then the replicas are stopped for the copy. Jobs and containers of `vm define` are
  * never interrupted: the conversion waits until they have ended, and comes before their next start.
  */
+import { conversionProblem } from '../../problems.ts'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
@@ -79,11 +80,8 @@ export class Conversions {
   failureOf (volume: Volume): string { return this.#all.get(keyOf(volume))?.failure ?? '' }
 
   problems (node: string): readonly Problem[] {
-    return [...this.#all.values()].filter(({ failure }) => failure !== '').map(({ volume, failure }) => ({
-      type: 'conversion-fails', object: `vm/${volume.name}`, severity: 'warning',
-      cause: `the volume ${volume.volumeName} on ${node} gets no backup or standby before it is converted: ${failure}`,
-      remedy: 'Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.'
-    }))
+    return [...this.#all.values()].filter(({ failure }) => failure !== '')
+      .map(({ volume, failure }) => conversionProblem(volume, node, failure))
   }
 
   async #run (conversion: Conversion, before: Promise<void> | undefined): Promise<void> {

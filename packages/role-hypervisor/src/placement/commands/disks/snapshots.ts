@@ -1,5 +1,6 @@
 /** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
 
+import { startAdvice } from '../../../shared/advice.ts'
 import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
 import { guestState } from '../../guest-state.ts'
@@ -11,7 +12,7 @@ const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: lette
 
 export function locate (name: string, context: PlacementAskContext): { readonly on: string, readonly vm: string } {
   const vm = findVm(name, context.view)
-  if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; start it with: hivemind vm start ${vm.name}`)
+  if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
   const { state, problem } = guestState(vm, context.view)
   if (state === 'unknown') throw new Error(`cannot ask the node of ${vm.name}: ${problem}`)
   return { on: vm.parent, vm: vm.id }

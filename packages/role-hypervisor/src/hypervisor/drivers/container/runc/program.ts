@@ -1,4 +1,5 @@
 /** Which runc this node uses, and what is known against it. Starts runc, and dpkg-query or rpm. */
+import { unusableRuncProblem } from '../../../problems.ts'
 import {
   accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync
 } from 'node:fs'
@@ -44,11 +45,7 @@ export class RuncProgram {
   }
 
   problems (node: string): readonly Problem[] {
-    return this.#failure === '' ? [] : [{
-      type: 'runc-unusable', object: `node/${node}`, severity: 'warning',
-      cause: `${node} uses the runc of its system, and not that of the setting "runc": ${this.#failure}`,
-      remedy: 'Put that program on the node, or correct the setting: hivemind role update hypervisor --set runc=PATH'
-    }]
+    return this.#failure === '' ? [] : [unusableRuncProblem(node, this.#failure)]
   }
 }
 
