@@ -61,6 +61,6 @@ export function checkProblemsPage (texts: Texts, page: string): string[] {
   const types = problemTypes(texts)
   return [
     ...types.filter(type => !listed.includes(type)).map(type => `${PROBLEMS_PAGE} has no row for "${type}"`),
-    ...listed.filter(type => !types.includes(type)).map(type => `${PROBLEMS_PAGE} lists "${type}", which nothing raises`)
+    ...listed.filter(type => !types.includes(type)).map(type => `${PROBLEMS_PAGE} lists "${type}", which is unknown`)
   ]
 }

@@ -61,7 +61,8 @@ t.test('errors about a replica name its application, and those about a guest a v
   const replica = classify({ ...VM, driver: 'container', replica: { application: 'shop', service: 'web' } as never })
   t.same([startAdvice(replica), whereAdvice(replica)],
     ['see why: hivemind app show shop', 'hivemind app show shop shows where it is'])
-  t.same([startAdvice(VM), whereAdvice(VM)], ['start it with: hivemind vm start web', 'hivemind vm list shows where it is'])
+  t.same([startAdvice(VM), whereAdvice(VM)],
+    ['start it with: hivemind vm start web', 'hivemind vm list shows where it is'])
 })
 
 t.test('vm nodes and vm show say where virtual machines are emulated', async t => {
