@@ -103,7 +103,10 @@ const RULES = {
     severity: 'warning', listedAs: 'unreachable', remedy: 'Start the nodes that are down: hivemind node list',
     find (status) {
       const { unreachable, names } = status.members
-      return when(unreachable > mutedAs(status, 'unreachable').length, `${unreachable} unreachable: ${names.join(', ')}`)
+      return when(
+        unreachable > mutedAs(status, 'unreachable').length,
+        `${unreachable} unreachable: ${names.join(', ')}`
+      )
     }
   },
   'few-voters': {

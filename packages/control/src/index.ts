@@ -20,6 +20,7 @@ export {
 } from './access/write-rights.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
 export {
+  CREATED_BY,
   defaultOf,
   type FailedPolicy,
   failedPolicy,
@@ -28,7 +29,6 @@ export {
   type StalePolicy,
   settingOf,
   stalePolicy,
-  CREATED_BY,
   storedValue,
   tasksKeepMs
 } from './cluster/settings.ts'

@@ -23,7 +23,10 @@ t.test('a drained node is in no answer, unless it has the last instance', async 
   const one = responder({}, new Zones({ hosts: [drained, other], records: [] }))
   const ask = (query: string): string =>
     decode([...one.respond(encodeQuery(query), '127.0.0.1', 'udp', 0)][0] as Buffer).answers.join()
-  t.same(['web', 'db'].map(name => ask(`${name}.service.hive.test A`).match(/10\.0\.0\.\d/g)), [['10.0.0.2'], ['10.0.0.1']])
+  t.same(
+    ['web', 'db'].map(name => ask(`${name}.service.hive.test A`).match(/10\.0\.0\.\d/g)),
+    [['10.0.0.2'], ['10.0.0.1']]
+  )
   t.match(ask('_why.web.service.hive.test TXT'), /left out, the node is drained/)
 })
 

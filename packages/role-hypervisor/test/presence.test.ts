@@ -78,7 +78,9 @@ function names (
   })
   const lan = readNetwork({ id: 'N', name: 'lan', definition: { subnet: '10.20.0.0/24' } }) as Network
   const records = nameRecords(tracker.view({ self, degraded: false }), self)
-  return hostsFile({ networks: [lan], clients: [], application }, records, [lan]).split('\n').filter(line => line !== '')
+  return hostsFile({ networks: [lan], clients: [], application }, records, [lan])
+    .split('\n')
+    .filter(line => line !== '')
     .map(line => line.replace(/ \S+/, ''))
 }
 

@@ -76,7 +76,10 @@ const judged = (...given: Parameters<typeof withCausesAndMutes>): string[] => wi
 
 t.test('a drain mutes an absence and its effects for an hour, but an outage stays critical', async t => {
   t.same(judged(INCIDENT, [], DRAINED, HOUR_MS - 1), [
-    'backup/shop warning node/c -', 'node/c info - drain', 'route/shop critical vm/web drain', 'vm/web info node/c drain'
+    'backup/shop warning node/c -',
+    'node/c info - drain',
+    'route/shop critical vm/web drain',
+    'vm/web info node/c drain'
   ])
   t.same(judged(INCIDENT, [], DRAINED, HOUR_MS), [
     'backup/shop warning node/c -', 'node/c critical - -', 'route/shop critical vm/web -', 'vm/web warning node/c -'

@@ -10,7 +10,11 @@ interface Section {
 
 /** The most used come first. A test checks that every first word is here, and that the help fits a screen. */
 export const SECTIONS: readonly Section[] = [
-  { title: 'See what is going on', main: ['status', 'problems', 'why', 'ui'], more: ['doctor', 'log', 'notice', 'debug'] },
+  {
+    title: 'See what is going on',
+    main: ['status', 'problems', 'why', 'ui'],
+    more: ['doctor', 'log', 'notice', 'debug']
+  },
   { title: 'Run applications', main: ['apply', 'plan', 'app', 'volume', 'backup'], more: ['image', 'shadow'] },
   { title: 'Send traffic to them', main: ['route'], more: ['certificate', 'service', 'dns', 'address'] },
   {

@@ -113,7 +113,10 @@ export async function fullHelp (io: CommandIo, location: Location): Promise<stri
     ...SECTIONS.flatMap(({ title, main, more }) =>
       section(title, rowsOf(listed.filter(({ name }) => [...main, ...more].includes(firstWordOf(name)))))),
     ...section(TEAM_TITLE, rowsOf(await allTeamCommands(location, io))),
-    ...section('Older commands that still work', Object.entries(SUPERSEDED).map(([name, now]) => [name, `See ${now}.`])),
+    ...section(
+      'Older commands that still work',
+      Object.entries(SUPERSEDED).map(([name, now]) => [name, `See ${now}.`])
+    ),
     ...section('Global options', optionRows(globalOptions)),
     ...section('Exit codes', Object.entries(EXIT_CODES)),
     'Help for a command: hivemind join --help. Fast, read-only access: hivemind-lite --help.\n'

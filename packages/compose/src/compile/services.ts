@@ -97,7 +97,10 @@ function compileService (name: string, service: Value, parts: Parts): ProjectSer
   return image && spec && hidden && { name: label, image, pack, spec, private: hidden }
 }
 
-function countOf (service: Value, isAwaited: boolean): { job: boolean, replicas: number | undefined, isGlobal: boolean } {
+function countOf (
+  service: Value,
+  isAwaited: boolean
+): { job: boolean, replicas: number | undefined, isGlobal: boolean } {
   const mode = service.get('deploy').get('mode')
   const isJobMode = mode.choice({ 'replicated': false, 'global': false, 'replicated-job': true })
   const flag = service.get('x-hivemind').get('job')

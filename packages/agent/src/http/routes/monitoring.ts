@@ -42,7 +42,9 @@ export async function problemSummary (
 ): Promise<ProblemSummary> {
   const { problems, complete } = await node.monitor.problems(deadlineMs)
   const count = (wanted: string): number => problems.filter(({ severity }) => severity === wanted).length
-  const muted = problems.filter(one => one.muted !== undefined).map(({ role, type, object }) => ({ role, type, object }))
+  const muted = problems
+    .filter(one => one.muted !== undefined)
+    .map(({ role, type, object }) => ({ role, type, object }))
   const all = problems.map(shown)
   const groups = underCauses(all).slice(0, WORST_MAX)
     .map(({ problem, effects }) => ({ problem, effects: effects.slice(0, EFFECTS_MAX) }))

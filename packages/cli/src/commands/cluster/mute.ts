@@ -56,7 +56,10 @@ export const problemsUnmute = defineCommand({
     if (muted?.by === 'drain')
       throw usageError(`${object} is muted because ${muted.reason}`, 'End the drain: hivemind node drain NODE --undo.')
     if (muted?.by === 'cause')
-      throw usageError(`${object} is muted with its cause`, `Unmute that: hivemind problems unmute ${causedBy?.object}.`)
+      throw usageError(
+        `${object} is muted with its cause`,
+        `Unmute that: hivemind problems unmute ${causedBy?.object}.`
+      )
     const reply = await client.call('problem-unmute', { body: { role, type, object, ...reasonOf(options.reason) } })
     showWritten(context, reply, `${printable(type)} of ${printable(object)} counts again`)
     return EXIT.ok

@@ -25,11 +25,15 @@ interface Membership {
 }
 
 function membershipsOf (app: string, services: readonly Service[]): Membership[] {
-  const all = services.flatMap(({ spec }) => spec.networks.flatMap(network => {
-    const { external, internal } = network
-    const name = external?.name ?? ownValue(spec.runtime?.networkNames ?? {}, network.name)
-    return name === undefined ? [] : { app, name, internal, resource: networkName(app, network, spec), isOwner: !external }
-  }))
+  const all = services.flatMap(({ spec }) =>
+    spec.networks.flatMap(network => {
+      const { external, internal } = network
+      const name = external?.name ?? ownValue(spec.runtime?.networkNames ?? {}, network.name)
+      return name === undefined
+        ? []
+        : { app, name, internal, resource: networkName(app, network, spec), isOwner: !external }
+    })
+  )
   return [...new Map(all.map(one => [`${one.name} ${one.resource}`, one])).values()]
 }
 

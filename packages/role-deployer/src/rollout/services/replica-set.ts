@@ -97,15 +97,22 @@ function maintainGlobal (
 ): ReplicaSet {
   const { cluster } = at
   const taken = new Map(fit.toReversed().map(replica => [replica.row.definition['hint'], replica]))
-  const nodes = cluster.eligibleNodes(version.spec)
-    .filter(node => !cluster.isLeaving(node) && (cluster.runsContainers(node) || taken.get(node.id)?.node !== undefined))
+  const nodes = cluster
+    .eligibleNodes(version.spec)
+    .filter(
+      node => !cluster.isLeaving(node) && (cluster.runsContainers(node) || taken.get(node.id)?.node !== undefined)
+    )
     .slice(0, entrancesOf(at.name, version).length > 0 ? ROUTED_REPLICAS_MAX : undefined)
   const members = nodes.flatMap(({ id }) => taken.get(id) ?? [])
   const lacking = nodes.filter(({ id }) => !taken.has(id))
   const lack = nodes.length === 0 ? 'no node is eligible for it' : lacking.length === 0 ? '' : lackOf(version, at)
   const names = freeNames(version, own)
   for (const { id: hint, name } of lack === '' ? lacking : [])
-    create(version, { name: names.next().value, isStarted, hint, why: `its service is global, and ${name} has none` }, at)
+    create(
+      version,
+      { name: names.next().value, isStarted, hint, why: `its service is global, and ${name} has none` },
+      at
+    )
   // The last replica serves on, even on a drained node.
   const leaving = members.some(({ isLive }) => isLive)
     ? []
