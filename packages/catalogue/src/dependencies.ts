@@ -102,19 +102,19 @@ const route: Rule = ({ name, definition, tags }, find) => {
 /** A volume, a replica, or a guest of its own. */
 const guest: Rule = ({ name, definition, tags }) => {
   const object = `vm/${name}`
-  const common = [
+  const ofAnyGuest = [
     ...links(object, 'part', 'vm/volume.', textsAt(definition, 'volumes.name')),
     ...links(object, 'local', 'role/', ['hypervisor']),
     ...links(object, 'local', 'storage/', textsAt(definition, 'storage')),
     ...links(object, 'local', 'network/', textsAt(definition, 'networks.network')),
     ...links(object, 'shared', 'secret/', textsAt(definition, 'secret'))
   ]
-  if (name.startsWith('volume.')) return [...common, ...links(name.replace('.', '/'), 'part', '', [object])]
+  if (name.startsWith('volume.')) return [...ofAnyGuest, ...links(name.replace('.', '/'), 'part', '', [object])]
   const isStopped = textAt(definition, 'wanted') === 'stopped'
   const [app, run] = [textAt(definition, 'replica.application'), textAt(definition, 'run')]
   if (app === '') {
     return [
-      ...common,
+      ...ofAnyGuest,
       ...textsAt(definition, 'services.name').flatMap(service => links(`service/${service}`, 'part', '', [object])),
       ...haltIf(isStopped, object, 'it is stopped, as it was ordered', `Start it: hivemind vm start ${name}`)
     ]
@@ -123,7 +123,7 @@ const guest: Rule = ({ name, definition, tags }) => {
   const isSpare = 'hivemind-run' in tags || (isStopped && run !== '0') ||
     (textAt(definition, 'exit.run') === run && textAt(definition, 'exit.outcome') === 'finished')
   const service = `app/${app}/${textAt(definition, 'replica.service')}`
-  return [...common, ...links(service, 'part', '', isSpare ? [] : [object])]
+  return [...ofAnyGuest, ...links(service, 'part', '', isSpare ? [] : [object])]
 }
 
 const user: Rule = ({ name, definition }) => {

@@ -6,10 +6,6 @@ export const JOBS = 'hivemind-deployer.jobs/1'
 
 export const SCHEDULED_JOBS_MAX = 32
 
-function isTimeZone (timeZone: string): boolean {
-  try { return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone !== '' } catch { return false }
-}
-
 /** The deployer checks the fields. There is none for seconds, because each run writes to the log. */
 export const jobSchedule = z.strictObject({
   cron: z.string().max(200)
@@ -17,9 +13,6 @@ export const jobSchedule = z.strictObject({
   timeZone: z.string().max(64).default('UTC')
 })
 export type JobSchedule = z.output<typeof jobSchedule>
-
-/** Only for input: a revision must stay readable on a node that knows fewer zones. */
-export const knownTimeZone = z.string().max(64).refine(isTimeZone, 'expected a time zone such as Europe/Amsterdam')
 
 export const jobTimeoutSeconds = z.int().min(1).max(30 * 86_400)
 

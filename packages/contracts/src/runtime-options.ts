@@ -106,12 +106,12 @@ export const adminOptionsOf = (
 const FORMERLY_IGNORED_SYSCTL = /\.(somaxconn|ip_unprivileged_port_start|ping_group_range)$/
 
 /** The options whose keys release 0.1.2 refused. It ignored the others, so an unchanged file may have them. */
-export function formerlyRefused (
-  { dns, gatewayHosts, global, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} }: RuntimeOptions = {}
-): RuntimeOptions {
+export function formerlyRefused (given: RuntimeOptions = {}): RuntimeOptions {
+  const { dns, gatewayHosts, groupAdd, hostNetwork, networkOf, unconfined, sysctls = {} } = given
   const hasNewSysctl = Object.keys(sysctls).some(name => !FORMERLY_IGNORED_SYSCTL.test(name))
   const options = {
-    dns, gatewayHosts, global, groupAdd, hostNetwork, networkOf, unconfined, ...hasNewSysctl && { sysctls }
+    dns, gatewayHosts, global: given.global, groupAdd, hostNetwork, networkOf, unconfined,
+    ...hasNewSysctl && { sysctls }
   }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
 }

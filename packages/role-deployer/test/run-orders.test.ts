@@ -8,7 +8,7 @@ type Terms = Parameters<Deployer['order']>[2]
 
 const scope = { apps: ['shop'], hosts: [], grants: ['run'], memoryMiB: 1_024, diskMiB: 8_192 } as const
 const CI = { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const
-const DATA = { name: 'data', path: '/data' }
+const VOLUME = { name: 'data', path: '/data' }
 const job = (cron = '0 3 * * *', more = {}) => ({ job: true, schedule: { cron }, ...more })
 
 async function start (services: Services, terms: Terms = ADMIN) {
@@ -33,8 +33,8 @@ t.test('schedules, timeouts and runs wait for the end of an upgrade', async t =>
 })
 
 t.test('only the volumes that a replica writes are protected from a command', async t => {
-  const dump = job(undefined, { volumes: [DATA, { name: 'dumps', path: '/dumps' }] })
-  const { run } = await start({ db: { volumes: [DATA] }, dump })
+  const dump = job(undefined, { volumes: [VOLUME, { name: 'dumps', path: '/dumps' }] })
+  const { run } = await start({ db: { volumes: [VOLUME] }, dump })
   await t.rejects(run('db', { writeVolumes: true }), /its own command must not run twice/)
   const runs = [await run('db'), await run('dump'), await run('dump', {})]
   t.same(runs.map(({ readOnly }) => readOnly), [['/data'], ['/data'], []])

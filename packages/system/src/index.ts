@@ -7,6 +7,7 @@
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
 export { ConnectProbes, type Endpoint } from './connect-probes.ts'
 export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory } from './files.ts'
+export { logTime, mergeByTime } from './log-order.ts'
 export { parseMoment } from './moment.ts'
 export {
   likelyCause, type Probe, type ProbeOptions, type ProbeResult, parseProbe, parseProbeHeaders, runProbe

@@ -153,7 +153,10 @@ export async function * hurtReplicas (cluster: AppHosts, shop: Shop): AsyncGener
   await awaitServing(cluster, HOSTS.length)
   for (const fault of [hang, breakFiles, losePower, loseDatabase]) {
     const load = new Load(cluster.addresses, WEB)
-    const { summary, errors } = await fault(cluster, load).finally(async () => await load.stop())
+    const outcome = fault(cluster, load)
+    await Promise.allSettled([outcome])
+    await load.stop()
+    const { summary, errors } = await outcome
     yield { summary: `${summary}; ${load.failures.length} requests failed`, errors }
   }
 }

@@ -47,7 +47,7 @@ export async function tortureSetup (say: (line: string) => void, wanted: string)
   let failures = 0
   try {
     await internet.start()
-    await internet.offerImages()
+    await internet.offerImages('nginx:alpine')
     for (const name of wanted === 'all' ? Object.keys(PARTS) : wanted.split(',')) {
       const part = PARTS[name]
       if (part === undefined) throw new Error(`there is no part "${name}"`)

@@ -1,6 +1,14 @@
 /** The keys `schedule`, `time_zone` and `timeout` under `x-hivemind` of a service. */
-import { jobSchedule, jobTimeoutSeconds, knownTimeZone, type ServiceDraft } from '@hivemind/contracts'
+import { jobSchedule, jobTimeoutSeconds, type ServiceDraft } from '@hivemind/contracts'
+import * as z from 'zod'
 import type { Value } from './value.ts'
+
+function isTimeZone (timeZone: string): boolean {
+  try { return new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone !== '' } catch { return false }
+}
+
+/** Only for input: a revision must stay readable on a node that knows fewer zones. */
+const knownTimeZone = z.string().max(64).refine(isTimeZone, 'expected a time zone such as Europe/Amsterdam')
 
 /** @param isJob - whether its other keys make the service a job. A schedule does that too */
 export function compileJob (service: Value, isJob: boolean): Pick<ServiceDraft, 'job' | 'schedule' | 'timeoutSeconds'> {

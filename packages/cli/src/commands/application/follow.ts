@@ -138,7 +138,7 @@ async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promi
       showProgress(context, status, shown)
       const end = endingOf(plan, status)
       if (end !== null) return end
-      isExplained ||= explainFailure(context, plan, status)
+      if (!isExplained) isExplained = explainFailure(context, plan, status)
     }
     if (waitedMs > waitMs) {
       const message = `release ${plan.release} of ${plan.app} does not serve after ${formatDuration(waitMs)}`

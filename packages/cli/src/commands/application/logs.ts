@@ -1,7 +1,8 @@
 /** `hivemind app logs`: the output of many replicas, merged by time from the hypervisors of their nodes. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { DEPLOYER, type LogLine, logTime, mergeByTime } from '@hivemind/contracts'
+import { DEPLOYER, type LogLine } from '@hivemind/contracts'
+import { logTime, mergeByTime } from '@hivemind/system'
 import { defineCommand } from '../../framework/command.ts'
 import { type Context, pause } from '../../framework/context.ts'
 import { timeIn, usageError } from '../../framework/options.ts'

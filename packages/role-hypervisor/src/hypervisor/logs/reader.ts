@@ -4,7 +4,8 @@
  * byte.
  */
 import { open } from 'node:fs/promises'
-import { type LogRequest, logTime } from '@hivemind/contracts'
+import { type LogRequest } from '@hivemind/contracts'
+import { logTime } from '@hivemind/system'
 import { decodeOutput } from '../drivers/container/running/output.ts'
 import type { OutputPiece } from '../drivers/driver.ts'
 import { LINE_BYTES_MAX, LineJoiner, type OutputLine, textOf } from '../drivers/output-files.ts'
