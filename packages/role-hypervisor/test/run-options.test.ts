@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import {
   afterCheck, checkOf, postponed, STARTING, servedPorts
 } from '../src/hypervisor/drivers/container/running/health-rules.ts'
-import { UsageMeter } from '../src/hypervisor/usage-meter.ts'
+import { UsageHistory, UsageMeter } from '../src/hypervisor/usage-meter.ts'
 import { factName } from '../src/shared/facts.ts'
 import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../src/shared/run-options.ts'
 import { Cluster, OFFER } from './placement-cluster.ts'
@@ -114,4 +114,16 @@ t.test('usage changes seldom, and not at all while it is about the same', async 
   })
   t.equal(changes.join(''), '1100000010')
   t.same(meter.get('web'), { cpuPercent: 200, memoryMiB: 65 })
+})
+
+t.test('the history of a guest has a point for each ten seconds, and ends an hour after the guest', async t => {
+  const history = new UsageHistory()
+  for (let second = 10; second <= 7_200; second += 5)
+    history.add([['web', { cpuSeconds: second / 2, memoryBytes: 7 }]], second * 1_000)
+  t.equal(history.get('web').length, 360)
+  t.same(history.get('web').at(-1), { at: 7_190_000, cpuPercent: 50, memoryBytes: 7 })
+  history.add([], 9_000_000)
+  t.equal(history.get('web').length, 180)
+  history.add([], 10_800_000)
+  t.same(history.get('web'), [])
 })

@@ -24,6 +24,7 @@ import { imageAsks, imageCommands } from './commands/images.ts'
 import { logAsks } from './commands/logs.ts'
 import { snapshotAsks } from './commands/snapshots.ts'
 import { uploadPartAsk } from './commands/uploads.ts'
+import { usageAsk } from './commands/usage.ts'
 import { config } from './config.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
@@ -74,7 +75,8 @@ export const role = defineRole({
     ...attachAsks((id, terminal) => hypervisor.lookup.attach(id, terminal)),
     ...snapshotAsks(id => hypervisor.lookup.findSnapshots(id)),
     ...archiveAsks(hypervisor.archives, uploads),
-    ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads)
+    ...imageAsks(hypervisor.images, uploads), 'upload-part': uploadPartAsk(uploads),
+    usage: usageAsk(() => hypervisor.lookup.listMeasured())
   },
   actions: { export: exportAction(hypervisor.archives) },
   commands: imageCommands,

@@ -5,6 +5,7 @@ import { factName, type GuestFact } from '../shared/facts.ts'
 import { readVm, type Vm, withDefinition } from '../shared/vm.ts'
 import type { ConsoleGuest } from './commands/console.ts'
 import type { SnapshotGuest } from './commands/snapshots.ts'
+import type { MeasuredGuest } from './commands/usage.ts'
 import type { Config } from './config.ts'
 import type { Driver, GuestPlace, OutputFiles, Program, ProgramRequest } from './drivers/driver.ts'
 import type { GuestWorker } from './guests/guest-worker.ts'
@@ -42,6 +43,14 @@ export class GuestLookup {
   }
 
   workerOf (id: string): GuestWorker | undefined { return this.#node.guests()?.get(id) }
+
+  /** The guests that have run on this node in the last hour, and are still here. */
+  listMeasured (): readonly MeasuredGuest[] {
+    return [...this.#node.context().view.here].map(([id, { name }]) => ({
+      name, points: this.#node.guests()?.history.get(id) ?? [], isRunning: this.workerOf(id)?.fact?.state === 'running',
+      locate: () => this.#running(id)
+    })).filter(({ points }) => points.length > 0)
+  }
 
   /** @throws when it does not run on this node */
   findRunning (id: string): ConsoleGuest {

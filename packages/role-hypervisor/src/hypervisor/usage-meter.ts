@@ -1,6 +1,6 @@
 /**
  * Turns the counters of guests into what `vm list` shows. Each change of a fact travels to `placement`, so a value is
- * kept until it is clearly wrong: an idle node sends nothing. Pure.
+ * kept until it is clearly wrong: an idle node sends nothing. The last hour stays on the node. Pure.
  */
 import type { UsageFact } from '../shared/run-options.ts'
 import type { Usage } from './drivers/driver.ts'
@@ -10,7 +10,8 @@ export const MEASURE_MS = 5_000
 const ROUNDS = 3
 const DIFFERENCE = { share: 0.1, cpuPercent: 2, memoryMiB: 1 } as const
 
-interface Sample extends Usage { readonly atMs: number, readonly shown: UsageFact }
+interface Reading extends Usage { readonly atMs: number }
+interface Sample extends Reading { readonly shown: UsageFact }
 
 export class UsageMeter {
   #samples: ReadonlyMap<string, Sample> = new Map()
@@ -32,7 +33,41 @@ export class UsageMeter {
   }
 }
 
-function factOf ({ cpuSeconds, memoryBytes }: Usage, atMs: number, last: Sample | undefined): UsageFact {
+const POINT_MS = 10_000
+const HISTORY_MS = 3_600_000
+
+/** What a guest has used in the ten seconds from `at` on. */
+export interface UsagePoint { readonly at: number, readonly cpuPercent: number | null, readonly memoryBytes: number }
+
+/** The last hour of each guest. It outlasts a restart of the guest, since it may show the reason. */
+export class UsageHistory {
+  readonly #points = new Map<string, UsagePoint[]>()
+  #last: ReadonlyMap<string, Reading> = new Map()
+  #slot = 0
+
+  get (id: string): readonly UsagePoint[] { return this.#points.get(id) ?? [] }
+
+  /** @param guests - all that run, by id. @param now - in milliseconds since 1970 */
+  add (guests: ReadonlyArray<readonly [string, Usage]>, now: number): void {
+    const slot = Math.floor(now / POINT_MS)
+    if (slot === this.#slot) return
+    this.#slot = slot
+    const at = (slot - 1) * POINT_MS
+    for (const [id, points] of this.#points) {
+      // A clock that was set back leaves points in the future.
+      const kept = points.filter(point => point.at > at - HISTORY_MS && point.at < at)
+      if (kept.length === 0) this.#points.delete(id)
+      else this.#points.set(id, kept)
+    }
+    for (const [id, usage] of guests) {
+      const { cpuPercent = null } = factOf(usage, now, this.#last.get(id))
+      this.#points.set(id, [...this.get(id), { at, cpuPercent, memoryBytes: usage.memoryBytes }])
+    }
+    this.#last = new Map(guests.map(([id, usage]) => [id, { ...usage, atMs: now }]))
+  }
+}
+
+function factOf ({ cpuSeconds, memoryBytes }: Usage, atMs: number, last: Reading | undefined): UsageFact {
   const memoryMiB = Math.ceil(memoryBytes / 1_048_576)
   if (last === undefined || atMs <= last.atMs) return { memoryMiB }
   // A counter begins again with each start.

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import type { Vm } from '../../shared/vm.ts'
 import type { Usage } from '../drivers/driver.ts'
-import { UsageMeter } from '../usage-meter.ts'
+import { UsageHistory, UsageMeter } from '../usage-meter.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
 import type { NodeServices } from './services.ts'
@@ -12,6 +12,7 @@ import type { NodeServices } from './services.ts'
 const OBSERVED_MAX = 64
 
 export class Guests {
+  readonly history = new UsageHistory()
   readonly #directory: string
   readonly #node: NodeServices
   readonly #signal: AbortSignal
@@ -68,7 +69,9 @@ export class Guests {
 
   /** Bring the usage in their facts up to date. */
   measure (): void {
-    if (this.#meter.measure(this.usage('id'), performance.now())) this.#node.changed()
+    const usage = this.usage('id')
+    this.history.add(usage, Date.now())
+    if (this.#meter.measure(usage, performance.now())) this.#node.changed()
   }
 
   /** What those that run use. */
