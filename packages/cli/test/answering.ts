@@ -109,6 +109,7 @@ const STANDARD: Answers = {
   'config-list': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),
+  'service-list': () => ({ items: [], complete: true }),
   'member-why': ({ params }) => ({ item: why(params['name'] ?? '') }),
   'member-show': ({ params }) => ({ item: member(params['name'] ?? '', { facts: null }) }),
   'control-plane-load': () => ({

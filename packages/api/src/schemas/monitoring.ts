@@ -77,6 +77,7 @@ export const usageList = list('NodeUsageList', nodeUsage)
 const serviceInstance = z.object({
   service: z.string(), node: z.string(), address: z.string(), port: count, protocol: z.enum(['tcp', 'udp']),
   tags: z.array(z.string()),
+  instance: z.string().optional().meta({ description: 'Tells apart several on one node. Those of guests have it.' }),
   standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
   health: z.enum(['unknown', 'passing', 'failing']),
   reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })

@@ -12,8 +12,8 @@ export const listServices: Handler<'service-list'> = call => {
   const items = [...control.members.values()].flatMap(({ id, name: node, addresses: [first = '127.0.0.1'] }) =>
     publishedServices({ facts: parseFacts(published.get(id)?.contents.facts ?? []) }).services
       .filter(({ name }) => wanted === undefined || name === wanted)
-      .map(({ name, address, port, protocol, tags, standby, health, reason }): ServiceInstance => ({
-        service: name, node, address: address ?? parsePeerAddress(first, 1).host, port, protocol, tags, standby,
+      .map(({ name, address, health, reason, ...rest }): ServiceInstance => ({
+        service: name, node, address: address ?? parsePeerAddress(first, 1).host, ...rest,
         ...isUnreachable(control, id) ? { health: 'unknown', reason: 'its node is unreachable' } : { health, reason }
       })))
   return { ...list(call, 'ServiceInstanceList', items), complete: monitor.knowsAll }
