@@ -23,6 +23,7 @@ const [DESKTOP, PHONE] = [{ width: 1280, height: 800 }, { width: 360, height: 74
 /** Each address, and what it shows only when its data is there. */
 const PAGES: Readonly<Record<string, string>> = {
   '': '.comb a',
+  'problems': '.items',
   'nodes': 'table[aria-label="500 nodes"]',
   'nodes/a': 'dd code',
   'applications': 'table[aria-label="1 application"]',
@@ -31,6 +32,9 @@ const PAGES: Readonly<Record<string, string>> = {
   [`guests/${guestName(1)}`]: '.facts',
   'traffic': 'canvas',
   [`traffic/${ROUTE}`]: 'table[aria-label="1 difference"]',
+  'services': 'table',
+  'roles': 'table',
+  'roles/nginx': 'table',
   'pools': 'canvas',
   'pools/web': 'canvas',
   'users': 'table[aria-label="5,000 users"] .meter',

@@ -20,7 +20,7 @@ import { enterOwnNetwork } from '../support/host-network.ts'
 import { openProvider, signInAs } from '../support/openid-provider.ts'
 import { freePort } from '../support/ports.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
-import { banner, button, heading, show, statusFrom, text, tokenOf, Visitor } from './visitor.ts'
+import { banner, button, confirm, heading, show, statusFrom, text, tokenOf, Visitor } from './visitor.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {
@@ -79,14 +79,6 @@ async function apply (version: number, volumes = {}): Promise<void> {
   const web = { image: IMAGE, command, storage_opt: { size: '64M' }, deploy, volumes: mounts }
   writeFileSync(file, JSON.stringify({ name: 'shop', services: { web }, volumes }))
   expectOk(await cluster.apply(file, ['--yes']))
-}
-
-async function confirm (page: Page, action: string, reason?: string): Promise<void> {
-  await button(page, action).click()
-  const dialog = page.getByRole('dialog')
-  if (reason !== undefined) await dialog.getByLabel('Reason').fill(reason)
-  await button(dialog, action).click()
-  await dialog.waitFor({ state: 'detached' })
 }
 
 t.before(async () => {
@@ -167,8 +159,9 @@ t.test('a viewer changes nothing, nor does root through a read-only console', t 
   for (const link of [await linkOf('vera'), links.readOnly]) {
     const page = await visitor.open(link)
     await heading(page, 'Overview').waitFor()
-    await show(page, 'nodes/b')
-    await page.locator('button:disabled[title*="needs operator"]', { hasText: 'Drain' }).waitFor()
+    await Promise.all([page.waitForResponse('**/v1/access?route=member-drain'), show(page, 'nodes/b')])
+    await text(page, 'Membership').waitFor()
+    t.equal(await button(page, 'Drain').count(), 0)
     await show(page, 'applications/shop')
     await text(page, 'Logs are for operators').waitFor()
     const logs = `/v1/roles/hypervisor/asks/logs?on=b&input=${encodeURIComponent('{"vm":"shop"}')}`
@@ -230,7 +223,7 @@ t.test('HTML in logs, reasons, events and addresses stays text; names and tags c
     const page = await visitor.open(await laptopLink())
     await heading(page, 'Overview').waitFor()
     await show(page, 'nodes/a')
-    await confirm(page, 'Drain', HTML)
+    await confirm(page, 'Drain', { Reason: HTML })
     await confirm(page, 'End drain')
     const name = encodeURIComponent(HTML)
     for (const [view, title] of Object.entries({

@@ -65,8 +65,8 @@ export async function fillCluster (fleet: Fleet, { client }: Agent): Promise<voi
   }
 }
 
-const day = <Slot>(make: (at: string, load: number) => Slot): Slot[] => times(288, slot => make(
-  new Date((Math.floor(Date.now() / HISTORY_SLOT_MS) - 287 + slot) * HISTORY_SLOT_MS).toISOString(),
+const history = <Slot>(slotMs: number, make: (at: string, load: number) => Slot): Slot[] => times(288, slot => make(
+  new Date((Math.floor(Date.now() / slotMs) - 287 + slot) * slotMs).toISOString(),
   Math.round(100 + 80 * Math.sin(slot / 46))
 ))
 
@@ -105,7 +105,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   'app-show': SHOP,
   'shadow-list': [{ name: 'shop', route: ROUTE, to: 'service:next', state: 'copying', verdict: REPORT.verdict }],
   'shadow-report': REPORT,
-  'scale-load': day((at, load) => ({
+  'scale-load': history(HISTORY_SLOT_MS, (at, load) => ({
     at, load, forecast: load + 5, capacity: 200, machines: 4,
     decisions: load === 100 ? [{ at, index: 1, change: 'create 1', reason: 'it is slow' }] : []
   }))
@@ -126,7 +126,7 @@ export async function addMadeUp (page: Page, { client }: Agent): Promise<void> {
   for (const [ask, answer] of Object.entries(ANSWERS))
     await page.route(`**/asks/${ask}?*`, route => route.fulfill({ json: { item: { answer } } }))
   await page.route('**/asks/route-history?*', route => {
-    const slots = day(traffic)
+    const slots = history(route.request().url().includes('lastSeconds') ? 10_000 : HISTORY_SLOT_MS, traffic)
     const value = route.request().url().includes(ROUTE) ? slots : slots.slice(-1)
     return route.fulfill({ json: { item: { answers: [{ node: 'a', value }] } } })
   })

@@ -67,13 +67,27 @@ export const heading = (page: Page, name: string): Locator => page.getByRole('he
 export const text = (page: Page, wanted: string | RegExp): Locator => page.getByRole('main').getByText(wanted).first()
 export const banner = (page: Page, wanted: RegExp): Locator => page.getByRole('status').filter({ hasText: wanted })
 
+/** Click the button of an action, fill in the fields of its question by their labels, and confirm it. */
+export async function confirm (within: Page | Locator, action: string, fields = {}): Promise<void> {
+  const opener = button(within, action)
+  await opener.click()
+  const dialog = opener.page().getByRole('dialog')
+  for (const [label, value] of Object.entries<string>(fields)) await dialog.getByLabel(label).fill(value)
+  await button(dialog, action).click()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+/** The path below which a proxy serves the agent. */
+const baseOf = (page: Page): string => new URL('..', page.url()).pathname.slice(0, -1)
+
 /** The access token of the session. */
 export const tokenOf = async (page: Page): Promise<string> =>
-  String(await page.evaluate('localStorage.getItem("hivemind-session")'))
+  String(await page.evaluate(`localStorage.getItem('hivemind-session${baseOf(page)}')`))
 
 /** Call the API from the page with its session, as a script in the browser's tools could. @returns the status */
 export async function statusFrom (page: Page, method: string, path: string, body?: object): Promise<number> {
   const headers = { 'authorization': `Bearer ${await tokenOf(page)}`, 'content-type': 'application/json' }
   const init = { method, headers, ...body === undefined ? {} : { body: JSON.stringify(body) } }
-  return await page.evaluate(async ({ path, init }) => (await fetch(path, init)).status, { path, init })
+  const address = baseOf(page) + path
+  return await page.evaluate(async ({ address, init }) => (await fetch(address, init)).status, { address, init })
 }

@@ -2,15 +2,16 @@
 import { execFileSync } from 'node:child_process'
 import fc from 'fast-check'
 import t from 'tap'
-import { hrefOf, hrefOfObject, parseAddress } from '../src/model/address.ts'
+import { hrefOf, hrefOfProblem, parseAddress } from '../src/model/address.ts'
 import {
   ageText, amountIn, bytesText, commandText, latencyText, numberText, percentText, quotaText, reasonWords
 } from '../src/model/format.ts'
 import { honeycombOf } from '../src/model/honeycomb.ts'
+import { menuOf } from '../src/model/menu.ts'
 import { noticeOf, obstacleOf } from '../src/model/notice.ts'
 import { canRollBack, readyShare, releaseText, rolloutText } from '../src/model/rollout.ts'
 import { filterRows, sortRows, visibleRange } from '../src/model/rows.ts'
-import { timelineOf } from '../src/model/series.ts'
+import { outagesIn, timelineOf } from '../src/model/series.ts'
 import { nodeState, toneOf } from '../src/model/states.ts'
 
 const SEEDED = { seed: 1, numRuns: 200 }
@@ -22,7 +23,18 @@ t.test('an address gives back its name and parameters', async t => {
     return section === 'guests' && JSON.stringify(read) === JSON.stringify({ name, parameters: { filter } })
   }), SEEDED)
   t.same(['', '#/', '#/nowhere', '#/nodes/%E0'].map(hash => parseAddress(hash).section), ['', '', null, null])
-  t.same(['vm/db', 'machine/px-1'].map(hrefOfObject), ['#/guests/db', '#/log?object=machine%2Fpx-1'])
+})
+
+t.test('a problem leads to the page that shows its object', async t => {
+  for (const [type, object, href] of [
+    ['guest-fails', 'vm/db', '#/guests/db'],
+    ['replicas-missing', 'app/shop/web', '#/applications/shop'],
+    ['check-fails', 'service/web', '#/services/web'],
+    ['unserved', 'role/nginx', '#/roles/nginx'],
+    ['volume-lost', 'vm/volume.shop_pg', '#/problems/vm%2Fvolume.shop_pg'],
+    ['kept-disks', 'vm/db', '#/problems/vm%2Fdb'],
+    ['no-quorum', 'cluster', '#/problems/cluster']
+  ] as const) t.equal(hrefOfProblem({ type, object }), href)
 })
 
 t.test('a shell reads a command as the words that it was made of', async t => {
@@ -88,11 +100,25 @@ t.test('the notice names the worst reason not to trust the page', async t => {
   t.match(noticeOf({ state: 'lost', heardAt: 0 }, status(1)), { title: /does not answer/, text: /is from \d\d:\d\d/ })
 })
 
-t.test('an action needs the permission, the agent and a quorum', async t => {
-  const [yes, no] = [{ allowed: true, reason: 'admin' }, { allowed: false, reason: 'viewer' }]
+t.test('an action needs the agent and a quorum', async t => {
   const notice = (tone: 'bad' | 'warning') => ({ tone, title: 'No quorum.', text: '' })
-  t.strictSame([yes, no, undefined].map(decision => obstacleOf(null, decision)), [null, 'viewer', ''])
-  t.strictSame([obstacleOf(notice('bad'), yes), obstacleOf(notice('warning'), yes)], ['No quorum.', null])
+  t.strictSame([notice('bad'), notice('warning'), null].map(obstacleOf), ['No quorum.', null, null])
+})
+
+t.test('the menu has the sections with content, and the one that is shown', async t => {
+  const always = ['', 'problems', 'nodes']
+  t.same(menuOf({ kinds: [], roles: [], services: 0 }, 'pools'), [...always, 'pools', 'log'])
+  const kinds = [{ name: 'route', resources: 2 }, { name: 'vm', resources: 0 }]
+  t.same(menuOf({ kinds, roles: [{ name: 'placement' }, { name: 'ssh-proxy' }], services: 1 }, ''),
+    [...always, 'traffic', 'services', 'roles', 'users', 'log'])
+})
+
+t.test('an outage lasts from its first failing slot to its last, also across slots without requests', async t => {
+  const slots = ([[9, 0], [9, 5], [0, 0], [9, 9], [9, 1], [1, 1], [9, 0], [9, 9], [0, 0]] as const)
+    .map(([requests, errors], at) => ({ at: new Date(at * 10_000).toISOString(), requests, errors }))
+  t.same(outagesIn(slots, 10_000), [
+    { from: 10_000, to: 40_000, requests: 18, errors: 14 }, { from: 70_000, to: 80_000, requests: 9, errors: 9 }
+  ])
 })
 
 t.test('what a user has moved does not read as a limit', async t => {

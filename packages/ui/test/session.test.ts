@@ -12,7 +12,7 @@ for (const [name, value] of Object.entries({
   history: { replaceState: (_state: null, _title: string, address: string) => go(address) },
   async fetch (path: string) {
     asked.push(path)
-    return Response.json({}, { status: path === '/v1/revoked' ? 401 : 200 })
+    return Response.json({}, { status: path.endsWith('/v1/revoked') ? 401 : 200 })
   }
 })) Object.defineProperty(globalThis, name, { value })
 // Not a static import: it needs the globals, and their types are only in the project of the pages.
@@ -31,8 +31,13 @@ t.test('a new link leads back to the view in which the session has ended, once',
   t.same([await openLink('/ui/'), await openLink('/ui/')], ['#/nodes/b', ''])
 })
 
-t.test('below a path of a proxy, no secret is sent to the root of that host', async t => {
-  asked.length = 0
-  await t.rejects(openLink('/hive/ui/'), /below a path of a proxy/)
-  t.same(asked, [])
+t.test('below a path of a proxy, the console has a session of its own, and calls nothing above that path', async t => {
+  for (const base of ['/hive', '//other.test']) {
+    asked.length = 0
+    go(`https://hive.test${base}/ui/#hml_ann_${'a'.repeat(43)}`)
+    const session = await import(`${import.meta.resolve('../src/agent/session.ts')}?${base}`)
+    t.equal(session.isSignedIn(), false)
+    await session.takeLoginLink()
+    t.same(asked, [`https://hive.test${base}/v1/login`])
+  }
 })

@@ -1,7 +1,7 @@
 /** All that the console changes. Each action does what its command does. */
-import type { JoinRequest } from '@hivemind/api'
+import type { ClusterProblem, JoinRequest } from '@hivemind/api'
 import type { BackupEntry } from '@hivemind/contracts'
-import { dateText } from '../model/format.ts'
+import { commandText, dateText } from '../model/format.ts'
 import { call } from './calls.ts'
 import { BACKUP, DEPLOYER, type Right } from './queries.ts'
 
@@ -15,13 +15,24 @@ export interface Action {
   readonly right: Right
   /** Whether it has the option `--reason`. */
   readonly reason?: 'optional' | 'required'
+  readonly choice?: Choice
   readonly isDisruptive?: boolean
   readonly done: string
   readonly run: (reason: string) => Promise<unknown>
 }
 
+/** A value that the person chooses in the question. */
+export interface Choice {
+  readonly label: string
+  readonly value: string
+  /** Values with their texts. Without them, it is a whole number. */
+  readonly options?: ReadonlyArray<readonly [value: string, text: string]>
+  /** The same action with another value. */
+  readonly with: (value: string) => Action
+}
+
 type Request = Pick<Action, 'right' | 'run'>
-type Input = Readonly<Record<string, string | number | boolean>>
+type Input = Readonly<Record<string, string | number | boolean | string[] | Record<string, number>>>
 
 const given = (reason: string): Input => reason === '' ? {} : { reason }
 
@@ -87,6 +98,101 @@ export const promote = (name: string): Action => ({
   command: ['app', 'promote', name], done: `The canary of ${name} is promoted.`,
   ...order(DEPLOYER, 'app-promote', () => ({ name }))
 })
+
+/** @param services - none for all */
+export const restart = (name: string, ...services: string[]): Action => ({
+  label: services.length === 0 ? 'Restart all' : 'Restart',
+  question: `Restart ${services.join(', ') || 'all services'} of ${name}?`,
+  consequence: 'New replicas replace the present ones, as in an update. Volumes keep their data.',
+  command: ['app', 'restart', name, ...services], isDisruptive: true, done: `${name} is restarting.`,
+  ...order(DEPLOYER, 'app-restart', () => ({ name, services }))
+})
+
+export const scale = (name: string, service: string, count: string): Action => ({
+  label: 'Scale', question: `Scale ${service} of ${name}?`, isDisruptive: count === '0',
+  consequence: 'The number lasts until a Compose file changes it. With 0 replicas, the service stops.',
+  choice: { label: 'Replicas', value: count, with: other => scale(name, service, other) },
+  command: ['app', 'scale', name, `${service}=${count}`], done: `${service} is scaled to ${count}.`,
+  ...order(DEPLOYER, 'app-scale', () => ({ name, replicas: { [service]: Number(count) } }))
+})
+
+export const runJob = (name: string, service: string): Action => ({
+  label: 'Run now', question: `Run the job ${service} of ${name}?`,
+  consequence: 'It runs once, with the release that serves. Its schedule stays as it is.',
+  command: ['app', 'trigger', name, service], done: `${service} is starting.`,
+  ...order(DEPLOYER, 'app-trigger', () => ({ name, service }))
+})
+
+export const cancelRun = (name: string, service: string, run: number): Action => ({
+  label: 'Cancel run', question: `Cancel run ${run} of ${service}?`, isDisruptive: true,
+  consequence: 'Its program is stopped. What it has done so far is not undone.',
+  command: ['app', 'cancel', name, service, String(run)], done: `Run ${run} is cancelled.`,
+  ...order(DEPLOYER, 'app-cancel', () => ({ name, service, run }))
+})
+
+const orderGuest = (verb: string, name: string, more: Input = {}): Request & Pick<Action, 'command'> => ({
+  command: ['vm', verb, name], ...order('placement', `vm-${verb}`, () => ({ names: [name], detach: true, ...more }))
+})
+
+export const startGuest = (name: string): Action => ({
+  label: 'Start', question: `Start ${name}?`, consequence: 'A guest without a node gets the one that fits best.',
+  done: `${name} is starting.`, ...orderGuest('start', name)
+})
+
+export const stopGuest = (name: string, verb = 'shutdown'): Action => ({
+  label: 'Stop', question: `Stop ${name}?`, consequence: 'It keeps its disks, and stays stopped until it is started.',
+  choice: {
+    label: 'How', value: verb, with: other => stopGuest(name, other),
+    options: [['shutdown', 'Ask it to shut down'], ['stop', 'At once, as if its power was cut']]
+  },
+  isDisruptive: true, done: `${name} is stopping.`, ...orderGuest(verb, name)
+})
+
+export const restartGuest = (name: string): Action => ({
+  label: 'Restart', question: `Restart ${name}?`, consequence: 'It shuts down, and starts again on its node.',
+  isDisruptive: true, done: `${name} is restarting.`, ...orderGuest('reboot', name)
+})
+
+export const moveGuest = (name: string, nodes: NonNullable<Choice['options']>, to = ''): Action => ({
+  label: 'Move', question: `Move ${name} to another node?`, isDisruptive: true, done: `${name} is moving.`,
+  consequence: 'Its disks and volumes move with it. A container is stopped until they have arrived.',
+  choice: {
+    label: 'To', value: to, options: [['', 'The node that fits best'], ...nodes],
+    with: other => moveGuest(name, nodes, other)
+  },
+  ...orderGuest('migrate', name, to === '' ? {} : { to }),
+  command: ['vm', 'migrate', name, ...to === '' ? [] : ['--to', to]]
+})
+
+const MUTE_HOURS = [['1', '1 hour'], ['4', '4 hours'], ['12', '12 hours'], ['24', '1 day'], ['168', '1 week']] as const
+
+export function mute (problem: ClusterProblem, hours = '1'): Action {
+  const { role, type, object } = problem
+  return {
+    label: 'Mute', question: `Mute this problem of ${object}?`, reason: 'required', done: 'The problem is muted.',
+    consequence: 'It stays listed, but sends no notice and does not count against the health of the cluster.',
+    choice: { label: 'For', value: hours, options: MUTE_HOURS, with: other => mute(problem, other) },
+    command: ['problems', 'mute', object, '--type', type, '--for', `${hours}h`], right: { route: 'problem-mute' },
+    run: reason => call('problem-mute', { body: { role, type, object, forMs: Number(hours) * 3_600_000, reason } })
+  }
+}
+
+export const unmute = ({ role, type, object }: ClusterProblem): Action => ({
+  label: 'Unmute', question: `Unmute this problem of ${object}?`, consequence: 'It counts and sends notices again.',
+  command: ['problems', 'unmute', object, '--type', type], right: { route: 'problem-unmute' },
+  done: 'The problem is no longer muted.', run: () => call('problem-unmute', { body: { role, type, object } })
+})
+
+/** The actions on the object of a problem whose commands its remedy names. */
+export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | 'remedy'>): readonly Action[] {
+  const [kind = '', name = '', service] = object.split('/')
+  const ofService = service === undefined ? [restart(name)] : [restart(name, service), runJob(name, service)]
+  const actions = new Map([
+    ['app', [...ofService, rollBack(name), backUp(name)]], ['vm', [startGuest(name), restartGuest(name)]],
+    ['node', [endDrain(name)]]
+  ])
+  return actions.get(kind)?.filter(({ command }) => remedy.includes(commandText(command))) ?? []
+}
 
 export const backUp = (name: string): Action => ({
   label: 'Back up now', question: `Back up ${name}?`, consequence: 'Its services go on meanwhile.',

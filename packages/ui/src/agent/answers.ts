@@ -35,6 +35,15 @@ export interface Guest extends GuestRow {
   readonly exit?: { readonly code: number, readonly outcome: string }
 }
 
+export interface GuestSample { readonly at: string, readonly cpuPercent: number | null, readonly memoryBytes: number }
+
+export interface GuestUsage {
+  readonly name: string
+  /** Without its image and its volumes; null if it is not known. */
+  readonly diskBytes: number | null
+  readonly samples: readonly GuestSample[]
+}
+
 export interface VolumeRow {
   readonly name: string
   readonly node: string
@@ -49,10 +58,11 @@ export interface VolumeRow {
   readonly copy?: string
 }
 
-export interface OutputLine { readonly time?: string, readonly text: string }
+export interface OutputLine { readonly time?: string, readonly replica?: string, readonly text: string }
 
 export interface HypervisorRow {
   readonly name: string
+  readonly state: string
   readonly guests: number
   readonly memoryMiB: number | null
   readonly freeMemoryMiB: number | null

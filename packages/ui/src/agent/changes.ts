@@ -7,9 +7,9 @@
  * Behind a proxy that buffers the stream, no event arrives, and the page says that the agent does not answer.
  */
 import type { Changes, Meta } from '@hivemind/api'
-import { agentFetch } from './session.ts'
+import { agentFetch, BASE } from './session.ts'
 
-const NAME = 'hivemind-changes'
+const NAME = `hivemind-changes${BASE}`
 /** The agent sends an event every five seconds. */
 const SILENCE_MS = 12_000
 const RETRY_MS = 1_000

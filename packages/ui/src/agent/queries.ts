@@ -1,7 +1,11 @@
 /** All that the console reads, and when it may have changed. */
 import type { Args, Reply, RouteName } from '@hivemind/api'
-import type { AppStatus, BackupEntry, RouteHistoryRow, ShadowReport } from '@hivemind/contracts'
+import { verdictOf } from '@hivemind/api/health'
+import type {
+  AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport
+} from '@hivemind/contracts'
 import { mergeRouteHistories } from '@hivemind/contracts/route-history'
+import type { Span } from '../model/series.ts'
 import type * as answers from './answers.ts'
 import { ask, askAll, call } from './calls.ts'
 import type { Answer, Query } from './query-cache.ts'
@@ -11,7 +15,8 @@ export const BACKUP = 'hivemind-backup'
 
 /** How often to read without a sign of a change: what somebody watches happen, measurements, and the rest. */
 const [WATCHED_MS, MEASURED_MS, SETTLED_MS] = [1_000, 4_000, 15_000]
-const OUTPUT_LINES = 300
+const OUTPUT_LINES = 1_000
+const OUTPUT_NODES = 16
 /** The agent answers a long search in parts of a second, which may be empty. */
 const SEARCH_ROUNDS = 5
 
@@ -29,7 +34,10 @@ const ofRole = <Value>(
   query([role, name, input], ['members', 'roles', ...kinds.map(kind => `resources/${kind}`)], everyMs, () =>
     ask<Value>(role, name, input))
 
-export const status = ofAgent('status', {}, ['status', 'members', 'join-requests'], ({ item }) => item, MEASURED_MS)
+export const status = ofAgent(
+  'status', {}, ['status', 'members', 'join-requests', 'problems'],
+  ({ item, meta }) => ({ ...item, verdict: verdictOf(item, meta) }), MEASURED_MS
+)
 export const members = ofAgent('member-list', {}, ['members', 'status'], ({ items }) => items)
 export const roles = ofAgent('role-list', {}, ['roles'], ({ items }) => items)
 export const caller = ofAgent('access-show', {}, [], ({ item }) => item)
@@ -37,6 +45,19 @@ export const problems = query(['problems'], ['problems'], SETTLED_MS, async () =
   const { items, complete } = await call('problem-list', {})
   return { value: items, ...!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' } }
 })
+export const endedProblems = (hours: number) => query(['ended', hours], ['problems'], SETTLED_MS, async () => {
+  const since = new Date(Date.now() - hours * 3_600_000).toISOString()
+  const { items, complete } = await call('problem-history', { query: { since } })
+  return { value: items, ...!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' } }
+})
+export const kinds = ofAgent('kind-list', {}, ['roles'], ({ items }) => items)
+export const services = query(['services'], ['members', 'facts/services'], SETTLED_MS, async () => {
+  const { items, complete } = await call('service-list', {})
+  return { value: items, ...!complete && { caveat: 'Instances may be missing: only a voter knows them all.' } }
+})
+export const nodeUsages = ofAgent('usage-list', {}, [], ({ items }) => items, MEASURED_MS)
+export const nodeUsage = (node: string) =>
+  ofAgent('usage-list', { query: { node } }, [], ({ items: [item] }) => item ?? null, MEASURED_MS)
 export const joinRequests =
   ofAgent('join-request-list', { query: { status: 'waiting' } }, ['join-requests'], ({ items }) => items)
 
@@ -49,9 +70,12 @@ export const member = (name: string) =>
 export const roleOn = (role: string, node: string) =>
   ofAgent('role-nodes', { params: { name: role }, query: { on: node } }, ['roles'], ({ items }) => items[0] ?? null)
 
+export const roleNodes = (role: string) =>
+  ofAgent('role-nodes', { params: { name: role } }, ['roles', 'problems'], ({ items }) => items)
+
 export function why (object: string) {
   const { timeZone: zone } = new Intl.DateTimeFormat().resolvedOptions()
-  return ofAgent('why', { query: { object, zone } }, ['log', 'members'], ({ items }) => items)
+  return ofAgent('why', { query: { object, zone } }, ['log', 'members', 'problems'], ({ items }) => items)
 }
 
 export interface LogSearch {
@@ -77,6 +101,8 @@ export const log = (search: LogSearch) => query(['log', search], ['log'], SETTLE
 const APP_KINDS = ['hivemind-app', 'hivemind-release', 'vm']
 export const applications = ofRole<readonly answers.AppRow[]>(DEPLOYER, 'app-list', {}, APP_KINDS, WATCHED_MS)
 export const application = (name: string) => ofRole<AppStatus>(DEPLOYER, 'app-show', { name }, APP_KINDS, WATCHED_MS)
+export const jobs = (name: string) => ofRole<readonly JobStatus[]>(DEPLOYER, 'app-jobs', { name }, ['hivemind-run'])
+export const runs = (name: string) => ofRole<readonly RunStatus[]>(DEPLOYER, 'app-runs', { name }, ['hivemind-run'])
 export const backups = (app: string) =>
   ofRole<readonly BackupEntry[]>(BACKUP, 'backup-list', { name: `app/${app}` }, ['hivemind-backup-record'], SETTLED_MS)
 
@@ -86,11 +112,35 @@ export const guest = (name: string) => ofRole<answers.Guest>('placement', 'vm-sh
 export const volumes = ofRole<readonly answers.VolumeRow[]>('placement', 'volume-list', {}, ['vm'])
 export const hypervisors = ofRole<readonly answers.HypervisorRow[]>('placement', 'vm-nodes', {}, ['vm'], SETTLED_MS)
 
+/** With a name, the last hour of that guest; without one, the present of all guests of the node. */
+export const guestUsage = (node: string, input: { readonly name?: string } = {}) =>
+  query(['guest-usage', node, input], [], MEASURED_MS, () =>
+    ask<readonly answers.GuestUsage[]>('hypervisor', 'usage', input, node))
+
 /** Not a stream, which would hold a connection for each tab. */
 export const output = (name: string) => query(['output', name], [], MEASURED_MS / 2, async () => {
   const { value: { on, vm } } = await ask<{ on: string, vm: string }>('placement', 'vm-logs', { name })
   return await ask<readonly answers.OutputLine[]>('hypervisor', 'logs', { vm, tail: OUTPUT_LINES }, on)
 })
+
+/** @param replica - it may have been removed; empty for all. @param count - of the replicas that share the lines */
+export const applicationOutput = (name: string, replica: string, count: number) =>
+  query<readonly answers.OutputLine[]>(['app-output', name, replica], [], MEASURED_MS / 2, async () => {
+    const { value: places } = await ask<LogPlaces | null>(DEPLOYER, 'app-logs', { name })
+    if (places === null && replica !== '') return await output(replica).read()
+    if (places === null) throw new Error('Choose one replica. The logs of all need: hivemind upgrade finish')
+    const nodes = places.nodes.filter(({ hasReplicas }) => hasReplicas || replica !== '')
+      .sort((one, other) => Number(other.hasReplicas) - Number(one.hasReplicas))
+    const which = replica === ''
+      ? { tail: Math.ceil(OUTPUT_LINES / Math.max(1, count)) }
+      : { tail: OUTPUT_LINES, replica, former: true }
+    const outcomes = await Promise.allSettled(nodes.filter(({ reachable }) => reachable).slice(0, OUTPUT_NODES)
+      .map(({ on }) => ask<readonly LogLine[]>('hypervisor', 'app-logs', { ...places.selection, ...which }, on)))
+    const parts = outcomes.flatMap(outcome => outcome.status === 'fulfilled' ? [outcome.value.value] : [])
+    const lines = parts.flat().sort((one, other) => Number(one.time > other.time) - Number(one.time < other.time))
+    const caveat = `The lines are from ${parts.length} of ${nodes.length} nodes. For more: hivemind app logs ${name}`
+    return { value: lines.slice(-OUTPUT_LINES), ...parts.length < nodes.length && { caveat } }
+  })
 
 export const routes = ofRole<readonly answers.RouteRow[]>('nginx', 'route-list', {}, ['route'])
 export const route = (name: string) => ofRole<answers.Route>('nginx', 'route-show', { route: name }, ['route'])
@@ -101,7 +151,7 @@ export const shadowReport = (shadow: string) =>
   ofRole<ShadowReport>('nginx', 'shadow-report', { shadow }, ['hivemind-shadow'])
 
 /** With a route, its slots; without one, the sums of each route. */
-export const traffic = (input: { readonly route?: string, readonly lastHours: number }) =>
+export const traffic = (input: { readonly route?: string } & Span) =>
   query(['traffic', input], [], MEASURED_MS, async () => {
     const answer = await askAll<RouteHistoryRow>('nginx', 'route-history', input)
     // Balancers have begun to count at different times.

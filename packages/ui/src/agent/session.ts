@@ -6,9 +6,12 @@
  */
 import type { Problem, Reply } from '@hivemind/api'
 
-const KEY = 'hivemind-session'
+/** The path below which a proxy serves the agent, such as `/hive`; empty without one. */
+export const BASE = location.pathname.replace(/\/ui\/[^/]*$/, '')
+/** One host may have several clusters below different paths, and none must get the token of another. */
+const KEY = `hivemind-session${BASE}`
 /** In the storage of a tab: the view that it showed when its session ended. */
-const VIEW = 'hivemind-view'
+const VIEW = `hivemind-view${BASE}`
 /** Of a session that began with a login link, as for single sign-on. */
 const SESSION_MS = 12 * 3_600_000
 const LOGIN = /hml_([a-z0-9.-]{1,63})_[A-Za-z0-9_-]{43}/
@@ -79,15 +82,11 @@ export async function agentFetch (path: string, init: RequestInit = {}): Promise
 }
 
 async function send (path: string, init: RequestInit, session: string | null): Promise<Response> {
-  // Below a path of a proxy, the token would go to another program, whose pages could also read it.
-  if (!location.pathname.startsWith('/ui/')) {
-    const hint = 'Give it a host name or a port of its own.'
-    throw new ApiError(400, 'HIVE_API_BAD_REQUEST', 'the console does not work below a path of a proxy', hint)
-  }
   const headers = new Headers(init.headers)
   if (session !== null) headers.set('authorization', `Bearer ${session.replace(PASTED, '')}`)
   if (init.body !== undefined) headers.set('content-type', 'application/json')
-  const response = await fetch(path, { ...init, headers, cache: 'no-store', credentials: 'same-origin' }).catch(() => {
+  const address = location.origin + BASE + path // Without the origin, a path that begins with // would name a host.
+  const response = await fetch(address, { ...init, headers, cache: 'no-store' }).catch(() => {
     init.signal?.throwIfAborted()
     throw unreached(init)
   })
@@ -108,9 +107,9 @@ async function post<Answer> (path: string, body: object, signal: AbortSignal | n
 
 /** Sign in with the login in the address, if it has one, and take it out of the address. @throws {ApiError} */
 export async function takeLoginLink (): Promise<void> {
-  const { hash, pathname } = location
+  const { hash, origin, pathname } = location
   if (hash === '' || hash.startsWith('#/')) return
-  history.replaceState(null, '', pathname + (sessionStorage.getItem(VIEW) ?? ''))
+  history.replaceState(null, '', origin + pathname + (sessionStorage.getItem(VIEW) ?? ''))
   if (LOGIN.test(hash)) await signIn(hash)
 }
 

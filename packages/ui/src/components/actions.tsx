@@ -5,7 +5,7 @@
  */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { Action } from '../agent/actions.ts'
+import type { Action, Choice } from '../agent/actions.ts'
 import { connection, readAgain, useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import type { Failure } from '../agent/query-cache.ts'
@@ -22,9 +22,10 @@ const REASON_MAX = 200
 /** It is kept as it was clicked, while the page below goes on changing. */
 const asked = new Cell<Action | null>(null)
 
-export function ActionButton ({ action }: { readonly action: Action }): JSX.Element {
-  const notice = noticeOf(useCell(connection), useQuery(queries.status).value)
-  const obstacle = obstacleOf(notice, useQuery(queries.decision(action.right)).value)
+/** Nothing for a person who may not do it. */
+export function ActionButton ({ action }: { readonly action: Action }): JSX.Element | null {
+  const obstacle = obstacleOf(noticeOf(useCell(connection), useQuery(queries.status).value))
+  if (useQuery(queries.decision(action.right)).value?.allowed !== true) return null
   const title = obstacle ?? action.question
   return <button type='button' disabled={obstacle !== null} title={title} onClick={() => asked.set(action)}>
     {action.label}
@@ -68,6 +69,7 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
     <form class='stack' onSubmit={submit}>
       <h2 id='question'>{action.question}</h2>
       <p>{action.consequence}</p>
+      {action.choice && <Chooser choice={action.choice} />}
       {action.reason && <Reason isRequired={action.reason === 'required'} onInput={setReason} />}
       <div class='field'>
         The same on the command line
@@ -82,6 +84,20 @@ function Confirmation ({ action, onDone }: ConfirmationProps): JSX.Element {
       </div>
     </form>
   </dialog>
+}
+
+function Chooser ({ choice }: { readonly choice: Choice }): JSX.Element {
+  const { label, value, options } = choice
+  const choose = (event: { readonly currentTarget: { readonly value: string } }): void =>
+    asked.set(choice.with(event.currentTarget.value))
+  return <div class='field'>
+    <label for='choice'>{label}</label>
+    {options === undefined
+      ? <input id='choice' type='number' min={0} required value={value} onInput={choose} />
+      : <select id='choice' value={value} onChange={choose}>
+        {options.map(([value, text]) => <option key={value} value={value}>{text}</option>)}
+      </select>}
+  </div>
 }
 
 const Reason = (

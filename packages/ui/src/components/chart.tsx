@@ -8,7 +8,7 @@ import type { JSX } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import uPlot from 'uplot'
 import { useCell } from '../cell.ts'
-import { minuteText } from '../model/format.ts'
+import { clockText, durationText, minuteText } from '../model/format.ts'
 import { timelineOf } from '../model/series.ts'
 import { useParameter } from '../navigation.ts'
 import { theme } from '../theme.ts'
@@ -21,6 +21,8 @@ export interface Series<Slot> extends Line { readonly value: (slot: Slot) => num
 interface ChartProps<Slot> extends Pick<PlotSettings, 'format'> {
   readonly slots: readonly Slot[]
   readonly series: ReadonlyArray<Series<Slot>>
+  /** Five minutes by default. */
+  readonly slotMs?: number
   readonly height?: number
   readonly unit?: number
   /** What happened in a slot; one that has a text is marked. */
@@ -29,12 +31,13 @@ interface ChartProps<Slot> extends Pick<PlotSettings, 'format'> {
 
 export function Chart<Slot extends { readonly at: string }> (props: ChartProps<Slot>): JSX.Element {
   if (props.slots.length > 0) return <Figure {...props} />
-  return <Empty title='Nothing is measured yet'>The chart gets a point every five minutes.</Empty>
+  const step = durationText(props.slotMs ?? HISTORY_SLOT_MS)
+  return <Empty title='Nothing is measured yet'>The chart gets a point every {step}.</Empty>
 }
 
 function Figure<Slot extends { readonly at: string }> (props: ChartProps<Slot>): JSX.Element {
-  const { series, format, height = 220, unit, markOf } = props
-  const { times, slots } = useMemo(() => timelineOf(props.slots), [props.slots])
+  const { series, format, height = 220, unit, markOf, slotMs = HISTORY_SLOT_MS } = props
+  const { times, slots } = useMemo(() => timelineOf(props.slots, slotMs), [props.slots])
   const [cursor, onCursor] = useState<number | null>(null)
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
@@ -42,15 +45,15 @@ function Figure<Slot extends { readonly at: string }> (props: ChartProps<Slot>):
   const [width, colours] = [useWidth(box), useCell(theme)]
   useLayoutEffect(() => {
     if (box.current === null || width === 0) return undefined
-    const settings = { lines: series, format, width, height, unit, marks: () => marks.current, onCursor }
+    const settings = { lines: series, format, width, height, unit, slotMs, marks: () => marks.current, onCursor }
     plot.current = new uPlot(optionsOf(settings), undefined, box.current)
     return () => plot.current?.destroy()
-  }, [width, colours])
+  }, [width, colours, slotMs])
   useLayoutEffect(() => {
     marks.current = times.filter((_, at) => slots[at] && markOf?.(slots[at]))
     // The last slot is drawn to its end, or until now, so that a single one is a line as well.
     const last = times.at(-1) ?? 0
-    const end = last + Math.min(HISTORY_SLOT_MS, Math.max(1, Date.now() - last))
+    const end = last + Math.min(slotMs, Math.max(1, Date.now() - last))
     const values = series.map(({ value }) => [...slots, slots.at(-1)].map(slot => slot ? value(slot) : null))
     plot.current?.setData([[...times, end], ...values])
   }, [slots, width, colours])
@@ -60,7 +63,7 @@ function Figure<Slot extends { readonly at: string }> (props: ChartProps<Slot>):
     <figcaption>
       {series.map(({ label, colour, look = '', value }) =>
         <span key={label} class={`key ${colour} ${look}`}>{label} <b>{format(slot ? value(slot) : null)}</b></span>)}
-      <span class='muted'>at {minuteText(times[shown] ?? 0)}</span>
+      <span class='muted'>at {(slotMs < 60_000 ? clockText : minuteText)(times[shown] ?? 0)}</span>
     </figcaption>
     <div ref={box} style={{ height: `${height}px` }} aria-hidden='true' />
     {markOf && <p class='mark muted'>▾ {(cursor !== null && slot && markOf(slot)) || 'Decisions of the pool'}</p>}

@@ -1,15 +1,18 @@
-/** What has happened and why: entries of the log, explanations, and problems. */
-import type { ClusterProblem, Explanation } from '@hivemind/api'
+/** What has happened and why: entries of the log, and explanations. */
+import type { Explanation } from '@hivemind/api'
 import type { JSX } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { hrefOf } from '../model/address.ts'
 import { type Entry, eventOf, type LogEvent, requestersIn } from '../model/events.ts'
-import { countText } from '../model/format.ts'
+import { toneOf } from '../model/states.ts'
 import { Card } from './layout.tsx'
 import { Empty, Loaded } from './results.tsx'
-import { Age, Command, ObjectLink, State } from './values.tsx'
+import { Age, Command, ObjectLink } from './values.tsx'
+
+/** The deepest come first, and the others follow from them. */
+const CAUSES_SHOWN = 3
 
 export function useEvents (entries: readonly Entry[] | undefined): readonly LogEvent[] {
   const { value: members } = useQuery(queries.members)
@@ -52,45 +55,21 @@ export function Why ({ object, hasLogLink = true }: WhyProps): JSX.Element {
   </Card>
 }
 
-const Stories = (
-  { explanation: { object, stories, notes }, isNamed }: { readonly explanation: Explanation, readonly isNamed: boolean }
-): JSX.Element => <>
-  {isNamed && <h3><ObjectLink object={object} /></h3>}
-  {stories.map(({ steps }) => steps.map(({ text }) => text).join(' '))
-    .map(text => <p key={text} class='story'>{text}</p>)}
-  {notes.map(note => <p key={note} class='muted'>{note}</p>)}
-</>
-
-const PROBLEMS_STEP = 6
-
-/** The worst first, and more on request. */
-export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
-  const [count, setCount] = useState(PROBLEMS_STEP)
-  return <ul class='items'>
-    {problems.slice(0, count).map(({ role, type, object, severity, cause, remedy, since, muted }) =>
-      <li key={`${role} ${type} ${object}`}>
-        <div class='line'>
-          <State state={muted === undefined ? severity : 'muted'} />
-          <ObjectLink object={object} /><small class='muted push'><Age at={since} /></small>
-        </div>
-        <p>{cause}</p>
-        <p class='muted'>{remedy}</p>
-        {muted !== undefined && <p class='muted'>
-          Muted as {muted.severity} until {new Date(muted.until).toLocaleString()}.
-          {' '}{muted.reason}
-        </p>}
-      </li>)}
-    {problems.length > count && <li>
-      <div class='line'>
-        <button type='button' onClick={() => setCount(count * 4)}>Show more</button>
-        <span class='muted'>{countText(problems.length - count, 'more problem')}</span>
-      </div>
-    </li>}
-  </ul>
-}
-
-/** Nothing while the object has none. */
-export function ProblemsOf ({ object }: { readonly object: string }): JSX.Element | null {
-  const problems = useQuery(queries.problems).value?.filter(problem => problem.object === object) ?? []
-  return problems.length === 0 ? null : <Card title='Problems'><Problems problems={problems} /></Card>
+function Stories (
+  { explanation, isNamed }: { readonly explanation: Explanation, readonly isNamed: boolean }
+): JSX.Element {
+  const { object, causes = [], leads = [], stories, ended = [], notes } = explanation
+  const texts = new Set([...leads, ...stories].map(({ steps }) => steps.map(({ text }) => text).join(' ')))
+  return <>
+    {isNamed && <h3><ObjectLink object={object} /></h3>}
+    {causes.slice(0, CAUSES_SHOWN).map(({ object, type, severity, cause }) =>
+      <p key={`${type} ${object}`} class={`note ${toneOf(severity)}`}>
+        <ObjectLink object={object} type={type} /><br />{cause}
+      </p>)}
+    {causes[0]?.remedy && <p class='muted'>{causes[0].remedy}</p>}
+    {[...texts].map(text => <p key={text} class='story'>{text}</p>)}
+    {ended.map(({ type, object, endedAt, cause }) =>
+      <p key={`${type} ${object} ${endedAt}`} class='muted'>Ended <Age at={endedAt} />: {cause}</p>)}
+    {notes.map(note => <p key={note} class='muted'>{note}</p>)}
+  </>
 }

@@ -1,5 +1,4 @@
 /** The settings of uPlot for all charts. */
-import { HISTORY_SLOT_MS } from '@hivemind/contracts/route-history'
 import uPlot from 'uplot'
 import { minuteText } from '../model/format.ts'
 
@@ -9,7 +8,8 @@ export type Colour = 'honey' | 'blue' | 'red' | 'grey'
 export interface Line {
   readonly label: string
   readonly colour: Colour
-  readonly look?: 'area' | 'dashed' | 'steps'
+  /** `blocks` is an area with steps, in which a sudden change does not look like a ramp. */
+  readonly look?: 'area' | 'dashed' | 'steps' | 'blocks'
 }
 
 export interface PlotSettings {
@@ -17,6 +17,7 @@ export interface PlotSettings {
   readonly format: (value: number | null) => string
   readonly width: number
   readonly height: number
+  readonly slotMs: number
   /** The axis goes up to this at least, and has no fractions of it. */
   readonly unit: number | undefined
   /** Times to mark, as they are when the chart is drawn. */
@@ -24,7 +25,7 @@ export interface PlotSettings {
   readonly onCursor: (slot: number | null) => void
 }
 
-const SPAN_MS_MIN = 6 * HISTORY_SLOT_MS
+const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map(minutes => minutes * 60_000)
 const STEPS = Array.from({ length: 8 }, (_, power) => [1, 2, 5].map(step => step * 10 ** power)).flat()
 
 /** A canvas knows no variables of CSS. */
@@ -38,12 +39,14 @@ function resolve (colour: Colour | 'muted' | 'border'): string {
 
 function seriesOf ({ label, colour, look }: Line): uPlot.Series {
   const stroke = resolve(colour)
+  const fill = stroke.replace(')', colour === 'red' ? ', 0.5)' : ', 0.14)')
   const steps = uPlot.paths.stepped?.({ align: 1 })
   return {
     label, stroke, width: look === 'dashed' ? 1.5 : 2, points: { size: 5, space: 40, fill: stroke },
-    ...look === 'area' && { fill: stroke.replace(')', ', 0.14)') },
+    ...look === 'area' && { fill },
+    ...look === 'blocks' && { fill, points: { show: false } },
     ...look === 'dashed' && { dash: [5, 5] },
-    ...look === 'steps' && steps !== undefined && { paths: steps }
+    ...(look === 'steps' || look === 'blocks') && steps !== undefined && { paths: steps }
   }
 }
 
@@ -61,7 +64,8 @@ function drawMarks (plot: uPlot, times: readonly number[], colour: string): void
   ctx.restore()
 }
 
-export function optionsOf ({ lines, format, width, height, unit, marks, onCursor }: PlotSettings): uPlot.Options {
+export function optionsOf (settings: PlotSettings): uPlot.Options {
+  const { lines, format, width, height, unit, slotMs, marks, onCursor } = settings
   const [muted, border] = [resolve('muted'), resolve('border')]
   const axis = { stroke: muted, font: `12px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } }
   return {
@@ -69,13 +73,16 @@ export function optionsOf ({ lines, format, width, height, unit, marks, onCursor
     cursor: { y: false, drag: { x: false, y: false }, sync: { key: 'page' } },
     series: [{}, ...lines.map(seriesOf)],
     scales: {
-      x: { range: ({ data: [times] }) => spanOf(times[0] ?? 0, times[times.length - 1] ?? 0) },
+      x: { range: ({ data: [times] }) => spanOf(times[0] ?? 0, times[times.length - 1] ?? 0, slotMs) },
       y: { range: (_plot, _least, most) => [0, Math.max(most * 1.1, unit ?? 0) || 1] }
     },
     axes: [
-      { ...axis, size: 28, space: 80, grid: { show: false }, values: (_plot, times) => times.map(minuteText) },
       {
-        ...axis, size: 64, space: 36, grid: { stroke: border, width: 1 }, values: (_plot, values) => values.map(format),
+        ...axis, size: 28, space: 80, incrs: TICKS_MS, grid: { show: false },
+        values: (_plot, times) => times.map(minuteText)
+      },
+      {
+        ...axis, size: 72, space: 36, grid: { stroke: border, width: 1 }, values: (_plot, values) => values.map(format),
         ...unit !== undefined && { incrs: STEPS.map(step => step * unit) }
       }
     ],
@@ -86,4 +93,6 @@ export function optionsOf ({ lines, format, width, height, unit, marks, onCursor
   }
 }
 
-const spanOf = (first: number, last: number): [number, number] => [Math.min(first, last - SPAN_MS_MIN), last]
+/** At least six slots, and five minutes. */
+const spanOf = (first: number, last: number, slotMs: number): [number, number] =>
+  [Math.min(first, last - Math.max(6 * slotMs, 300_000)), last]

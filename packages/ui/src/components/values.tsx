@@ -2,9 +2,9 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Cell, useCell } from '../cell.ts'
-import { hrefOf, hrefOfObject, type Section } from '../model/address.ts'
+import { hrefOf, hrefOfProblem, type Section } from '../model/address.ts'
 import { partsOfObject } from '../model/events.ts'
-import { ageText, commandText, dateText } from '../model/format.ts'
+import { ageText, commandText, dateText, nodeText } from '../model/format.ts'
 import { type Tone, toneOf, toneOfShare } from '../model/states.ts'
 import { IconButton } from './icon.tsx'
 
@@ -12,12 +12,12 @@ export const State = ({ state, tone = toneOf(state) }: { readonly state: string,
   <span class={`state ${tone}`} title={state}>{state}</span>
 
 export const Link = ({ to, name }: { readonly to: Section, readonly name: string }): JSX.Element | null =>
-  name === '' ? null : <a href={hrefOf(to, name)}>{name}</a>
+  name === '' ? null : <a href={hrefOf(to, name)}>{to === 'nodes' ? nodeText(name) : name}</a>
 
-/** @param object - such as `vm/db` */
-export function ObjectLink ({ object }: { readonly object: string }): JSX.Element {
+/** @param object - such as `vm/db` @param type - of the problem that names it */
+export function ObjectLink ({ object, type = '' }: { readonly object: string, readonly type?: string }): JSX.Element {
   const { kind, name } = partsOfObject(object)
-  return <a href={hrefOfObject(object)}><span class='kind'>{kind}</span> {name}</a>
+  return <a href={hrefOfProblem({ type, object })}><span class='kind'>{kind}</span> {name}</a>
 }
 
 export const Tags = ({ tags }: { readonly tags: readonly string[] }): JSX.Element =>
@@ -53,14 +53,15 @@ export const Meter = ({ share, expected = 0, tone = toneOfShare(share), text }: 
     <span>{text}</span>
   </span>
 
+export function CopyButton ({ text, label }: { readonly text: string, readonly label: string }): JSX.Element {
+  const [copied, setCopied] = useState<string | null>(null)
+  const isCopied = copied === text
+  const copy = (): void => { navigator.clipboard.writeText(text).then(() => setCopied(text), () => setCopied(null)) }
+  return <IconButton icon={isCopied ? 'check' : 'copy'} label={isCopied ? 'Copied' : label} onClick={copy} />
+}
+
 /** @param words - those after `hivemind` */
 export function Command ({ words }: { readonly words: readonly string[] }): JSX.Element {
   const text = commandText(words)
-  const [copied, setCopied] = useState('')
-  const isCopied = copied === text
-  const copy = (): void => { navigator.clipboard.writeText(text).then(() => setCopied(text), () => setCopied('')) }
-  return <div class='command'>
-    <code>{text}</code>
-    <IconButton icon={isCopied ? 'check' : 'copy'} label={isCopied ? 'Copied' : 'Copy the command'} onClick={copy} />
-  </div>
+  return <div class='command'><code>{text}</code><CopyButton text={text} label='Copy the command' /></div>
 }

@@ -1,6 +1,8 @@
 /** The address of each view, such as `#/nodes/px-1` or `#/log?object=vm/db`. Pure. */
 
-export const SECTIONS = ['', 'nodes', 'applications', 'guests', 'traffic', 'pools', 'users', 'log'] as const
+export const SECTIONS = [
+  '', 'problems', 'nodes', 'applications', 'guests', 'traffic', 'services', 'roles', 'pools', 'users', 'log'
+] as const
 export type Section = typeof SECTIONS[number]
 export type Parameters = Readonly<Record<string, string>>
 
@@ -30,12 +32,19 @@ export function hrefOf (section: Section, name = '', parameters: Parameters = {}
 
 const SECTION_OF_KIND: ReadonlyMap<string, Section> = new Map([
   ['node', 'nodes'], ['app', 'applications'], ['hivemind-app', 'applications'], ['vm', 'guests'], ['route', 'traffic'],
-  ['pool', 'pools'], ['user', 'users']
+  ['pool', 'pools'], ['user', 'users'], ['role', 'roles'], ['service', 'services']
 ])
 
-/** The page of an object such as `route/shop`; for one that has none, its entries in the log. */
+/** The page of an object such as `route/shop`. One without a section has a page with its problems and their history. */
 export function hrefOfObject (object: string): string {
   const [, kind = '', name = ''] = /^([^/]+)\/(.+)$/.exec(object) ?? []
   const section = SECTION_OF_KIND.get(kind)
-  return section === undefined ? hrefOf('log', '', { object }) : hrefOf(section, name)
+  // A volume has the kind of a guest, but is none.
+  if (section === undefined || object.startsWith('vm/volume.')) return hrefOf('problems', object)
+  // A service, such as `app/shop/web`, is on the page of its application.
+  return hrefOf(section, section === 'applications' ? name.split('/')[0] : name)
 }
+
+/** Some problems are about an object that is gone or unreadable, which its section cannot show. */
+export const hrefOfProblem = ({ type, object }: { readonly type: string, readonly object: string }): string =>
+  type === 'kept-disks' || type.startsWith('invalid-') ? hrefOf('problems', object) : hrefOfObject(object)

@@ -1,10 +1,12 @@
 /** Entries of the log as short phrases. Anybody who may append events chooses their payload. Pure. */
 import type { LogRow } from '@hivemind/api'
-import { capitalised } from './format.ts'
+import { capitalised, nodeText } from './format.ts'
 import { type Tone, toneOf } from './states.ts'
 
 export type Entry = Pick<LogRow, 'index' | 'at' | 'kind' | 'type' | 'payload' | 'actor' | 'reason'> & {
   readonly object?: string | undefined
+  /** The name of its node, if that was removed. */
+  readonly member?: string | undefined
 }
 
 export interface LogEvent {
@@ -43,7 +45,7 @@ export function eventOf (entry: Entry, nodes: NodeNames): LogEvent {
   const type = isByRole ? textAt(entry.payload, 'fact', 'type') : entry.type
   const body = isByRole ? at(entry.payload, 'fact', 'body') : entry.payload
   const { object = entry.object ?? '', text = type.replaceAll('-', ' '), tone = 'idle', reason = '' } =
-    entry.kind === 'event' ? eventPhrase(entry) : phraseOf(type, body, entry.object ?? '', nodes)
+    entry.kind === 'event' ? eventPhrase(entry) : phraseOf(type, body, entry, nodes)
   const actor = /^(?:person:|role:(?:hivemind-)?)?([^@ ]*)/.exec(entry.actor ?? '')?.[1] ?? ''
   // An agent records the first use of a token on each day in this way.
   if (type === 'resource-changed' && object.startsWith('access-token/') && entry.reason === 'used')
@@ -64,9 +66,9 @@ function eventPhrase ({ type, payload, actor }: Entry): Phrase {
   }
 }
 
-function phraseOf (type: string, body: unknown, object: string, nodes: NodeNames): Phrase {
+function phraseOf (type: string, body: unknown, { object = '', member }: Entry, nodes: NodeNames): Phrase {
   const id = textAt(body, 'member')
-  const name = nodes.get(id) ?? id
+  const name = nodes.get(id) ?? member ?? id
   const [node, role] = [`node/${name}`, `role/${textAt(body, 'role')}`]
   switch (type) {
     case 'resource-created': return { text: 'was created', ...resourcePhrase(object, at(body, 'definition')) }
@@ -86,7 +88,7 @@ function phraseOf (type: string, body: unknown, object: string, nodes: NodeNames
       return { object: `node/${textAt(body, 'claim', 'name')}`, text: 'asks to join', tone: 'busy' }
     case 'join-approved': case 'join-denied': return decisionPhrase(type, body, nodes)
     case 'role-enabled': case 'role-disabled': return { object: role, text: `was ${type.slice('role-'.length)}` }
-    case 'role-granted': return { object: role, text: `was given to ${name}` }
+    case 'role-granted': return { object: role, text: `was given to ${nodeText(name)}` }
     default: return {}
   }
 }
@@ -149,5 +151,7 @@ const KIND_NAMES = new Map([['vm', 'guest'], ['hivemind-app', 'application'], ['
 /** An object such as `vm/db`, in the words of the console. */
 export function partsOfObject (object: string): { readonly kind: string, readonly name: string } {
   const [, kind = '', name = object] = /^([^/]+)\/(.+)$/.exec(object) ?? []
+  if (kind === 'node') return { kind, name: nodeText(name) }
+  if (kind === 'vm' && name.startsWith('volume.')) return { kind: 'volume', name: name.slice('volume.'.length) }
   return { kind: KIND_NAMES.get(kind) ?? kind.replace(/^hivemind-/, ''), name }
 }

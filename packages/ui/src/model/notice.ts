@@ -9,13 +9,8 @@ export type Connection =
 
 export interface Notice { readonly tone: 'bad' | 'warning', readonly title: string, readonly text: string }
 
-/** Why an action cannot be done now; null if it can. @param decision - of the agent; undefined until it has come */
-export function obstacleOf (
-  notice: Notice | null, decision: { readonly allowed: boolean, readonly reason: string } | null | undefined
-): string | null {
-  if (notice?.tone === 'bad') return notice.title
-  return decision?.allowed === true ? null : decision?.reason ?? ''
-}
+/** Why no action can be done now; null if one can. */
+export const obstacleOf = (notice: Notice | null): string | null => notice?.tone === 'bad' ? notice.title : null
 
 export function noticeOf (
   connection: Connection, status: Pick<Status, 'quorum' | 'degradedReason'> | undefined

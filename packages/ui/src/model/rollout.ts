@@ -25,6 +25,8 @@ export function rolloutText ({ state, serving, wanted, releases, shadow }: Progr
   return `${now} Release ${wanted} ${state === 'rolling-back' ? 'is being rolled back' : 'was given up'}.`
 }
 
+export const canRestart = (app: Progress): boolean => app.serving > 0 && !isUnderway(app) && app.state !== 'removing'
+
 /** After a failed release, the one before serves already. */
 export const canRollBack = (app: Progress): boolean => app.serving > 0 &&
   (isUnderway(app) || (app.wanted === app.serving && app.releases.some(({ state }) => state === 'retired')))

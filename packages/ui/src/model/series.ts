@@ -10,14 +10,23 @@ export interface Timeline<Slot> {
   readonly slots: ReadonlyArray<Slot | undefined>
 }
 
-const DAY_SLOTS = 86_400_000 / HISTORY_SLOT_MS
+/** The last hour has slots of this length. */
+export const RECENT_SLOT_MS = 10_000
+
+export type Span = { readonly lastHours: number } | { readonly lastSeconds: number }
+/** What the console means by "now". */
+export const NOW: Span = { lastSeconds: 20 }
+export const spanOf = (hours: number): Span => hours === 1 ? { lastSeconds: 3_600 } : { lastHours: hours }
+export const slotMsOf = (hours: number): number => hours === 1 ? RECENT_SLOT_MS : HISTORY_SLOT_MS
 
 /** Every slot from the first to the last, of one day at most: a wrong clock may have left one of another year. */
-export function timelineOf<Slot extends { readonly at: string }> (rows: readonly Slot[]): Timeline<Slot> {
+export function timelineOf<Slot extends { readonly at: string }> (
+  rows: readonly Slot[], slotMs = HISTORY_SLOT_MS
+): Timeline<Slot> {
   const byTime = new Map(rows.map(row => [Date.parse(row.at), row]))
   const last = Math.max(...byTime.keys())
-  const count = rows.length === 0 ? 0 : Math.min((last - Math.min(...byTime.keys())) / HISTORY_SLOT_MS, DAY_SLOTS) + 1
-  const times = Array.from({ length: count }, (_, at) => last - (count - 1 - at) * HISTORY_SLOT_MS)
+  const count = rows.length === 0 ? 0 : Math.min(last - Math.min(...byTime.keys()), 86_400_000) / slotMs + 1
+  const times = Array.from({ length: count }, (_, at) => last - (count - 1 - at) * slotMs)
   return { times, slots: times.map(time => byTime.get(time)) }
 }
 
@@ -37,3 +46,23 @@ export const sumOf = <Row>(rows: readonly Row[], numberOf: (row: Row) => number)
 
 export const totalOf = (rows: readonly Counts[]): Counts =>
   ({ requests: sumOf(rows, row => row.requests), errors: sumOf(rows, row => row.errors) })
+
+export interface Outage extends Counts { readonly from: number, readonly to: number }
+
+/** Fewer failed requests may be one visitor on one broken page. */
+const OUTAGE_ERRORS_MIN = 3
+
+/** The times in which at least half of the requests failed, the oldest first. A slot without requests ends none. */
+export function outagesIn (slots: ReadonlyArray<Counts & { readonly at: string }>, slotMs: number): readonly Outage[] {
+  const outages: Outage[] = []
+  let wasFailing = false
+  for (const slot of slots.filter(({ requests }) => requests > 0)) {
+    const [at, isFailing] = [Date.parse(slot.at), slot.errors * 2 >= slot.requests]
+    if (isFailing) {
+      const begun = wasFailing ? outages.splice(-1) : []
+      outages.push({ from: begun[0]?.from ?? at, to: at + slotMs, ...totalOf([...begun, slot]) })
+    }
+    wasFailing = isFailing
+  }
+  return outages.filter(({ errors }) => errors >= OUTAGE_ERRORS_MIN)
+}

@@ -4,14 +4,17 @@ import type { ClusterProblem, Member } from '@hivemind/api'
 export type Tone = 'good' | 'busy' | 'warning' | 'bad' | 'idle'
 
 const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
-  good: ['alive', 'ready', 'running', 'serving', 'settled', 'healthy', 'valid', 'active', 'allowed', 'same', 'passed'],
+  good: [
+    'alive', 'ready', 'running', 'serving', 'settled', 'healthy', 'valid', 'active', 'allowed', 'same', 'passed',
+    'passing', 'succeeded'
+  ],
   busy: [
     'rolling', 'canary', 'shadow', 'starting', 'installing', 'placing', 'migrating', 'stopping', 'wiping', 'removing',
     'leaving', 'wanted', 'requested', 'booting', 'joined', 'deleting', 'ordering', 'waiting', 'working', 'info'
   ],
   warning: [
     'suspect', 'draining', 'rolling-back', 'incomplete', 'restarting', 'unknown', 'paused', 'warning', 'suspended',
-    'valid, renewal fails', 'needs DNS', 'not ordered', 'doubtful'
+    'valid, renewal fails', 'needs DNS', 'not ordered', 'doubtful', 'missed'
   ],
   bad: [
     'unreachable', 'failed', 'failing', 'lost', 'unhealthy', 'invalid', 'expired', 'critical', 'different', 'refused'

@@ -1,23 +1,26 @@
 /** Applications: their releases, and a rollout as it happens. */
 import type { AppStatus, ReleaseStatus, ReplicaStatus, ServiceStatus } from '@hivemind/contracts'
 import type { JSX } from 'preact'
-import { promote, restore, rollBack } from '../agent/actions.ts'
+import { promote, restart, restore, rollBack, scale } from '../agent/actions.ts'
 import type { AppRow } from '../agent/answers.ts'
 import { useQuery, useQueryOf } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { ActionButton } from '../components/actions.tsx'
-import { ProblemsOf, Why } from '../components/history.tsx'
+import { Why } from '../components/history.tsx'
+import { ProblemsOf } from '../components/problems.tsx'
 import { Card, Columns, Page } from '../components/layout.tsx'
 import { Empty, Loaded, WithRole } from '../components/results.tsx'
 import { type Column, FilteredTable, Table } from '../components/table.tsx'
 import { Age, Link, Meter, State } from '../components/values.tsx'
 import { hrefOf } from '../model/address.ts'
-import { capitalised } from '../model/format.ts'
-import { canRollBack, readyShare, releaseText, revisionsOf, rolloutText } from '../model/rollout.ts'
+import { bytesText, capitalised, countText, nodeText } from '../model/format.ts'
+import { canRestart, canRollBack, readyShare, releaseText, revisionsOf, rolloutText } from '../model/rollout.ts'
 import { toneOf } from '../model/states.ts'
 import { useParameter } from '../navigation.ts'
 import { Backups } from './backups.tsx'
-import { Output } from './guests.tsx'
+import { Output } from '../components/output.tsx'
+import { Jobs } from './jobs.tsx'
+import { useGuestUsage, wholePercentText } from './usage.tsx'
 import { RouteChart } from './route.tsx'
 import { Shadows } from './shadows.tsx'
 import { Volumes } from './volumes.tsx'
@@ -64,18 +67,23 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
   const routes = useQueryOf('nginx', queries.routes).value
     ?.filter(({ match }) => app?.exposed.some(({ at }) => at === match)) ?? []
   const [route] = routes
+  const isOfPart = ({ object }: { readonly object: string }): boolean => object.startsWith(`app/${name}/`) ||
+    routes.some(one => object === `route/${one.name}`) ||
+    app?.replicas.some(one => object === `vm/${one.name}`) === true
   return <Page
     title={name} within='applications' state={app && <State state={app.state} />} about={app && rolloutText(app)}
     actions={app && <>
+      {canRestart(app) && <ActionButton action={restart(name)} />}
       {canRollBack(app) && <ActionButton action={rollBack(name)} />}
       {app.state === 'canary' && <ActionButton action={promote(name)} />}
     </>}
   >
     <Columns side={<>{app && <Releases app={app} />}<Why object={`hivemind-app/${name}`} /></>}>
-      <ProblemsOf object={`app/${name}`} />
+      <ProblemsOf object={`app/${name}`} also={isOfPart} />
       <Loaded result={result}>{app => <Services app={app} />}</Loaded>
       <Shadows routes={routes.map(({ name }) => name)} />
       {route && <RouteChart route={route.name} />}
+      {app && <Jobs app={name} />}
       {app && <ReplicaOutput app={app} />}
       {app && <Volumes app={app} />}
       {app && <Backups app={app} />}
@@ -85,7 +93,10 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
 
 const Services = ({ app }: AppProps): JSX.Element =>
   <Card title='Services'>
-    <ul class='items'>{app.services.map(one => <Service key={one.service} app={app} service={one} />)}</ul>
+    <ul class='items'>
+      {app.services.filter(({ state }) => state !== 'scheduled')
+        .map(one => <Service key={one.service} app={app} service={one} />)}
+    </ul>
   </Card>
 
 function Service ({ app, service }: AppProps & { readonly service: ServiceStatus }): JSX.Element {
@@ -94,22 +105,34 @@ function Service ({ app, service }: AppProps & { readonly service: ServiceStatus
     <div class='line'>
       <b>{name}</b><State state={state} /><code class='muted'>{imageSource}</code>
       <span class='push'><Readiness text={`${ready}/${wanted} ready`} /></span>
+      {canRestart(app) && state !== 'finished' && <>
+        <ActionButton action={scale(app.app, name, String(wanted))} /><ActionButton action={restart(app.app, name)} />
+      </>}
     </div>
     {note && <p class='muted'>{note}</p>}
     {revisionsOf(app.replicas, name).map(([revision, replicas]) =>
       <div key={revision} class='group'>
         <h3>Revision {revision}</h3>
-        <div class='tiles'>{replicas.map(replica => <Replica key={replica.name} {...replica} />)}</div>
+        <div class='tiles replicas'>{replicas.map(replica => <Replica key={replica.name} {...replica} />)}</div>
       </div>)}
   </li>
 }
 
-const Replica = ({ name, state, node, note }: ReplicaStatus): JSX.Element =>
-  <a class={toneOf(state)} href={hrefOf('guests', name)} title={note}>
+function Replica ({ name, state, node, note, restarts }: ReplicaStatus): JSX.Element {
+  const usage = useGuestUsage(state === 'lost' ? '' : node, name)
+  const sample = usage?.samples.at(-1)
+  return <a class={toneOf(state)} href={hrefOf('guests', name)} title={note}>
     <span class='dot' />
     <b>{name}</b>
-    <small class='muted'>{state}{node && ` on ${node}`}</small>
+    <small class='muted'>
+      {state}{node && ` on ${nodeText(node)}`}{restarts > 0 && ` · ${countText(restarts, 'restart')}`}
+    </small>
+    {sample && <small class='muted'>
+      CPU {wholePercentText(sample.cpuPercent)} · memory {bytesText(sample.memoryBytes)} · disk
+      {' '}{bytesText(usage?.diskBytes)}
+    </small>}
   </a>
+}
 
 const Releases = ({ app }: AppProps): JSX.Element =>
   <Card title='Releases'>
@@ -131,15 +154,12 @@ function Release ({ app, release }: AppProps & { readonly release: ReleaseStatus
   </li>
 }
 
-function ReplicaOutput ({ app }: AppProps): JSX.Element | null {
+function ReplicaOutput ({ app: { app, replicas } }: AppProps): JSX.Element {
   const [chosen, choose] = useParameter('replica')
-  const placed = app.replicas.filter(({ node }) => node !== '')
-  const shown = placed.find(({ name }) => name === chosen) ??
-    placed.find(({ state }) => state === 'serving') ?? placed[0]
-  if (shown === undefined) return null
-  return <Output guest={shown.name} aside={
-    <select aria-label='Replica' value={shown.name} onChange={event => choose(event.currentTarget.value)}>
-      {placed.map(({ name }) => <option key={name}>{name}</option>)}
+  const names = new Set(['', ...replicas.filter(({ node }) => node !== '').map(({ name }) => name), chosen])
+  return <Output query={queries.applicationOutput(app, chosen, replicas.length)} command={['app', 'logs', app]} aside={
+    <select aria-label='Replica' value={chosen} onChange={event => choose(event.currentTarget.value)}>
+      {[...names].map(name => <option key={name} value={name}>{name || 'All replicas'}</option>)}
     </select>
   } />
 }

@@ -1,15 +1,19 @@
 /** Containers and virtual machines, and what they print. */
-import type { ComponentChildren, JSX } from 'preact'
-import { useLayoutEffect, useRef } from 'preact/hooks'
-import type { Guest, GuestRow, OutputLine } from '../agent/answers.ts'
+import type { JSX } from 'preact'
+import { moveGuest, restartGuest, startGuest, stopGuest } from '../agent/actions.ts'
+import { ActionButton } from '../components/actions.tsx'
+import { Output } from '../components/output.tsx'
+import { GuestCharts, useGuestUsage } from './usage.tsx'
+import type { Guest, GuestRow } from '../agent/answers.ts'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
-import { ProblemsOf, Why } from '../components/history.tsx'
+import { Why } from '../components/history.tsx'
+import { ProblemsOf } from '../components/problems.tsx'
 import { Card, Columns, Facts, Page } from '../components/layout.tsx'
 import { Empty, Loaded, WithRole } from '../components/results.tsx'
 import { type Column, FilteredTable } from '../components/table.tsx'
 import { Age, Link, Meter, State, Tags } from '../components/values.tsx'
-import { amountIn, bytesText, clockText, MIB, numberText, tagTexts } from '../model/format.ts'
+import { amountIn, bytesText, MIB, numberText, tagTexts } from '../model/format.ts'
 
 const stateOf = ({ state, health }: GuestRow): string => health === 'unhealthy' ? health : state
 
@@ -46,11 +50,18 @@ const GuestList = (): JSX.Element =>
 export function GuestPage ({ name }: { readonly name: string }): JSX.Element {
   const result = useQuery(queries.guest(name))
   const { value: guest } = result
-  return <Page title={name} within='guests' state={guest && <State state={stateOf(guest)} />}>
+  return <Page
+    title={name} within='guests' state={guest && <State state={stateOf(guest)} />}
+    actions={guest && <GuestActions guest={guest} />}
+  >
     <Columns side={<Why object={`vm/${name}`} />}>
       <ProblemsOf object={`vm/${name}`} />
       <Loaded result={result}>
-        {guest => <><Definition guest={guest} />{guest.node !== '' && <Output guest={name} />}</>}
+        {guest => <>
+          <Definition guest={guest} />
+          {guest.node !== '' && <Output query={queries.output(name)} command={['vm', 'logs', name]} />}
+          {guest.node !== '' && <GuestCharts node={guest.node} name={name} />}
+        </>}
       </Loaded>
     </Columns>
   </Page>
@@ -64,6 +75,7 @@ function memoryOf ({ usage, memoryMiB, memoryLimit }: Guest): JSX.Element | stri
 
 function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
   const { usage, exit, volumes = [], tags } = guest
+  const diskBytes = useGuestUsage(guest.node, guest.name)?.diskBytes
   const ownTags = tagTexts(tags).filter(tag => !tag.startsWith('hivemind-'))
   return <Card title={guest.driver === 'container' ? 'Container' : 'Virtual machine'}>
     <Facts facts={{
@@ -74,6 +86,7 @@ function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
       'Image': guest.image,
       'Processors': `${guest.cpus}${usage?.cpuPercent === undefined ? '' : ` · ${numberText(usage.cpuPercent)}% used`}`,
       'Memory': memoryOf(guest),
+      'Disk': diskBytes != null && `${bytesText(diskBytes)} written`,
       'Volumes': volumes.join(', '),
       'Health': guest.health,
       'Last exit': exit && `${exit.outcome}, code ${exit.code}`,
@@ -83,34 +96,15 @@ function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
   </Card>
 }
 
-export function Output ({ guest, aside }: { readonly guest: string, readonly aside?: ComponentChildren }): JSX.Element {
-  const right = useQuery(queries.decision({ route: 'role-ask', role: 'hypervisor', needs: 'operator' }))
-  const lines = useQuery(right.value?.allowed === true && queries.output(guest))
-  return <Card title='Logs' aside={aside}>
-    <Loaded result={right}>
-      {decision => decision?.allowed
-        ? <Loaded result={lines}>{lines => <Lines key={guest} lines={lines} />}</Loaded>
-        : <Empty title='Logs are for operators, since they may contain secrets' command={['vm', 'logs', guest]}>
-          {decision?.reason}
-        </Empty>}
-    </Loaded>
-  </Card>
-}
-
-const END_PX = 8
-
-/** It follows the end, until somebody scrolls up. */
-function Lines ({ lines }: { readonly lines: readonly OutputLine[] }): JSX.Element {
-  const box = useRef<HTMLPreElement>(null)
-  const isAtEnd = useRef(true)
-  useLayoutEffect(() => { if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight) }, [lines])
-  const noteScroll = ({ scrollTop, clientHeight, scrollHeight }: HTMLElement): void => {
-    isAtEnd.current = scrollTop + clientHeight >= scrollHeight - END_PX
-  }
-  if (lines.length === 0) return <Empty title='It has printed nothing' />
-  const text = lines.map(({ time, text }) => time === undefined ? text : `${clockText(Date.parse(time))}  ${text}`)
-  // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll it
-  return <pre ref={box} class='output' tabIndex={0} onScroll={event => noteScroll(event.currentTarget)}>
-    {text.join('\n')}
-  </pre>
+/** The deployer starts and stops a replica, and only one with volumes moves. */
+function GuestActions ({ guest }: { readonly guest: Guest }): JSX.Element {
+  const { name, state, node, tags: { 'hivemind-app': app }, volumes = [] } = guest
+  const nodes = (useQuery(queries.hypervisors).value ?? []).filter(one => one.name !== node && one.state === 'ready')
+    .map(({ name, freeMemoryMiB }) => [name, `${name} (${bytesText((freeMemoryMiB ?? 0) * MIB)} free)`] as const)
+  const canMove = node !== '' && state !== 'migrating' && nodes.length > 0 && (app === undefined || volumes.length > 0)
+  const actions = [
+    ...app !== undefined ? [] : state === 'stopped' ? [startGuest(name)] : [restartGuest(name), stopGuest(name)],
+    ...canMove ? [moveGuest(name, nodes)] : []
+  ]
+  return <>{actions.map(action => <ActionButton key={action.label} action={action} />)}</>
 }

@@ -5,35 +5,52 @@ import { drain, endDrain } from '../agent/actions.ts'
 import { useQuery, useQueryOf } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { ActionButton } from '../components/actions.tsx'
-import { ProblemsOf, Why } from '../components/history.tsx'
+import { Why } from '../components/history.tsx'
+import { ProblemsOf } from '../components/problems.tsx'
 import { Card, Columns, Facts, Page } from '../components/layout.tsx'
 import { Empty, Loaded } from '../components/results.tsx'
-import { Table } from '../components/table.tsx'
+import { type Column, Table } from '../components/table.tsx'
 import { Age, Link, State, Tags } from '../components/values.tsx'
 import { bytesText, countText, latencyText, tagTexts } from '../model/format.ts'
 import { isReachable, nodeState, raftRole } from '../model/states.ts'
+import type { GuestRow } from '../agent/answers.ts'
 import { GUEST_COLUMNS } from './guests.tsx'
+import { NodeChart, NodeStats } from './usage.tsx'
 
 interface NodeProps { readonly node: MemberShown }
 
-const COLUMNS = GUEST_COLUMNS.filter(({ title }) => title !== 'Node' && title !== 'Problem')
+const COLUMNS: ReadonlyArray<Column<GuestRow & { readonly diskBytes: number | null | undefined }>> = [
+  ...GUEST_COLUMNS.filter(({ title }) => !['Node', 'Address', 'Problem'].includes(title)),
+  { title: 'Disk', value: row => row.diskBytes, cell: row => bytesText(row.diskBytes), isNumber: true, isMinor: true }
+]
 
 export function NodePage ({ name }: { readonly name: string }): JSX.Element {
   const result = useQuery(queries.member(name))
   const { value: node } = result
-  const guests = useQueryOf('placement', queries.guests({ node: name }))
   return <Page
     title={name} within='nodes' state={node && <State state={nodeState(node)} />}
     actions={node && <ActionButton action={node.draining ? endDrain(name) : drain(name)} />}
   >
+    {node && <NodeStats node={name} />}
     <Columns side={<><Why object={`node/${name}`} />{node && <Membership node={node} />}</>}>
-      <ProblemsOf object={`node/${name}`} />
-      <Loaded result={result}>{node => <><Roles node={node} /><Machine node={node} /></>}</Loaded>
-      {Boolean(guests.value?.length) && <Card title='Guests'>
-        <Loaded result={guests}>{rows => <Table noun='guest' columns={COLUMNS} rows={rows} />}</Loaded>
-      </Card>}
+      <ProblemsOf object={`node/${name}`} also={one => one.object.startsWith('storage/') && one.nodes.includes(name)} />
+      <Loaded result={result}>
+        {node => <><NodeChart node={name} /><Guests node={node} /><Roles node={node} /><Machine node={node} /></>}
+      </Loaded>
     </Columns>
   </Page>
+}
+
+function Guests ({ node }: NodeProps): JSX.Element | null {
+  const guests = useQueryOf('placement', queries.guests({ node: node.name }))
+  const hasGuests = Boolean(guests.value?.length)
+  const { value: usages } = useQuery(hasGuests && isReachable(node) && queries.guestUsage(node.name))
+  if (!hasGuests) return null
+  const disks = new Map(usages?.map(({ name, diskBytes }) => [name, diskBytes]))
+  const rows = guests.value?.map(row => ({ ...row, diskBytes: disks.get(row.name) })) ?? []
+  return <Card title='Guests'>
+    <Loaded result={guests}>{() => <Table noun='guest' columns={COLUMNS} rows={rows} />}</Loaded>
+  </Card>
 }
 
 function Membership ({ node }: NodeProps): JSX.Element {
@@ -92,7 +109,7 @@ function RoleOn ({ role, node }: NodeProps & { readonly role: Role }): JSX.Eleme
   const text = here?.problem || here?.report || value?.problem || ''
   return <li>
     <div class='line'>
-      <b>{role.name}</b><span class='muted'>{role.version}</span>
+      <Link to='roles' name={role.name} /><span class='muted'>{role.version}</span>
       <span class='push'><State state={here?.state ?? 'unknown'} /></span>
     </div>
     {text && <p class='muted'>{text}</p>}

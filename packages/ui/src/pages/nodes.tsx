@@ -1,5 +1,5 @@
 /** All nodes, and those that ask to join. */
-import type { JoinRequest, Member } from '@hivemind/api'
+import type { JoinRequest, Member, UsageSample } from '@hivemind/api'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { approve, deny } from '../agent/actions.ts'
@@ -13,29 +13,45 @@ import { type Column, FilteredTable } from '../components/table.tsx'
 import { Age, Link, Meter, State, Tags } from '../components/values.tsx'
 import { bytesText, countText, MIB, tagTexts } from '../model/format.ts'
 import { nodeState, raftRole } from '../model/states.ts'
+import { NODE_MEASURES, toneOfUsage, wholePercentText } from './usage.tsx'
 
-interface NodeRow extends Member { readonly part: string, readonly host: HypervisorRow | undefined }
+interface NodeRow extends Member {
+  readonly part: string
+  readonly host: HypervisorRow | undefined
+  readonly usage: UsageSample | undefined
+}
+
+/** The agent asks no more nodes at once. In a larger cluster, only the page of a node has its usage. */
+const MEASURED_MAX = 100
 
 const reservedShare = ({ host }: NodeRow): number | null =>
   host?.memoryMiB ? 1 - (host.freeMemoryMiB ?? 0) / host.memoryMiB : null
 
 const COLUMNS: ReadonlyArray<Column<NodeRow>> = [
   { title: 'Name', value: row => row.name, cell: row => <Link to='nodes' name={row.name} />, weight: 2.5 },
-  { title: 'State', value: nodeState, cell: row => <State state={nodeState(row)} /> },
-  { title: 'Raft', value: row => row.part, weight: 1.3 },
-  { title: 'Address', value: row => row.addresses[0], weight: 2.8, isMinor: true },
-  { title: 'Version', value: row => row.version, weight: 1.2, isMinor: true },
+  { title: 'State', value: nodeState, cell: row => <State state={nodeState(row)} />, weight: 2.7 },
+  { title: 'Raft', value: row => row.part, weight: 1.8 },
+  { title: 'Address', value: row => row.addresses[0], weight: 3.4, isMinor: true },
+  { title: 'Version', value: row => row.version, weight: 1.6, isMinor: true },
   {
     title: 'Tags', value: row => tagTexts(row.tags).join(' '), cell: row => <Tags tags={tagTexts(row.tags)} />,
-    weight: 3, isMinor: true
+    weight: 2.6, isMinor: true
   }
 ]
 
-const WITH_GUESTS: ReadonlyArray<Column<NodeRow>> = [
-  ...COLUMNS,
-  { title: 'Guests', value: row => row.host?.guests, weight: 1.3, isNumber: true, isMinor: true },
+const USAGE_COLUMNS = NODE_MEASURES.map(({ label, value }): Column<NodeRow> => ({
+  title: label, value: ({ usage }) => usage && value(usage), weight: 1.7, isNumber: true, isMinor: true,
+  cell ({ usage }) {
+    const percent = usage && value(usage)
+    const tone = toneOfUsage(percent ?? 0)
+    return <span class={tone === 'good' ? '' : `toned ${tone}`}>{wholePercentText(percent)}</span>
+  }
+}))
+
+const GUEST_COLUMNS: ReadonlyArray<Column<NodeRow>> = [
+  { title: 'Guests', value: row => row.host?.guests, weight: 1.5, isNumber: true, isMinor: true },
   {
-    title: 'Memory for guests', value: reservedShare, weight: 3, isMinor: true,
+    title: 'Memory for guests', value: reservedShare, weight: 4, isMinor: true,
     cell: row => row.host?.freeMemoryMiB != null &&
       <Meter share={reservedShare(row) ?? 0} text={`${bytesText(row.host.freeMemoryMiB * MIB)} free`} />
   }
@@ -46,15 +62,20 @@ export function NodesPage (): JSX.Element {
   const leader = useQuery(queries.status).value?.leader?.name
   const { value: hosts } = useQueryOf('placement', queries.hypervisors)
   const { value: requests = [] } = useQuery(queries.joinRequests)
+  const isMeasured = (result.value?.length ?? Infinity) <= MEASURED_MAX
+  const { value: usages } = useQuery(isMeasured && queries.nodeUsages)
+  const columns = [...COLUMNS, ...isMeasured ? USAGE_COLUMNS : [], ...hosts ? GUEST_COLUMNS : []]
   const rows = useMemo(() => {
     const byName = new Map(hosts?.map(host => [host.name, host]))
-    return result.value?.map(node => ({ ...node, part: raftRole(node, leader), host: byName.get(node.name) })) ?? []
-  }, [result.value, hosts, leader])
+    const samples = new Map(usages?.map(({ node, samples }) => [node, samples.at(-1)]))
+    return result.value?.map(node =>
+      ({ ...node, part: raftRole(node, leader), host: byName.get(node.name), usage: samples.get(node.name) })) ?? []
+  }, [result.value, hosts, usages, leader])
   return <Page title='Nodes' about='Every machine that runs the agent. The voters among them keep the log.'>
     {requests.length > 0 && <JoinRequests requests={requests} />}
     <div class='card'>
       <Loaded result={result}>
-        {() => <FilteredTable noun='node' columns={hosts ? WITH_GUESTS : COLUMNS} rows={rows} />}
+        {() => <FilteredTable noun='node' columns={columns} rows={rows} />}
       </Loaded>
     </div>
   </Page>

@@ -2,14 +2,15 @@
 import type { JSX } from 'preact'
 import { useQuery, useQueryOf } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
-import { Events, Problems, useEvents } from '../components/history.tsx'
-import { Icon } from '../components/icon.tsx'
+import { Events, useEvents } from '../components/history.tsx'
+import { ClusterProblems, Verdict } from '../components/problems.tsx'
+import { useErrorsNow } from './route.tsx'
 import { Card, Columns, Page, Stat, Stats } from '../components/layout.tsx'
 import { Loaded } from '../components/results.tsx'
 import { hrefOf } from '../model/address.ts'
 import { headlines } from '../model/events.ts'
 import { countText, numberText, percentText } from '../model/format.ts'
-import { errorShare, sumOf, toneOfErrors, totalOf } from '../model/series.ts'
+import { sumOf, toneOfErrors, totalOf } from '../model/series.ts'
 import { ApplicationTable } from './applications.tsx'
 import { NodeMap } from './node-map.tsx'
 
@@ -21,10 +22,10 @@ export function OverviewPage (): JSX.Element {
   const unsettledFirst = applications.toSorted((one, other) =>
     Number(one.state === 'settled') - Number(other.state === 'settled'))
   const about = status && `Cluster ${status.cluster?.name} · hivemind ${status.agent.version}`
-  return <Page title='Overview' about={about}>
+  return <Page title='Overview' state={<Verdict />} about={about}>
     <Stats><ClusterStats /><GuestStat /><TrafficStat /></Stats>
     <Columns side={<LatestEvents />}>
-      <ClusterProblems />
+      <ClusterProblems aside={<a href={hrefOf('problems')}>Earlier problems</a>} />
       <NodeMap />
       {applications.length > 0 && <Card title='Applications' aside={<a href={hrefOf('applications')}>Show all</a>}>
         <ApplicationTable rows={unsettledFirst.slice(0, APPLICATIONS)} />
@@ -63,24 +64,15 @@ function GuestStat (): JSX.Element | null {
 
 function TrafficStat (): JSX.Element | null {
   const { value: routes, caveat } = useQueryOf('nginx', queries.traffic({ lastHours: 1 }))
+  const share = useErrorsNow()
   if (routes === undefined) return null
   const total = totalOf(routes)
-  const share = errorShare(total)
   return <Stat
     label='Requests, last hour' value={numberText(total.requests)} href={hrefOf('traffic')}
-    note={caveat ? 'not all are counted' : `${percentText(share ?? 0)} errors`}
+    note={caveat ? 'not all are counted' : share === null ? 'none just now' : `${percentText(share)} fail now`}
     tone={caveat ? 'warning' : toneOfErrors(share)}
   />
 }
-
-const ClusterProblems = (): JSX.Element =>
-  <Card title='Problems'>
-    <Loaded result={useQuery(queries.problems)}>
-      {problems => problems.length > 0
-        ? <Problems problems={problems} />
-        : <p class='body line well'><Icon name='check' />No role and no node reports a problem.</p>}
-    </Loaded>
-  </Card>
 
 function LatestEvents (): JSX.Element {
   const result = useQuery(queries.log({ limit: ENTRIES }))

@@ -12,7 +12,7 @@ import { type Column, FilteredTable, Table } from '../components/table.tsx'
 import { Age, Meter, State } from '../components/values.tsx'
 import { hrefOf, hrefOfObject } from '../model/address.ts'
 import { countText, latencyText, numberText, percentText } from '../model/format.ts'
-import { errorShare, slowness, toneOfErrors } from '../model/series.ts'
+import { errorShare, slowness, spanOf, toneOfErrors } from '../model/series.ts'
 import { RouteChart, TrafficStats } from './route.tsx'
 
 interface Row extends RouteRow { readonly sums: RouteHistoryRow | undefined }
@@ -53,7 +53,7 @@ const COLUMNS: ReadonlyArray<Column<Row>> = [
 ]
 
 export function TrafficPage (): JSX.Element {
-  const hours = useHours()
+  const hours = useHours(1)
   return <Page
     title='Traffic' about='What the balancers have counted for each route.'
     actions={useIsEnabled('nginx') && <HoursChoice hours={hours} />}
@@ -77,7 +77,7 @@ export function TrafficPage (): JSX.Element {
 
 function Routes ({ hours }: { readonly hours: number }): JSX.Element {
   const routes = useQuery(queries.routes)
-  const traffic = useQuery(queries.traffic({ lastHours: hours }))
+  const traffic = useQuery(queries.traffic(spanOf(hours)))
   const rows = useMemo(() => {
     const sums = new Map(traffic.value?.map(row => [row.route, row]))
     return routes.value?.map(route => ({ ...route, sums: sums.get(route.name) })) ?? []

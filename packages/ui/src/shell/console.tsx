@@ -18,6 +18,9 @@ import { NodePage } from '../pages/node.tsx'
 import { NodesPage } from '../pages/nodes.tsx'
 import { OverviewPage } from '../pages/overview.tsx'
 import { PoolPage, PoolsPage } from '../pages/pools.tsx'
+import { ObjectPage, ProblemsPage } from '../pages/problems.tsx'
+import { RolePage, RolesPage } from '../pages/roles.tsx'
+import { ServicePage, ServicesPage } from '../pages/services.tsx'
 import { RoutePage } from '../pages/route.tsx'
 import { TrafficPage } from '../pages/traffic.tsx'
 import { UserPage, UsersPage } from '../pages/users.tsx'
@@ -26,10 +29,13 @@ import { Sidebar } from './sidebar.tsx'
 /** Of each section: the page of all objects, and that of one. */
 const PAGES: Readonly<Record<Section, readonly [FunctionComponent, FunctionComponent<{ name: string }>?]>> = {
   '': [OverviewPage],
+  'problems': [ProblemsPage, ObjectPage],
   'nodes': [NodesPage, NodePage],
   'applications': [ApplicationsPage, ApplicationPage],
   'guests': [GuestsPage, GuestPage],
   'traffic': [TrafficPage, RoutePage],
+  'services': [ServicesPage, ServicePage],
+  'roles': [RolesPage, RolePage],
   'pools': [PoolsPage, PoolPage],
   'users': [UsersPage, UserPage],
   'log': [LogPage]

@@ -1,12 +1,13 @@
 /** The sections of the console, and who uses it. On a phone it is a bar at the top. */
 import type { JSX } from 'preact'
-import { connection, useQuery } from '../agent/live.ts'
+import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { signOut } from '../agent/session.ts'
 import { useCell } from '../cell.ts'
 import { Icon, IconButton } from '../components/icon.tsx'
-import { State } from '../components/values.tsx'
-import { hrefOf, SECTIONS, type Section } from '../model/address.ts'
+import { Verdict } from '../components/problems.tsx'
+import { menuOf } from '../model/menu.ts'
+import { hrefOf, type Section } from '../model/address.ts'
 import { capitalised } from '../model/format.ts'
 import { worstTone } from '../model/states.ts'
 import { theme, toggleTheme } from '../theme.ts'
@@ -18,20 +19,23 @@ export function Sidebar (
 ): JSX.Element {
   const { value: status } = useQuery(queries.status)
   const problems = useQuery(queries.problems).value?.filter(({ severity }) => severity !== 'info') ?? []
-  const { state } = useCell(connection)
+  const menu = menuOf({
+    kinds: useQuery(queries.kinds).value ?? [], roles: useQuery(queries.roles).value ?? [],
+    services: useQuery(queries.services).value?.length ?? 0
+  }, section)
   const waiting = status?.joinsWaiting ?? 0
   return <header class='sidebar'>
     <button type='button' class='skip' onClick={onSkip}>Skip to the page</button>
     <Brand />
     <div class='cluster'>
       <b>{status?.cluster?.name}</b>
-      <State state={state === 'lost' ? 'offline' : state} tone={state === 'live' ? 'good' : 'warning'} />
+      <Verdict />
     </div>
     <nav aria-label='Sections'>
-      {SECTIONS.map(one =>
+      {menu.map(one =>
         <a key={one} href={hrefOf(one)} aria-current={one === section ? 'page' : undefined}>
           <Icon name={one || 'overview'} />{capitalised(one || 'overview')}
-          {one === '' && problems.length > 0 &&
+          {one === 'problems' && problems.length > 0 &&
             <span class={`count ${worstTone(problems)}`} title='Problems'>{problems.length}</span>}
           {one === 'nodes' && waiting > 0 && <span class='count busy' title='Join requests'>{waiting}</span>}
         </a>)}

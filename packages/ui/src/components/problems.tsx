@@ -1,0 +1,108 @@
+/** The verdict on the cluster, and its problems under their causes, each with the buttons that repair or mute it. */
+import type { ClusterProblem } from '@hivemind/api'
+import { underCauses } from '@hivemind/api/health'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { mute, repairsOf, unmute } from '../agent/actions.ts'
+import { connection, useQuery } from '../agent/live.ts'
+import * as queries from '../agent/queries.ts'
+import { useCell } from '../cell.ts'
+import { countText, dateText } from '../model/format.ts'
+import { toneOf } from '../model/states.ts'
+import { ActionButton } from './actions.tsx'
+import { Icon } from './icon.tsx'
+import { Card } from './layout.tsx'
+import { Loaded } from './results.tsx'
+import { Age, Link, ObjectLink, State } from './values.tsx'
+
+const PROBLEMS_STEP = 6
+const NODES_SHOWN = 3
+
+interface ProblemProps { readonly problem: ClusterProblem }
+
+/** The same word as in `hivemind status`. An old one is not shown. */
+export function Verdict (): JSX.Element {
+  const { value: status, failure } = useQuery(queries.status)
+  if (useCell(connection).state === 'lost') return <State state='offline' tone='warning' />
+  if (status === undefined || failure !== undefined) return <State state='unknown' tone='idle' />
+  const { state, level } = status.verdict
+  return <State state={state} tone={level === 'ok' ? 'good' : toneOf(level)} />
+}
+
+/** All that the verdict rests on. */
+export function ClusterProblems ({ aside }: { readonly aside?: JSX.Element }): JSX.Element {
+  const unlisted = useQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
+  return <Card title='Present problems' aside={aside}>
+    {unlisted.map(({ text, severity, remedy }) =>
+      <p key={text} class={`note ${toneOf(severity)}`}><b>{text}</b><br />{remedy}</p>)}
+    <Loaded result={useQuery(queries.problems)}>
+      {problems => problems.length + unlisted.length > 0
+        ? <Problems problems={problems} />
+        : <p class='body line well'><Icon name='check' />No role and no node reports a problem.</p>}
+    </Loaded>
+  </Card>
+}
+
+const keyOf = ({ role, type, object }: ClusterProblem): string => `${role} ${type} ${object}`
+
+/** The worst first, and more on request. */
+export function Problems ({ problems }: { readonly problems: readonly ClusterProblem[] }): JSX.Element {
+  const [count, setCount] = useState(PROBLEMS_STEP)
+  const groups = underCauses(problems)
+  return <ul class='items'>
+    {groups.slice(0, count).map(({ problem, effects }) =>
+      <li key={keyOf(problem)}>
+        <Problem problem={problem} />
+        {effects.length > 0 && <details class='effects' open={effects.length < PROBLEMS_STEP}>
+          <summary>It causes {countText(effects.length, 'more problem')}</summary>
+          <ul>{effects.map(effect => <li key={keyOf(effect)}><Problem problem={effect} /></li>)}</ul>
+        </details>}
+      </li>)}
+    {groups.length > count && <li>
+      <div class='line'>
+        <button type='button' onClick={() => setCount(count * 4)}>Show more</button>
+        <span class='muted'>{countText(groups.length - count, 'more problem')}</span>
+      </div>
+    </li>}
+  </ul>
+}
+
+function Problem ({ problem }: ProblemProps): JSX.Element {
+  const { type, object, severity, cause, remedy, since, muted, nodes } = problem
+  return <div class='problem'>
+    <div class='line'>
+      <State state={muted === undefined ? severity : 'muted'} />
+      <ObjectLink object={object} type={type} />
+      {object.startsWith('storage/') && nodes.slice(0, NODES_SHOWN).map(node =>
+        <span key={node}>on <Link to='nodes' name={node} /></span>)}
+      <small class='muted'><Age at={since} /></small>
+      <span class='line push'>
+        {repairsOf(problem).map(action => <ActionButton key={action.label} action={action} />)}
+        <MuteButton problem={problem} />
+      </span>
+    </div>
+    <p>{cause}</p>
+    <p class='muted'>{remedy}</p>
+    {muted && <p class='muted'>Muted until {dateText(Date.parse(muted.until))} ({muted.severity}): {muted.reason}</p>}
+  </div>
+}
+
+function MuteButton ({ problem }: ProblemProps): JSX.Element | null {
+  const { adminOnly, muted, severity } = problem
+  const isAdmin = useQuery(queries.caller).value?.permission === 'admin'
+  if (adminOnly === true && !isAdmin) return null
+  if (muted !== undefined) return muted.by === 'order' ? <ActionButton action={unmute(problem)} /> : null
+  return severity === 'info' ? null : <ActionButton action={mute(problem)} />
+}
+
+interface ProblemsOfProps {
+  readonly object: string
+  /** Chooses the problems of its parts. */
+  readonly also?: (problem: ClusterProblem) => boolean
+}
+
+/** Nothing while the object has none. */
+export function ProblemsOf ({ object, also }: ProblemsOfProps): JSX.Element | null {
+  const problems = useQuery(queries.problems).value?.filter(one => one.object === object || also?.(one)) ?? []
+  return problems.length === 0 ? null : <Card title='Problems'><Problems problems={problems} /></Card>
+}
