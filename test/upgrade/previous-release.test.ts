@@ -25,7 +25,7 @@ const composeOf = (version: string, volume: string): string => `name: notes
 services:
   web:
     image: box
-    command: [/bin/busybox, sh, -c, "echo start ${version} >> /data/index.html; exec /bin/busybox httpd -f -h /data"]
+    command: [/bin/busybox, sh, -c, "echo start ${version} | tee -a /data/index.html; exec /bin/busybox httpd -f -h /data"]
     mem_limit: 32M
     ulimits: { nofile: 777 }
     stop_signal: SIGKILL
@@ -44,6 +44,9 @@ async function apply (release: Release, version: string, volume = '{}'): Promise
 
 const notes = async (): Promise<string> =>
   await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
+
+const logs = async (release: Release, ...words: readonly string[]): Promise<string> =>
+  await hivemind(release, 'a', ['hive:app', 'logs', 'notes', ...words])
 
 const listed = async (line: string): Promise<readonly Guest[]> => (await json<readonly Guest[]>('new', 'a', line)).item
 const nodeOfVolume = async (): Promise<string> => (await listed('volume list'))[0]?.node ?? ''
@@ -91,6 +94,7 @@ step('a node with a volume is drained from the old release to the new one, and t
   await upgrade.clientsGoOn(t, 'the drains')
   t.match(await apply('new', 'one'), { changed: false }, 'the new command applies a file to the mixed cluster')
   await t.rejects(apply('new', 'one', PROTECTED), /upgrade finish/, 'a node of 0.1.2 could not mount btrfs')
+  t.match(await logs('new', '--since', '1d'), /start one/, 'the new command reads logs in the mixed cluster')
   lastNode = await nodeOfVolume()
 })
 
@@ -147,6 +151,8 @@ step('the unchanged file of the application changes nothing', async t => {
 step('the next release of the application finds the data in its volume', async t => {
   t.match(await apply('new', 'two'), { outcome: 'serving', release: 2 })
   t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
+  t.match(await logs('new', '--release', '1'), /start one/, 'the log outlives a replica that 0.1.2 has made')
+  t.match(await logs('old'), /start two/, 'the old command reads the logs of new nodes')
   const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
   const limits = await run([...exec, '--', '/bin/busybox', 'cat', '/proc/1/limits'])
   t.match(limits, { stdout: /open files +777 / }, 'it runs as under Docker')
