@@ -79,21 +79,23 @@ async function signIn (name: string, permission: string): Promise<Page> {
   const visitor = await Visitor.of(browser)
   visitors.push(visitor)
   const tab = await visitor.open(proxy + new URL(item.link).hash)
+  await tab.setViewportSize({ width: 1_360, height: 1_160 })
   await heading(tab, 'Overview').waitFor()
   return tab
 }
 
-async function photograph (name: string, tab = page): Promise<void> {
+async function photograph (name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder === undefined) return
-  await tab.locator('main:not(:has([aria-busy]))').waitFor()
-  await tab.screenshot({ path: join(folder, `${name}.png`), fullPage: true })
+  await page.locator('main:not(:has([aria-busy]))').waitFor()
+  await page.evaluate('scrollTo(0, 0)')
+  await page.screenshot({ path: join(folder, `${name}.png`) })
 }
 
 const link = (within: Page | Locator, name: string): Locator => within.getByRole('link', { name, exact: true }).first()
 const card = (title: string): Locator =>
   page.locator('section', { has: page.getByRole('heading', { name: title, exact: true }) })
-const problem = (cause: RegExp, tab = page): Locator => tab.locator('.problem', { hasText: cause }).first()
+const problem = (cause: RegExp): Locator => page.locator('.problem', { hasText: cause }).first()
 const criticalVerdict = (): Locator => page.getByRole('banner').getByText('critical')
 
 async function openMenu (section: string): Promise<void> {
@@ -111,9 +113,9 @@ t.before(async () => {
   await cluster.hivemind('role', 'enable', 'nginx', '--on', 'b')
   await cluster.hivemind('image', 'import', IMAGE, await writeImage(fleet.directory))
   await apply(200)
-  customers = setInterval(buy, 250)
   browser = await openBrowser()
   page = await signIn('otto', 'operator')
+  customers = setInterval(buy, 250)
 })
 t.afterEach(async t => { if (!t.passing()) await photograph(t.name) })
 t.teardown(async () => {
@@ -146,7 +148,7 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   await text(page, /CPU \d+% · memory [\d.]+ .iB · disk [\d.]+ .iB/).waitFor()
   await photograph('application')
   await link(page, 'report 1').click()
-  await lines.getByText('7 orders').waitFor()
+  await lines.getByText(/^\S+ +shop.report.run-1 +7 orders$/).waitFor()
 })
 
 t.test('an operator finds a hung application, and restarts it', async t => {

@@ -187,8 +187,10 @@ export const unmute = ({ role, type, object }: ClusterProblem): Action => ({
 export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | 'remedy'>): readonly Action[] {
   const [kind = '', name = '', service] = object.split('/')
   const ofService = service === undefined ? [restart(name)] : [restart(name, service), runJob(name, service)]
+  const [app = '', part = ''] = name.split('.') // The name of a replica begins with its application and its service.
   const actions = new Map([
-    ['app', [...ofService, rollBack(name), backUp(name)]], ['vm', [startGuest(name), restartGuest(name)]],
+    ['app', [...ofService, rollBack(name), backUp(name)]],
+    ['vm', [startGuest(name), restartGuest(name), restart(app, part)]],
     ['node', [endDrain(name)]]
   ])
   return actions.get(kind)?.filter(({ command }) => remedy.includes(commandText(command))) ?? []

@@ -64,6 +64,9 @@ export const dateText = (time: number): string => `${day.format(time)}, ${clock.
 /** Where the cluster has forgotten the name of a removed node, its ID stands in. */
 export const nodeText = (name: string): string => /^12D3Koo\w{45}$/.test(name) ? `…${name.slice(-6)} (removed)` : name
 
+/** @param author - such as `person:ann@a` */
+export const authorText = (author: string): string => author.replace(/^(person|account):|@[^@]*$/g, '')
+
 export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
 /** A command that a POSIX shell splits into these words, whatever they contain. Zsh expands a first `=`. */

@@ -17,7 +17,8 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
     'valid, renewal fails', 'needs DNS', 'not ordered', 'doubtful', 'missed'
   ],
   bad: [
-    'unreachable', 'failed', 'failing', 'lost', 'unhealthy', 'invalid', 'expired', 'critical', 'different', 'refused'
+    'unreachable', 'failed', 'failing', 'lost', 'unhealthy', 'invalid', 'expired', 'critical', 'different', 'refused',
+    'down'
   ]
 }
 const TONES = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.map(state => [state, tone as Tone])))

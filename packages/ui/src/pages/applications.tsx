@@ -13,7 +13,7 @@ import { Empty, Loaded, WithRole } from '../components/results.tsx'
 import { type Column, FilteredTable, Table } from '../components/table.tsx'
 import { Age, Link, Meter, State } from '../components/values.tsx'
 import { hrefOf } from '../model/address.ts'
-import { bytesText, capitalised, countText, nodeText } from '../model/format.ts'
+import { authorText, bytesText, capitalised, countText, nodeText } from '../model/format.ts'
 import { canRestart, canRollBack, readyShare, releaseText, revisionsOf, rolloutText } from '../model/rollout.ts'
 import { toneOf } from '../model/states.ts'
 import { useParameter } from '../navigation.ts'
@@ -101,9 +101,11 @@ const Services = ({ app }: AppProps): JSX.Element =>
 
 function Service ({ app, service }: AppProps & { readonly service: ServiceStatus }): JSX.Element {
   const { service: name, state, imageSource, ready, wanted, note } = service
+  // The deployer says `starting` whenever replicas are missing.
+  const shown = state !== 'starting' || app.state !== 'incomplete' ? state : ready === 0 ? 'down' : 'incomplete'
   return <li>
     <div class='line'>
-      <b>{name}</b><State state={state} /><code class='muted'>{imageSource}</code>
+      <b>{name}</b><State state={shown} /><code class='muted'>{imageSource}</code>
       <span class='push'><Readiness text={`${ready}/${wanted} ready`} /></span>
       {canRestart(app) && state !== 'finished' && <>
         <ActionButton action={scale(app.app, name, String(wanted))} /><ActionButton action={restart(app.app, name)} />
@@ -147,7 +149,8 @@ function Release ({ app, release }: AppProps & { readonly release: ReleaseStatus
       {state === 'retired' && <span class='push'><ActionButton action={restore(app.app, number)} /></span>}
     </div>
     <small class='muted'>
-      {capitalised(origin)} by {author}, <Age at={at} />{changed.length > 0 && ` · changed ${changed.join(', ')}`}
+      {capitalised(origin)} by {authorText(author)}, <Age at={at} />
+      {changed.length > 0 && ` · changed ${changed.join(', ')}`}
     </small>
     {reason && <p>{reason}</p>}
     {replica && <p><a href={hrefOf('guests', replica)}>Logs of {replica}</a></p>}

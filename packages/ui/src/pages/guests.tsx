@@ -1,6 +1,6 @@
 /** Containers and virtual machines, and what they print. */
 import type { JSX } from 'preact'
-import { moveGuest, restartGuest, startGuest, stopGuest } from '../agent/actions.ts'
+import { moveGuest, restart, restartGuest, startGuest, stopGuest } from '../agent/actions.ts'
 import { ActionButton } from '../components/actions.tsx'
 import { Output } from '../components/output.tsx'
 import { GuestCharts, useGuestUsage } from './usage.tsx'
@@ -96,13 +96,14 @@ function Definition ({ guest }: { readonly guest: Guest }): JSX.Element {
   </Card>
 }
 
-/** The deployer starts and stops a replica, and only one with volumes moves. */
+/** A replica is restarted with its service, and moves only if it has volumes. */
 function GuestActions ({ guest }: { readonly guest: Guest }): JSX.Element {
-  const { name, state, node, tags: { 'hivemind-app': app }, volumes = [] } = guest
+  const { name, state, node, tags: { 'hivemind-app': app, 'hivemind-service': service }, volumes = [] } = guest
   const nodes = (useQuery(queries.hypervisors).value ?? []).filter(one => one.name !== node && one.state === 'ready')
     .map(({ name, freeMemoryMiB }) => [name, `${name} (${bytesText((freeMemoryMiB ?? 0) * MIB)} free)`] as const)
   const canMove = node !== '' && state !== 'migrating' && nodes.length > 0 && (app === undefined || volumes.length > 0)
   const actions = [
+    ...app !== undefined && service !== undefined && state !== 'stopped' ? [restart(app, service)] : [],
     ...app !== undefined ? [] : state === 'stopped' ? [startGuest(name)] : [restartGuest(name), stopGuest(name)],
     ...canMove ? [moveGuest(name, nodes)] : []
   ]

@@ -9,7 +9,7 @@ import { Card } from '../components/layout.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Age, State } from '../components/values.tsx'
 import { hrefOf } from '../model/address.ts'
-import { durationText } from '../model/format.ts'
+import { authorText, durationText } from '../model/format.ts'
 
 const RUNS_SHOWN = 10
 
@@ -24,7 +24,7 @@ const columnsOf = (app: string): ReadonlyArray<Column<RunStatus>> => [
     cell: ({ state, exitCode, note }) => <><State state={state} /> {exitCode ? `exit code ${exitCode}` : note}</>
   },
   { title: 'Ordered', value: row => row.at, cell: row => <Age at={row.at} />, isMinor: true },
-  { title: 'By', value: row => row.by, isMinor: true },
+  { title: 'By', value: row => authorText(row.by), isMinor: true },
   {
     title: 'Took', value: row => row.seconds, isNumber: true,
     cell: ({ state, service, run, seconds }) => state === 'waiting' || state === 'running'

@@ -62,11 +62,12 @@ const OUTAGES_SHOWN = 3
 
 function Rates ({ slots }: { readonly slots: readonly RouteHistoryRow[] }): JSX.Element {
   const slotMs = slotMsOf(useHours(1))
+  const latestAt = Date.parse(slots.at(-1)?.at ?? '')
   return <>
     <Chart slots={slots} slotMs={slotMs} series={RATES} format={numberText} height={180} />
     {outagesIn(slots, slotMs).slice(-OUTAGES_SHOWN).reverse().map(({ from, to, errors, requests }) =>
       <p key={from} class='note bad'>
-        <b>Outage</b> from {clockText(from)} until {to > Date.now() ? 'now' : clockText(to)}:
+        <b>Outage</b> from {clockText(from)} until {to > latestAt ? 'now' : clockText(to)}:
         {' '}{numberText(errors)} of {countText(requests, 'request')} failed.
       </p>)}
   </>
