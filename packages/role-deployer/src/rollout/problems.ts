@@ -93,7 +93,9 @@ function startRemedy (outcomes: readonly Outcome[], at: Situation): string {
 function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   const { service: { name, target }, next, passed, gates } = outcome
   if (target === undefined || next === undefined || at.isChanged(target) || passed >= next.wanted) return []
-  if (!at.timers.hasLasted(`missing ${at.name} ${name}`, LIMITS_MS.missing)) return []
+  // A node reports a replica that crashes, but only this problem tells that the last one hangs.
+  const hangs = passed === 0 && outcome.replicas.some(one => one.health === 'unhealthy' || healingRestartsOf(one) > 0)
+  if (!at.timers.hasLasted(`missing ${at.name} ${name}`, LIMITS_MS.missing) && !hangs) return []
   const replica = next.members.find(one => gates.get(one)?.isPassed === false)
   const isMoving = replica?.phase !== 'unknown' && Boolean(replica?.row.definition['moveTo'])
   const isDown = passed === 0 && !isMoving && next.leaving.every(({ phase }) => phase !== 'running')

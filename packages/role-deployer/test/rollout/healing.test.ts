@@ -49,6 +49,13 @@ t.test('a replica that keeps hanging waits longer each time, is a problem, and i
   t.same([model.running, model.problems], [['shop.web.1 on b'], []])
 })
 
+t.test('a service whose last replica fails its health check is a problem at once', async t => {
+  const model = await serving({ db: DB })
+  failChecks(model, true)
+  await model.wait(10_000)
+  t.match(model.problems, [{ type: 'replicas-missing', severity: 'critical', cause: /health check/ }])
+})
+
 t.test('ten healthy minutes let a replica begin afresh', async t => {
   const model = await serving({ web: { ...WEB, replicas: 1 } }, 0)
   await hang(model, first(model))
