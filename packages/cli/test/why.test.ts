@@ -42,10 +42,12 @@ t.test('an agent of an older release is named as the reason', async t => {
   t.match(await withAgent(t, { ...noRoles, why }, ['why', 'b']), { exit: 2, err: /older than 0.1.2.*log search/s })
 })
 
-t.test('host and path that name nothing are tried as the key and the name of a route', async t => {
+t.test('a URL is tried as the key and the name of each route that may serve it', async t => {
   const why = () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404, exit: 5 }) })
-  const { exit, asked } = await withAgent(t, { ...noRoles, why }, ['why', 'shop.test/api'])
+  const { exit, asked } = await withAgent(t, { ...noRoles, why }, ['why', 'https://shop.test/api?a=1'])
   t.equal(exit, 5)
-  t.match(asked.slice(-3), ['shop.test/api', 'route/route-shop.test/api', 'route/shop.test_api']
-    .map(object => ({ query: { object } })))
+  t.match(asked.slice(-5), [
+    'https://shop.test/api?a=1', 'route/route-shop.test/api', 'route/shop.test_api', 'route/route-shop.test',
+    /^route\/shop\.test$/
+  ].map(object => ({ query: { object } })))
 })

@@ -8,6 +8,8 @@ import { resultOf } from '../../output/reply.ts'
 import { showOrWatch } from '../../output/watch.ts'
 import { explanationsText, localZone } from './why-text.ts'
 
+const PATH_PARTS_MAX = 4
+
 export const why = defineCommand({
   name: 'why',
   about: 'Tell what is wrong with a route, application, node, role or anything else, and how it came to its state.',
@@ -45,13 +47,19 @@ async function askWhy (client: Client, names: readonly string[]): Promise<Reply<
   throw unknown
 }
 
-/** The agent knows no hosts and paths. It finds a route by its unique key, and one that is gone by its usual name. */
+/**
+ * The agent knows no hosts and paths. It finds a route by its unique key, and one that is gone by its usual name. The
+ * address of a page leads to the route with the longest beginning of its path.
+ */
 function routeNames (object: string): readonly string[] {
   const digestOf = (text: string): string => hash('sha256', text)
   try {
-    const match = parseMatch(object.replace(/^route\//, ''))
-    if (!/[.*:]/.test(match.host)) return []
-    return [`route/${routeKey(match, digestOf)}`, `route/${routeName(match, digestOf)}`]
+    const { host, path } = parseMatch(object.replace(/^route\/|^https?:\/\/|[?#].*/g, ''))
+    if (!/[.*:]/.test(host)) return []
+    const parts = path.split('/')
+    const above = parts.slice(0, PATH_PARTS_MAX).map((_, at) => parts.slice(0, at + 1).join('/') || '/').reverse()
+    return [...new Set([path, ...above])].map(path => ({ host, path }))
+      .flatMap(match => [`route/${routeKey(match, digestOf)}`, `route/${routeName(match, digestOf)}`])
   } catch { return [] }
 }
 
