@@ -55,11 +55,12 @@ async function leadsOf ({ suspects: [first], objects }: Diagnosis, { history, gr
   const changesOf = async (object: string): Promise<readonly Entry[]> =>
     (await history.about(graph.keyOf(object), READ_MAX.changes))
       .filter(({ at }) => since === undefined || (at >= since - LEAD_MS.before && at <= since + LEAD_MS.after))
-  // The log has nothing about the silence of a node.
-  const [deepest] = first.type === 'silent' ? [] : await changesOf(first.object)
-  const others = await Promise.all(objects.slice(0, READ_MAX.objects).map(changesOf))
+  // The log has nothing about the silence of a node, and the object's own changes are told as its stories.
+  const [deepest] = first.type === 'silent' || first.path.length === 1 ? [] : await changesOf(first.object)
+  const others = await Promise.all(objects.slice(1, READ_MAX.objects).map(changesOf))
   const [ordered] = others.flat().filter(entry => authorOf(entry).isPerson && entry.index > (deepest?.index ?? 0))
     .sort((one, other) => other.index - one.index)
-  const isTimed = since !== undefined || (first.type === 'halted' && deepest === undefined)
-  return [isTimed ? ordered : undefined, deepest].filter(entry => entry !== undefined)
+  // An order has no time of its own. A service that is scaled to zero has no entries either: its application has them.
+  const isSuspect = since !== undefined || (first.type === 'halted' && first.path.length > 1 && deepest === undefined)
+  return [isSuspect ? ordered : undefined, deepest].filter(entry => entry !== undefined)
 }
