@@ -14,6 +14,7 @@ import { tortureStandbys } from './torture/applications/standbys.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
 import { FAULTS } from './torture/faults.ts'
 import { fillLog } from './torture/fill.ts'
+import { INCIDENT_NAMES, tortureIncidents } from './torture/incidents/run.ts'
 import { killCycles } from './torture/kill.ts'
 import { torture } from './torture/run.ts'
 import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
@@ -30,6 +31,7 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --upgrade COMMIT
        npm run torture -- [--updates N] [--uploads N] [--rollouts N] [--jobs N] [--healing] [--reboots] [--seed N]
        npm run torture -- --setup PARTS
+       npm run torture -- --incidents LIST
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
@@ -44,6 +46,8 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --requests N  instead: N web requests through two balancers while instances and routes change
   --clusters    instead: two clusters share a route; one is overloaded, then loses its instance
   --upgrade COMMIT  instead: upgrade three voters of that release under writes, and print the longest pause
+  --incidents LIST  instead: stage incidents, which status must show and why must explain; all, or some of
+${INCIDENT_NAMES.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`).trimEnd()}
   --setup PARTS instead: set up and upgrade machines over ssh; all, or some of mixed,cuts,upgrade,firewalls
   --updates N   instead: update an application N times under load, then apply three bad versions
   --uploads N   instead: update a service with an uploads volume N times in each order, under load
@@ -78,6 +82,7 @@ const { values } = parseArgs({
     requests: { type: 'string' },
     clusters: { type: 'boolean' },
     upgrade: { type: 'string' },
+    incidents: { type: 'string' },
     setup: { type: 'string' },
     updates: { type: 'string' },
     uploads: { type: 'string' },
@@ -115,7 +120,11 @@ async function hurt (): Promise<number> {
   return await torture({ faults, cycles, minutes, seed: seedOf(), say })
 }
 
+const incidentsIn = (list: string): readonly string[] =>
+  list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
+
 async function broken (): Promise<number> {
+  if (values.incidents !== undefined) return await tortureIncidents(say, incidentsIn(values.incidents))
   if (values.setup !== undefined) return await tortureSetup(say, values.setup)
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
   if (values.backups !== undefined) return await tortureBackups(say, whole(values.backups, 30), seedOf())
@@ -142,7 +151,7 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (isForApplications || values.backups !== undefined || values.standbys !== undefined) enterOwnNetwork()
+  if (isForApplications || (values.backups ?? values.standbys ?? values.incidents) !== undefined) enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }
