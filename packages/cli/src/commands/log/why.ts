@@ -54,7 +54,7 @@ async function askWhy (client: Client, names: readonly string[]): Promise<Reply<
 function routeNames (object: string): readonly string[] {
   const digestOf = (text: string): string => hash('sha256', text)
   try {
-    const { host, path } = parseMatch(object.replace(/^route\/|^https?:\/\/|[?#].*/g, ''))
+    const { host, path } = parseMatch(object.replace(/^route\/|[?#].*/g, ''))
     if (!/[.*:]/.test(host)) return []
     const parts = path.split('/')
     const above = parts.slice(0, PATH_PARTS_MAX).map((_, at) => parts.slice(0, at + 1).join('/') || '/').reverse()
