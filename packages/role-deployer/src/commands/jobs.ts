@@ -42,8 +42,7 @@ function listJobs ({ name }: z.output<typeof appInput>, { view }: OrderContext) 
 }
 
 export function jobAsks (desk: OrderDesk): Readonly<Record<string, Ask<unknown, RoleState>>> {
-  const inTurn =
-    <Input>(answer: (input: Input, context: OrderContext, at: number) => Promise<object>) =>
+  const inTurn = <Input>(answer: (input: Input, context: OrderContext, at: number) => Promise<object>) =>
     async (input: Input, context: OrderContext) =>
       await desk.take(context, async at => await answer(input, context, at))
   const audit = ({ name, service }: z.output<typeof target>): string => `${name} ${service}`

@@ -5,9 +5,10 @@
  * replaced. The change to `running` names one guest, and only that one is ever started. The guest is removed after the
  * result is recorded. So a new holder neither repeats a run nor forgets one.
  */
-import { stoppedReplica } from '@hivemind/contracts'
+import { GUEST_KINDS, stoppedReplica } from '@hivemind/contracts'
 import { type Run, runName } from '../kinds.ts'
 import type { RecordedRun, Replica } from '../rollout/cluster.ts'
+import { volumeResource } from '../rollout/names.ts'
 import { describeExit, isStuck, preparationGate } from '../rollout/services/gates.ts'
 import { describeTimeout } from '../rollout/services/job.ts'
 import { create, departureOf, isDown, isSilent, lackOf, start } from '../rollout/services/replicas.ts'
@@ -56,7 +57,7 @@ function prepare (run: RecordedRun, scene: Scene): string {
   }
   const guest = guestOf(run, scene)
   const gate = guest === undefined ? null : preparationGate(guest, at)
-  const obstacle = lackOf(version, at) || (isOfJob(run) ? dependencyLackOf(version, scene) : '')
+  const obstacle = lackOf(version, at) || moveOf(version, at) || (isOfJob(run) ? dependencyLackOf(version, scene) : '')
   const note = obstacle || gate?.note || 'it starts'
   // A job can outwait a drain or a reboot, while a person wants an answer.
   const isLate = at.timers.hasLasted(`waiting ${run.row.id}`, LIMITS_MS.waitingRun)
@@ -73,9 +74,15 @@ function prepare (run: RecordedRun, scene: Scene): string {
   return note
 }
 
-/** A guest with volumes can only be on their node, even if that is being drained. */
+/** A guest with volumes can only be on their node, even if that is being drained. A move ends a job for good. */
 const isUsable = (guest: Replica, at: Situation): boolean =>
-  guest.isPinned ? guest.phase !== 'lost' : departureOf(guest, at) === undefined
+  guest.isPinned ? guest.phase !== 'lost' && !guest.row.definition['move'] : departureOf(guest, at) === undefined
+
+function moveOf ({ spec }: Version, { name: app, cluster }: Situation): string {
+  const moving = spec.volumes
+    .find(one => cluster.find(GUEST_KINDS.guest, volumeResource(app, one))?.definition['moveTo'])
+  return moving === undefined ? '' : `its volume ${moving.name} moves to another node`
+}
 
 /** A dump would fail while its database is being updated, or is still starting after a reboot. */
 function dependencyLackOf ({ spec }: Version, { serving, guests }: Scene): string {

@@ -30,17 +30,11 @@ export function runStatus (run: Run): RunStatus {
 export function runStatuses (app: string, cluster: Cluster, now: number): RunStatus[] {
   const guests = cluster.replicasOf(app)
   const { notes } = stepRuns(new Situation(app, { cluster, timers: new Timers(0), newNetworks: [] }), guests, now)
-  return cluster
-    .runsOf(app)
-    .toSorted((one, other) => other.at - one.at)
-    .map(run => {
-      const place = isOpenRun(run) && guestOf(run, { guests })?.phase !== 'running' ? undefined : run.guest
-      return {
-        ...runStatus(run),
-        note: notes.get(run) ?? run.note,
-        ...(place && { guest: { on: place.on, vm: place.vm } })
-      }
-    })
+  return cluster.runsOf(app).toSorted((one, other) => other.at - one.at).map(run => {
+    const place = isOpenRun(run) && guestOf(run, { guests })?.phase !== 'running' ? undefined : run.guest
+    const note = notes.get(run) ?? run.note
+    return { ...runStatus(run), note, ...place && { guest: { on: place.on, vm: place.vm } } }
+  })
 }
 
 export const jobStatuses = (application: Application, cluster: Cluster, now: number): JobStatus[] =>

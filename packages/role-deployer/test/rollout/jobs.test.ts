@@ -88,6 +88,15 @@ t.test('a run waits for the services that it depends on', async t => {
   t.same(statesOf(model), ['1 succeeded'])
 })
 
+t.test('a run waits while its volume moves', async t => {
+  const model = await scheduled({ volumes: [{ name: 'dumps', path: '/dumps' }] })
+  for (const [moveTo, minute, state] of [['b', 1.5, '1 waiting'], ['', 1.9, '1 succeeded']] as const) {
+    for (const volume of model.log.ofKind('vm')) model.log.change(volume, { moveTo })
+    await waitUntil(model, minute)
+    t.same(statesOf(model), [state])
+  }
+})
+
 t.test('a run whose node stays silent fails, and the job goes on elsewhere', async t => {
   const model = await scheduled()
   await model.until(() => model.running.length > 0)

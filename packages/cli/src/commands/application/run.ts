@@ -22,8 +22,8 @@ export const appRun = defineCommand({
   permission: shippedPermission(DEPLOYER, 'app-run'),
   about: 'Run a command in a new container of a service, and exit with its code.',
   details: 'The container has the image, environment, networks and volumes of the release that serves, and gets no ' +
-    'requests. The command gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave, unless ' +
-    'you give --detach. Every viewer can read its arguments in "app runs", so put no password there.',
+    'requests. The command gets stdin, and a terminal if stdin and stdout are one. It is ended when you leave, ' +
+    'unless you give --detach. Every viewer can read its arguments in "app runs", so put no password there.',
   examples: ['hivemind app run shop web -- ./manage.py shell', 'hivemind app run shop web --detach -- ./reindex.sh'],
   operands: [
     { name: 'NAME', about: 'Name of the application.' },

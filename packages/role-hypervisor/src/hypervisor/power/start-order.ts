@@ -24,7 +24,7 @@ export function areDependenciesUp (
     return other?.application === replica.application && definition['wanted'] === 'running' ? { id, ...other } : []
   })
   return replica.after.every(({ service, mustBeHealthy }) => {
-    const ids = new Set(wanted.filter(other => other.service === service).map(({ id }) => id))
+    const ids = new Set(wanted.filter(other => other.service === service && !other.job).map(({ id }) => id))
     return ids.size === 0 || running.some(({ id, isConfirmed }) => ids.has(id) && (isConfirmed || !mustBeHealthy))
   })
 }
