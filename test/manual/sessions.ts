@@ -7,7 +7,7 @@ export const SESSIONS = {
   cluster: [
     installed(
       'access', 'console', 'secrets', 'monitoring', 'mute',
-      'troubleshooting', 'why', 'upgrades', 'configuration', 'nodes',
+      'troubleshooting', 'upgrades', 'configuration', 'nodes',
       'recovery', 'backups'
     ),
     installed('write-a-role', 'roles', 'tasks', 'processes')
@@ -23,7 +23,8 @@ export const SESSIONS = {
   ],
   traffic: [
     installed(
-      'traffic', 'load-tests', 'shadows', 'route-access', 'cache', 'tcp-routes', 'https', 'floating-ip', 'clusters'
+      'traffic', 'why',
+      'load-tests', 'shadows', 'route-access', 'cache', 'tcp-routes', 'https', 'floating-ip', 'clusters'
     ),
     installed('dns', 'ssh-proxy'),
     installed('machine-pools', 'grow-a-web-service')
