@@ -11,6 +11,7 @@ import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
 import { Cleanup } from '../support/cleanup.ts'
 import { expectOk, until } from '../support/fleet.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
+import { topOf } from '../support/why.ts'
 import { get } from './load.ts'
 import { APP, Shop, WEB } from './shop.ts'
 
@@ -77,6 +78,14 @@ t.test('a process that is killed for memory is counted, and shown with the limit
   t.equal((await exec('busybox dd if=/dev/zero of=/dev/null bs=100M count=1')).code, 137)
   await until('the count', async () => ((await web())?.memoryKills ?? 0) > 0)
   t.match(await web(), { memoryLimit: '32.0 MiB' })
+})
+
+t.test('why leads from the site to the replica that lacks memory', async t => {
+  const top = await until('the cause', async () => {
+    const lines = topOf(await cluster.hivemind('why', WEB))
+    return /lack of memory/.test(lines) && lines
+  })
+  t.match(top, /^route\/shop\.test\n.*its limit is 32\.0 MiB/s)
 })
 
 t.test('after a loss of power, a service starts when its database is healthy', async t => {

@@ -171,6 +171,15 @@ t.test('a problem ends when it is repaired, and its mute with it', async t => {
   t.match(await ran('notice test'), /webhook +sent/)
 })
 
+t.test('a problem that has ended is in the history once, although each voter has recorded it', async t => {
+  const history = await until('its end on all voters', async () => {
+    const text = await ran('problems --since 1h', 'd')
+    return text.includes('pump1') && text
+  })
+  t.match(history.split('\n').filter(line => line.includes('pump1')), { length: 1, 0: /^critical .* to .*pump1 leaks/ })
+  t.match(await ran('why pump1', 'd'), /removed fault\/pump1.*Problems that have ended:\n.*pump1 leaks/s)
+})
+
 t.test('a managed process that has failed is a problem', async t => {
   await fleet.run('a', ['process', 'add', 'fault-finder', '--on', 'd'])
   t.match(await problem('process-failed'), { object: /^process\/.*doomed/, cause: /has failed: .*1/, nodes: ['d'] })
@@ -212,6 +221,7 @@ t.test('a node that dies, its role and a lost quorum are problems, and Prometheu
   t.notOk((await prometheus.alerts()).some(({ alertname }) => alertname === 'HivemindNoQuorum'))
   await fleet.kill('b')
   await problem('no-quorum', 'a')
+  await until('the silent node', async () => /node b does not answer/.test(await ran('why role/fault-finder', 'a')))
   await alert('HivemindNoQuorum')
   await notice('began no-quorum')
   await t.rejects(fleet.agent('a').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })

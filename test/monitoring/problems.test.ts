@@ -19,6 +19,7 @@ import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
 import { runSystem, unavailable } from '../support/cleanup.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { Pebble } from '../support/pebble.ts'
+import { topOf } from '../support/why.ts'
 import { dashboardQueries, startPrometheus } from './prometheus.ts'
 
 const skip =
@@ -280,6 +281,15 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
         t.match((await fleet.run('b', line.split(' '))).stdout, Object.values(causes)[0] ?? '', `so does ${line} on b`)
     }
     t.match(await hivemind('role logs nginx'), /a: nginx: .*Connection refused/)
+  })
+
+  await t.test('why names the cause at its top, also on a node that does not vote', async t => {
+    const causes = {
+      'late.test': /service\/late: .*ECONNREFUSED/, 'inner.test': /service\/inner: .*127\.0\.0\.1 only/,
+      'huge': /no node can run it/, 'pool/px': /401/, 'role/pages': /exited 3 times/
+    }
+    for (const [missed, cause] of Object.entries(causes))
+      t.match(topOf((await fleet.run('b', ['why', missed])).stdout), cause, missed)
   })
 
   await t.test('Prometheus has an alert for each, and data for the dashboard', async t => {
