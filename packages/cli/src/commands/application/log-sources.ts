@@ -1,8 +1,7 @@
 /** The streams from which `hivemind app logs` reads: one for each node, or for each replica in release 0.1.2. */
 import { HivemindError } from '@hivemind/base'
-import {
-  type CaughtUp, type LogLine, type LogPlaces, type LogRequest, logTime, type PlacedReplica
-} from '@hivemind/contracts'
+import type { CaughtUp, LogLine, LogPlaces, LogRequest, PlacedReplica } from '@hivemind/contracts'
+import { logTime } from '@hivemind/system'
 import { errorOf } from '../../errors.ts'
 import type { Context } from '../../framework/context.ts'
 import { usageError } from '../../framework/options.ts'
