@@ -4,6 +4,7 @@ import { isStream, isUdp, permissionAdvice } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { substitutesOf } from './clusters/figures.ts'
 import type { Exchange } from './clusters/other-clusters.ts'
+import { heldPools } from './groups/hold.ts'
 import { admitsByName } from './groups/membership.ts'
 import type { Offer } from './instances/offers.ts'
 import type { Errors } from './monitoring/error-window.ts'
@@ -113,10 +114,12 @@ function noInstance (situation: RouteSituation): Finding {
     ? `no reachable node has a service ${target.service}${over} that passes its check${where}${grouped}`
     : `no address is known for ${to.join(', ')}`
   const substitutes = substitutesOf({ exchange })
-  const effect = isUdp({ host }) ? 'drops datagrams' : isStream({ host }) ? 'closes connections'
+  const isHeld = heldPools([route]).length > 0
+  const effect = isHeld ? 'holds its requests while its service restarts or moves'
+    : isUdp({ host }) ? 'drops datagrams' : isStream({ host }) ? 'closes connections'
     : substitutes === '' ? 'answers 503' : `sends its requests to ${substitutes}`
   return {
-    type: 'no-instance', severity: substitutes === '' ? 'critical' : 'warning',
+    type: 'no-instance', severity: substitutes === '' && !isHeld ? 'critical' : 'warning',
     cause: `the route has no instance, and ${effect}: ${untested || why}`,
     dependsOn: providersOf(situation), remedy: noInstanceRemedy(situation)
   }

@@ -20,6 +20,7 @@ import { GroupReporter } from './groups/reporter.ts'
 import { RouteHistory } from './history/route-history.ts'
 import { KeptInstances, preferListed } from './instances/kept-instances.ts'
 import { BALANCER_TAG } from './instances/offers.ts'
+import { readinessObstacle } from './instances/readiness.ts'
 import { AdmittedElsewhere } from './limits/shared-limits.ts'
 import { Listeners } from './listeners/listeners.ts'
 import { singleAddress } from './listeners/ports.ts'
@@ -151,6 +152,16 @@ export class WebProxy {
     const { view } = context
     if (view.routes.some(isStream) && this.#listeners.isOutdated(view, this.tcpRoutes(view).instancesOf))
       context.again(Date.now())
+  }
+
+  /** @returns why clients should not be sent to this balancer yet; empty if they can be */
+  async readiness (context: ProxyContext): Promise<string> {
+    await context.refresh()
+    if (!this.#hasStarted) return 'nginx is starting'
+    await this.send(context)
+    if (!this.#instances.isConfirmed) return 'nginx has not got its instances yet'
+    const { view } = context
+    return await readinessObstacle(this.#servedRoutes(view).filter(route => !isStream(route)), view, this.poolsOf(view))
   }
 
   /** Look up the names of servers again. */

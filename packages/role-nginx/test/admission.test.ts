@@ -4,7 +4,9 @@ import t from 'tap'
 import { admissionOf } from '../src/baselines/admission.ts'
 import { testInstance } from '../src/baselines/measurement.ts'
 import { testHeaders } from '../src/baselines/test-headers.ts'
+import { readinessObstacle } from '../src/instances/readiness.ts'
 import type { Route } from '../src/routes/route.ts'
+import { unusedPort } from './cluster.ts'
 import { Nginx, route, skip } from './nginx.ts'
 
 const POOL = 'service:shop'
@@ -28,6 +30,17 @@ t.test('a test has the headers that nginx sends for its route', { skip }, async 
     ['host', 'x-forwarded-host', 'x-forwarded-proto', 'x-tenant', 'x-layer'].map(name => headers[name]))
   t.strictSame(test, real)
   t.equal(test?.[0], 'inside.test')
+})
+
+t.test('a balancer is ready once it knows, has tested and can reach the instances', { skip }, async t => {
+  const instance = await nginx.serve('a', (_, answer) => answer.end())
+  const view = { services: { [POOL]: [instance] }, unknownNodes: [] }
+  t.match(await readinessObstacle([shop], { ...view, unknownNodes: ['b'] }, view.services), /services of b/)
+  t.match(await readinessObstacle([shop], view, {}), /has passed its test/)
+  const gone = { ...instance, port: await unusedPort() }
+  t.match(await readinessObstacle([shop], view, { [POOL]: [gone] }), /cannot reach/)
+  t.equal(await readinessObstacle([shop], view, view.services), '')
+  t.equal(await readinessObstacle([shop], { ...view, services: {} }, {}), '', 'no other balancer has one either')
 })
 
 t.test('a test guesses HTTPS and a name for a wildcard first', async t => {

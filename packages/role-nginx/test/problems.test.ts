@@ -22,6 +22,14 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteSituation>, RegExp]> =
   ['a route to files', { route: route('shop.test', '/', 'files:/srv'), instances: [] }, /^$/],
   ['maintenance', { route: route('shop.test', '/', 'service:shop', { maintenance: 'x' }), ...errors(9, 9) }, /^$/],
   ['no instance', { instances: [], ...errors(9, 9) }, /^critical no-instance: .*service shop that passes/],
+  [
+    'a service that moves',
+    {
+      route: route('shop.test', '/', 'service:shop', { hold: true, groups: [{ name: 'v1', weight: 1, instances: [] }] }),
+      instances: []
+    },
+    /^warning no-instance: .*holds its requests/
+  ],
   ['an unknown server', { route: route('shop.test', '/', 'http://db.test'), instances: [] }, /no address .*db.test/],
   ['no instance that passes the test', { instances: [], untested: 'b answers 500' }, /no-instance: .*b answers 500/],
   ['one instance that fails the test', { untested: 'c answers 500' }, /^warning test-fails: c answers 500/],

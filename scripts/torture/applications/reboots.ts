@@ -102,6 +102,8 @@ async function reboot (host: string, cluster: AppHosts, observers: Observers): P
   cluster.network.replaceHost(host)
   await pause(OFF_MS)
   await cluster.bringBack(host)
+  const { client } = cluster.fleet.agent(HOSTS.find(other => other !== host) ?? host)
+  await until(`the return of ${host}`, async () => (await client.status()).members.unreachable === 0)
   await cluster.hivemind('node', 'drain', host, '--undo')
   await until(`DNS with ${host}`, async () => observers.uses(host))
 }

@@ -41,6 +41,7 @@ export const nginx: ShippedRole = {
     {"name":"route-history","reads":true,"permission":{"needs":"viewer"}},
     {"name":"route-lift-limits","reads":false,"permission":{"needs":"operator"}},
     {"name":"admission","reads":true,"permission":{"needs":"viewer"}},
+    {"name":"readiness","reads":true,"permission":{"needs":"viewer"}},
     {"name":"shadow-start","reads":false,"permission":{"needs":"operator","stricter":{"needs":"admin","about":"with credentials"}}},
     {"name":"shadow-stop","reads":false,"permission":{"needs":"operator"}},
     {"name":"shadow-list","reads":true,"permission":{"needs":"viewer"}},

@@ -1,5 +1,6 @@
-/** The ask that agents send during a rolling update. It has no command. */
+/** The asks that are sent during a rolling update, and at the end of a drain. They have no commands. */
 import { ADMISSION, defineAsk } from '@hivemind/role'
+import * as z from 'zod'
 import { admissionOf } from '../baselines/admission.ts'
 import type { WebProxy } from '../proxy.ts'
 import type { RouteAsks } from './lookup.ts'
@@ -8,5 +9,7 @@ export const admissionAsks = (proxy: WebProxy): RouteAsks => ({
   [ADMISSION.ask]: defineAsk(ADMISSION.input, async (input, { view }) => {
     const routes = proxy.situation(view).routes.map(({ route }) => route)
     return await admissionOf(input, routes, view)
-  }, { needs: 'viewer', local: true })
+  }, { needs: 'viewer', local: true }),
+  readiness: defineAsk(z.strictObject({}), async (_, context) => ({ obstacle: await proxy.readiness(context) }),
+    { needs: 'viewer', local: true })
 })

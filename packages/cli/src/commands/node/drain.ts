@@ -1,6 +1,7 @@
 /** `hivemind node drain NAME`. */
 import type { Client } from '@hivemind/api'
-import { EXIT } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
+import { errorOf } from '../../errors.ts'
 import { defineCommand } from '../../framework/command.ts'
 import { type Context, pause } from '../../framework/context.ts'
 import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
@@ -8,6 +9,7 @@ import { dryRunOption, processPositionText } from '../process/process-options.ts
 import { dataMoved, strandedGuests } from './node-data.ts'
 
 const POLL_MS = 100
+const BALANCER_MS = { poll: 500, answer: 10_000, wait: 60_000 }
 
 export const nodeDrain = defineCommand({
   name: 'node drain',
@@ -20,7 +22,7 @@ export const nodeDrain = defineCommand({
   examples: ['hivemind node drain px-09 --reason "new kernel"', 'hivemind node drain px-09 --undo'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
-    undo: { kind: 'flag', about: 'Cancel the drain. Roles that have moved do not return.' },
+    undo: { kind: 'flag', about: 'Cancel the drain, once its balancer is ready. Roles that have moved do not return.' },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
       kind: 'duration',
@@ -28,13 +30,14 @@ export const nodeDrain = defineCommand({
       default: '10m',
       about: 'Maximum time to wait for guests after that.'
     },
-    detach: { kind: 'flag', about: 'Do not wait for guests.' },
+    detach: { kind: 'flag', about: 'Do not wait for guests, or with --undo for the balancer.' },
     'dry-run': dryRunOption,
     reason: reasonOption
   },
   async run ({ operands: [name = ''], options }, context) {
     const { undo, wait, reason } = options
     const client = await context.client()
+    if (undo && !options.detach && !options['dry-run']) await balancerReady(context, client, name)
     const reply = await client.call('member-drain', {
       params: { name }, body: { draining: !undo, dryRun: options['dry-run'], ...reasonOf(reason) }
     })
@@ -54,6 +57,33 @@ export const nodeDrain = defineCommand({
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial
   }
 })
+
+/** The end of a drain brings clients back to a balancer, which takes some seconds after a boot to serve them. */
+async function balancerReady ({ progress, io: { stop } }: Context, client: Client, node: string): Promise<void> {
+  const { items } = await client.call('role-list')
+  const holder = items.find(({ name }) => name === 'nginx')?.holding.find(({ id, name }) => [id, name].includes(node))
+  if (holder === undefined) return
+  const end = performance.now() + BALANCER_MS.wait
+  for (let shown = ''; ; await pause(BALANCER_MS.poll, stop)) {
+    if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', `${node} is still drained`))
+    const obstacle = await askReadiness(client, holder.id)
+    if (obstacle === '') return
+    if (performance.now() >= end) return progress.hint(`warning: the balancer of ${node} is not ready: ${obstacle}`)
+    if (obstacle !== shown) progress.step(`waiting for the balancer of ${node}: ${obstacle}`)
+    shown = obstacle
+  }
+}
+
+async function askReadiness (client: Client, on: string): Promise<string> {
+  try {
+    const deadlineMs = BALANCER_MS.answer
+    const reply = await client.askRole({ role: 'nginx', ask: 'readiness', on, reads: true, deadlineMs })
+    return reply.type === 'reply' ? (reply.reply.item.answer as { readonly obstacle: string }).obstacle : ''
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    return error.code === 'HIVE_ROLE_ASK' ? '' : error.message // A balancer of 0.1.2 has no such ask.
+  }
+}
 
 /** Wait until other nodes hold the roles. @returns the roles that stay */
 async function handedOver (
