@@ -1,0 +1,195 @@
+/** The problems of applications, guests and volumes, while all nodes run. */
+import { findProgram } from '@hivemind/system'
+import { jobProblems } from '../../packages/role-deployer/src/jobs/history.ts'
+import { problemsOf } from '../../packages/role-deployer/src/rollout/problems.ts'
+import { Model } from '../../packages/role-deployer/test/rollout/model.ts'
+import { ModelClient } from '../../packages/role-deployer/test/rollout/model-client.ts'
+import { serving, shop } from '../../packages/role-deployer/test/rollout/shop.ts'
+import {
+  conversionProblem, forwardingProblem, fullStorageProblems, growthProblem, hypervisorProblems, memoryKillProblem,
+  networkProblem, refusedPortProblem, sharedMemoryProblem, unusableRuncProblem
+} from '../../packages/role-hypervisor/src/hypervisor/problems.ts'
+import { clearNetworkProblems } from '../../packages/role-hypervisor/src/placement/checks/clear-networks.ts'
+import { runcWarnings } from '../../packages/role-hypervisor/src/placement/checks/runc.ts'
+import { failing, unconfirmed } from '../../packages/role-hypervisor/src/placement/fencing/problems.ts'
+import { placementProblems, problemOf } from '../../packages/role-hypervisor/src/placement/problems.ts'
+import { failedPromotion } from '../../packages/role-hypervisor/src/placement/standbys/status.ts'
+import type { PlacementView } from '../../packages/role-hypervisor/src/placement/view.ts'
+import { readVm, type Vm, type Volume } from '../../packages/role-hypervisor/src/shared/vm.ts'
+import { casesOf, dryRun, type Raised } from './case.ts'
+import { CONTAINER, type Site } from './site.ts'
+
+const NO_GUESTS: PlacementView = {
+  vms: new Map(), rows: new Map(), hosts: new Map(), members: new Map(), invalid: [], networks: [], nodeAddresses: [],
+  images: [], fences: []
+}
+const RUNC = findProgram('runc') ?? ''
+
+/** A guest, replica or volume of the real cluster. */
+async function vmOf (site: Site, name: string): Promise<Vm> {
+  const vm = readVm(JSON.parse(await site.run(`resource show vm/${name} -o json`)).item)
+  if (typeof vm === 'string') throw new Error(vm)
+  return vm
+}
+
+const ON_NODES = casesOf('hypervisor', [
+  {
+    raises: ['guest-fails vm/crash'], values: { OPTIONS: '--command ["/bin/busybox","sleep","1d"]' },
+    make: [`vm define crash ${CONTAINER} --hint a --command ["/bin/missing"]`, 'vm start crash --detach']
+  },
+  {
+    raises: ['guest-fails', 'storage-fails', 'port-refused', 'out-of-memory'],
+    values: { 'NODE': 'a', 'PORT:PORT': '8100:8000' }, options: dryRun('vm migrate'),
+    async compute (site) {
+      const [replica, volume] = [await vmOf(site, 'shop.web.1.1'), await vmOf(site, 'volume.shop_jobs')]
+      const guests = [replica, { ...volume, grows: true }, undefined]
+        .map(vm => ({ name: vm?.name ?? 'box', vm, shouldRun: true, failure: 'no space is left' }))
+      return [
+        ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
+        ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
+        memoryKillProblem(replica, 'a', 1, 0)
+      ]
+    }
+  },
+  {
+    raises: [
+      'storage-full', 'growth-fails', 'conversion-fails', 'shared-memory-fails', 'forwarding-unfiltered',
+      'network-fails'
+    ],
+    async compute (site) {
+      const volume = await vmOf(site, 'volume.ledger') as Volume
+      return [
+        ...fullStorageProblems(['local'], 'a'),
+        growthProblem(volume, 'b', 'EIO'), conversionProblem(volume, 'b', 'EIO'),
+        sharedMemoryProblem('a', 'EROFS'), forwardingProblem('a'), networkProblem('lan', 'a', 'dnsmasq has ended')
+      ]
+    }
+  }
+])
+
+const PLACEMENT = casesOf('hypervisor', [
+  {
+    raises: ['no-node vm/huge'],
+    make: ['vm define huge --driver container --image box --memory 4000G', 'vm start huge --detach']
+  },
+  {
+    raises: ['kept-disks'], options: dryRun('vm adopt'), ends: true,
+    make: [`vm define old ${CONTAINER} --hint a`, 'vm start old', 'vm stop old', 'resource remove vm/old']
+  },
+  {
+    raises: ['standby-unusable'], options: dryRun('volume define'),
+    make: [
+      'volume define mails --size 64M --standby 5s', 'volume define spool --size 64M',
+      `vm define mail ${CONTAINER} --volume mails:/mails --volume spool:/spool --hint a`, 'vm start mail'
+    ]
+  },
+  {
+    raises: ['promotion-failed'], options: dryRun('volume promote'),
+    compute: () => [{ ...failedPromotion('ledger', 'its last transfer failed'), object: 'vm/volume.ledger' }]
+  },
+  {
+    raises: ['restore-waits'],
+    async compute (site) {
+      const volume = await vmOf(site, 'volume.shop_data')
+      const found = problemOf({ ...volume, replaces: volume, problem: 'no node has room' } as never, NO_GUESTS, 0)
+      return found === null ? [] : [found]
+    }
+  },
+  {
+    raises: ['invalid-guest'], values: { JSON: '{"driver":"container","image":"box"}' },
+    compute: () => placementProblems({ ...NO_GUESTS, invalid: [{ id: 'R1', name: 'huge', problem: 'no driver' }] }, 0)
+  },
+  {
+    raises: ['network-unencrypted'], values: { NAME: 'safe', SUBNET: '10.98.0.0/24' },
+    compute: () => clearNetworkProblems({
+      networks: [{ id: 'R1', name: 'lan' }], nodeAddresses: ['a', 'b'].map(node => ({ network: 'R1', node })),
+      members: new Map(['a', 'b'].map(name => [name, { name, addresses: ['203.0.113.1:7400'] }]))
+    } as never)
+  },
+  {
+    raises: ['fence-fails', 'fence-unconfirmed'],
+    compute: () => [failing({ name: 'b', reachable: true }, '401'), unconfirmed({ lineage: '1' })]
+  },
+  {
+    raises: ['runc-unusable', 'runc-escapes'], values: { PATH: RUNC },
+    compute () {
+      const host = { name: 'a', offer: { runc: { version: '1.1.5', escapes: ['CVE-2024-21626'] } } }
+      // A test must not put a program into /usr/local.
+      const warnings = runcWarnings({ hosts: new Map([['a', host as never]]) })
+        .map(one => ({ ...one, remedy: one.remedy.replaceAll('/usr/local/sbin/runc', RUNC) }))
+      return [unusableRuncProblem('a', 'ENOENT'), ...warnings]
+    }
+  }
+])
+
+/** Let the deployer's model run until it has a type of problem. @param meanwhile - happens at each tick */
+async function modelWith (type: string, model: Model, meanwhile = (): void => {}): Promise<readonly Raised[]> {
+  await model.until(() => {
+    meanwhile()
+    return model.problems.some(one => one.type === type)
+  }, 3_600_000)
+  return model.problems
+}
+
+const CHECKED = { runtime: {}, container: { healthCheck: { command: ['true'] } } }
+
+const DEPLOYER = casesOf('deployer', [
+  {
+    raises: ['release-failed app/blog'], make: ['apply -f bad-blog.yaml --detach'], options: { apply: '-f blog.yaml' },
+    ends: true
+  },
+  {
+    raises: ['rollout-stalls'], make: ['apply -f stuck.yaml --detach'],
+    async compute () {
+      const model = new Model()
+      new ModelClient(model.log, 'stuck').apply({ migrate: { job: true } })
+      return await modelWith('rollout-stalls', model, () => {
+        for (const job of model.containers) job.startedAt &&= model.now
+      })
+    }
+  },
+  { raises: ['job-failed'], make: ['app trigger shop report'] },
+  {
+    raises: ['job-missed'],
+    compute: () => jobProblems('shop', 'report', [{ number: 2, at: 0, state: 'missed', note: 'no quorum' } as never])
+  },
+  {
+    raises: ['app-unreadable'],
+    async compute () {
+      const model = await serving({ web: {} }, 0)
+      for (const row of model.log.ofKind('hivemind-revision')) model.log.remove(row)
+      return await modelWith('app-unreadable', model)
+    }
+  },
+  {
+    raises: ['app-write-refused'],
+    compute: () => problemsOf({ situation: { name: 'shop' }, outcomes: [] } as never, 'the name is taken')
+  },
+  {
+    raises: ['release-stopped'],
+    async compute () {
+      const model = await serving()
+      model.client.apply(shop({ web: { image: 'differs' } }), { shadow: { promote: true } })
+      return await modelWith('release-stopped', model)
+    }
+  },
+  {
+    raises: ['replica-restarts'],
+    async compute () {
+      const model = await serving({ web: CHECKED }, 0)
+      return await modelWith('replica-restarts', model, () => {
+        for (const one of model.containers) one.hangs ||= one.health === 'healthy'
+      })
+    }
+  },
+  {
+    raises: ['replicas-missing'],
+    async compute () {
+      const model = await serving({ web: CHECKED }, 0)
+      for (const node of model.nodes) node.failsChecks = true
+      return await modelWith('replicas-missing', model)
+    }
+  }
+])
+
+export const GUESTS = [...ON_NODES, ...DEPLOYER, ...PLACEMENT]

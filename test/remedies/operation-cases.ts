@@ -1,0 +1,100 @@
+/** The problems of pools, backups and notices. */
+import { problemsOf } from '../../packages/role-backup/src/problems.ts'
+import { World } from '../../packages/role-backup/test/model.ts'
+import { fleetProblems, uncheckedProblems } from '../../packages/role-fleet/src/problems.ts'
+import { dataProblems, obstacleProblems } from '../../packages/role-fleet/src/scaling/obstacles.ts'
+import { channelProblems } from '../../packages/role-notifier/src/problems.ts'
+import { packageProblems } from '../../packages/role-package-server/src/problems.ts'
+import { until } from '../support/fleet.ts'
+import { casesOf, dryRun } from './case.ts'
+
+const NOTHING = { pools: [], invalid: [], budgets: [], now: 3_600_000 }
+
+const FLEET = casesOf('fleet', [
+  { raises: ['provider-refuses pool/px', 'below-minimum'], input: 'good.token' },
+  {
+    raises: ['machine-not-joined', 'machine-not-deleted', 'machine-unreachable'], options: dryRun('fleet delete'),
+    async compute (site) {
+      const name = await until('a machine', async () => /px-\w+/.exec(await site.run('fleet list'))?.[0])
+      const machines = (['booting', 'deleting', 'unreachable'] as const)
+        .map(state => ({ name, state, since: 0, reason: '' }))
+      const pool = { name: 'px', provider: 'hetzner', minimum: 0, failure: null, startFailure: null, reasons: [] }
+      return fleetProblems({ ...NOTHING, pools: [{ ...pool, machines }] })
+    }
+  },
+  {
+    raises: ['machine-not-reached', 'spares-missing', 'refresh-stopped'], values: { OPTIONS: '--maximum 2' },
+    compute: () => [
+      ...uncheckedProblems({ name: 'px' }, [{ name: 'px-1', pool: 'px', state: 'ready', unchecked: 'no answer' }]),
+      ...obstacleProblems({ name: 'px' } as never, { spares: 'no spare', refresh: 'its budget is spent' })
+    ]
+  },
+  {
+    raises: ['machine-holds-data'], options: dryRun('node drain'),
+    compute: () => dataProblems([{ name: 'b', why: 'idle' }], { nodes: [{ name: 'b', contents: 'a volume' } as never] })
+  },
+  {
+    raises: ['budget-50', 'budget-80', 'budget-100', 'budget-exhausted', 'invalid-pool'],
+    values: { 'AMOUNT': '90', 'CENTS': '9000', 'OPTIONS': '--maximum 2', 'KEY=VALUE': 'budget=9000' },
+    compute: () => fleetProblems({
+      ...NOTHING, invalid: [{ name: 'px', problem: 'its provider is unknown' } as never],
+      budgets: [
+        ...[50, 80, 100].map(spent => ({ pool: 'px', spent, budget: 100, isExhausted: false })),
+        { pool: null, spent: 100, budget: 100, isExhausted: true }
+      ]
+    })
+  }
+])
+
+const PACKAGE_SERVER = casesOf('package-server', [{
+  raises: ['package-missing'], values: { FILE: 'hivemind.deb' },
+  compute: () => packageProblems({ wanted: { sha256: 'f'.repeat(64) } as never, others: [] }, '')
+}])
+
+const NOTIFIER = casesOf('notifier', [
+  { raises: ['no-channel'], input: 'hook.url', ends: true },
+  {
+    raises: ['not-sent', 'recipient-refused'], values: { JSON: '{"from":"hive@example.org","to":["ops@example.org"]}' },
+    compute: () => channelProblems([['mail', { send: async () => [], refused: ['gone'], failure: { cause: '554' } }]])
+  }
+])
+
+const REPOSITORY = { REPOSITORY: '$PWD/repository', FILE: 'recovery.key' }
+
+/** The role's model, in which everything fails a day after its first backups. */
+async function failingBackups (isDamage: boolean): Promise<ReturnType<typeof problemsOf>> {
+  const world = new World()
+  await world.enable()
+  await world.run(10)
+  world.now += 86_400_000
+  for (const worker of world.holder.workers.values()) {
+    worker.lost = worker.subject.backups.map(({ name }) => name)
+    for (const activity of ['backup', 'save-images', 'fetch-images', 'prune'] as const)
+      worker.failures.set(activity, { cause: 'access denied', tries: 2, isDamage })
+  }
+  return problemsOf(world.holder).filter(({ object }) => object === 'app/shop')
+}
+
+const BACKUP = casesOf('backup', [
+  { raises: ['backups-stopped'], values: REPOSITORY, ends: true },
+  {
+    raises: ['backups-read-only'], values: REPOSITORY,
+    async compute () {
+      const world = new World()
+      await world.enable()
+      await world.run(10)
+      world.restore()
+      await world.run(1)
+      return problemsOf(world.holder)
+    }
+  },
+  {
+    raises: [
+      'backup-failed', 'image-backup-failed', 'image-restore-failed', 'backup-prune-failed', 'backup-missing',
+      'backup-damaged', 'backup-overdue'
+    ],
+    values: REPOSITORY, compute: async () => [...await failingBackups(false), ...await failingBackups(true)]
+  }
+])
+
+export const OPERATION = [...FLEET, ...PACKAGE_SERVER, ...NOTIFIER, ...BACKUP]

@@ -1,0 +1,120 @@
+/**
+ * Goal: every type of problem has a remedy whose commands work, and a link that leads to a page of the console. Method:
+ * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
+ * the others come from the real function that finds them. All commands are typed on the real cluster.
+ *
+ * Roles: all.
+ */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { underCauses } from '@hivemind/api/health'
+import t, { type Test } from 'tap'
+import { readDocuments } from '../../scripts/docs/documents.ts'
+import { problemTypes } from '../../scripts/docs/problem-types.ts'
+import { NO_BROWSER } from '../console/browser.ts'
+import { appsUnavailable } from '../support/app-hosts.ts'
+import { Cleanup, unavailable } from '../support/cleanup.ts'
+import { until } from '../support/fleet.ts'
+import { enterOwnNetwork } from '../support/host-network.ts'
+import { AGENT, LOST_VOTER, SPLIT_CLUSTER } from './agent-cases.ts'
+import { type Case, commandsOf, type Raised } from './case.ts'
+import { GUESTS } from './guest-cases.ts'
+import { Links } from './links.ts'
+import { DEAD_NODE, NO_QUORUM, REMOVED_NODE, UNSERVED } from './loss-cases.ts'
+import { OPERATION } from './operation-cases.ts'
+import { Site } from './site.ts'
+import { TRAFFIC } from './traffic-cases.ts'
+
+const skip = appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
+if (skip === false) enterOwnNetwork()
+
+const RUNNING = [...TRAFFIC, ...GUESTS, ...AGENT, ...OPERATION, ...LOST_VOTER]
+const ALL = [...RUNNING, ...DEAD_NODE, ...REMOVED_NODE, ...UNSERVED, ...SPLIT_CLUSTER, ...NO_QUORUM]
+/** With a problem, these print their findings and exit with another code than 0. */
+const DIAGNOSING = /^(role doctor|dns check|status|cp peers)\b/
+
+const typesOf = (cases: readonly Case[]): readonly string[] =>
+  [...new Set(cases.flatMap(({ from, raises }) => raises.map(one => `${from} ${one.split(' ')[0]}`)))].sort()
+
+const select = (problems: readonly Raised[], wanted: string): readonly Raised[] =>
+  problems.filter(({ type, object }) => wanted.includes(' ') ? `${type} ${object}`.startsWith(wanted) : type === wanted)
+
+await t.test('every type of problem in the sources has a case', async t => {
+  const { texts } = await readDocuments(join(import.meta.dirname, '..', '..'))
+  t.same(typesOf(ALL), problemTypes(texts))
+  t.comment(`${typesOf(ALL).length} types, ${typesOf(ALL.filter(({ compute }) => !compute)).length} on real agents`)
+})
+
+const cleanup = new Cleanup()
+
+async function raise (site: Site, { raises, compute }: Case): Promise<readonly Raised[]> {
+  const among = (problems: readonly Raised[]): readonly Raised[] => raises.flatMap(wanted => {
+    const found = select(problems, wanted)
+    if (found.length === 0) throw new Error(`no "${wanted}" in ${problems.map(one => `${one.type} ${one.object}`)}`)
+    return found
+  })
+  return compute === undefined
+    ? await until(raises.join(', '), async () => among(await site.problems()))
+    : among(await compute(site))
+}
+
+/** Raise all problems first, because they take ten seconds to appear, and one remedy may end several. */
+async function tryRemedies (t: Test, site: Site, links: Links, cases: readonly Case[]): Promise<void> {
+  for (const line of cases.flatMap(({ make = [] }) => make)) await t.resolves(site.run(line), line)
+  const raised = new Map<Case, readonly Raised[]>()
+  for (const one of cases) await t.resolves(async () => raised.set(one, await raise(site, one)), `${one.raises} appear`)
+  t.same(await links.follow([...raised.values()].flat()), [], 'each link leads to a page with its problem')
+  const typed = new Set<string>()
+  for (const [one, problems] of raised) {
+    for (const line of one.before ?? []) await t.resolves(site.run(line), line)
+    for (const { type, object, cause, remedy } of problems) {
+      t.comment(`${type} ${object}: ${cause} -> ${remedy}`)
+      if (/^(app\/|vm\/)shop\b/.test(object)) t.notMatch(remedy, /hivemind vm /, 'a replica gets no vm command')
+      for (const line of commandsOf(remedy, one).filter(line => !typed.has(line))) {
+        typed.add(line)
+        const { exit, out, err } = await site.type(line, one.on, one.input)
+        const hasDiagnosed = DIAGNOSING.test(line) && out !== '' && !err.includes('HIVE_')
+        t.ok(exit === 0 || hasDiagnosed, `hivemind ${line}`, { exit, out, err })
+      }
+    }
+  }
+  for (const wanted of cases.flatMap(({ ends, raises }) => ends ? raises : []))
+    await t.resolves(until(wanted, async () => select(await site.problems(), wanted).length === 0), `${wanted} ends`)
+}
+
+await t.test('remedies and links work', { skip }, async t => {
+  const site = new Site(cleanup)
+  t.teardown(async () => await site.stop().finally(() => cleanup.run()))
+  await site.start()
+  const links = await Links.open(site)
+  t.teardown(async () => await links.close())
+
+  const hasKvm = existsSync('/dev/kvm') && 'this machine may use KVM'
+  await t.test('a node without KVM says so', { skip: hasKvm || unavailable('qemu-system-x86_64') }, async t => {
+    t.match(await site.run('vm nodes'), /^a .* emulated$/m)
+  })
+
+  await t.test('while all nodes run', async t => await tryRemedies(t, site, links, RUNNING))
+
+  await t.test('after the death of a node, under which its effects are listed', async t => {
+    await site.hosts.lose('b')
+    const effects =
+      ['not-as-ordered', 'volume-lost', 'standby-behind', 'replicas-missing app/shop', 'no-instance route/queue']
+    await t.resolves(until('the effects', async () => {
+      const group = underCauses(await site.problems()).find(({ problem }) => problem.object === 'node/b')
+      return effects.every(wanted => select(group?.effects ?? [], wanted).length > 0)
+    }))
+    t.notMatch(await site.run('problems'), /guest volume\./)
+    await tryRemedies(t, site, links, DEAD_NODE)
+  })
+
+  await t.test('after its removal, when no remedy asks to bring it back', async t => {
+    await t.resolves(until('other remedies', async () =>
+      (await site.problems()).every(({ remedy }) => !/bring .*back/i.test(remedy))))
+    await tryRemedies(t, site, links, [...UNSERVED, ...REMOVED_NODE])
+  })
+
+  await t.test('without a quorum', async t => {
+    for (const cases of [SPLIT_CLUSTER, NO_QUORUM]) await tryRemedies(t, site, links, cases)
+  })
+})
