@@ -183,8 +183,8 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
   customers = setInterval(buy, 250)
   await openMenu('Overview')
   await criticalVerdict().waitFor()
-  await problem(/500/).waitFor()
-  await link(card('Applications'), 'shop').click()
+  await link(problem(/status 500/), `route ${HOST}`).click()
+  await link(page.locator('.page-head'), 'application shop').click()
   await card('Logs').getByText('cart 500').waitFor()
   await text(page, 'Release 3 serves.').waitFor()
   await photograph('bad-release')
@@ -255,7 +255,9 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
   await link(full, 'b').click()
   await card('Last hour').locator('canvas').waitFor()
   await photograph('full-node')
-  await link(card('Guests'), 'archive').click()
+  await link(card('Guests').getByRole('row').filter({ hasText: 'GiB' }), 'archive').click()
+  await card('Last hour').locator('canvas').nth(1).waitFor()
+  await photograph('guest')
   await confirm(page, 'Move')
   await link(card('Container'), 'c').waitFor()
   await until('two replicas', async () =>
@@ -266,7 +268,6 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
   }
   await page.locator('.page-head').getByText('running').waitFor()
   t.equal(cluster.containers('c').length, 1)
-  await photograph('guest')
 })
 
 t.test('the menu has roles and services, and no section without content', async t => {
@@ -281,5 +282,13 @@ t.test('the menu has roles and services, and no section without content', async 
   await page.getByRole('table', { name: '2 nodes' }).waitFor()
   await photograph('role')
   t.notMatch(await page.getByRole('navigation').innerText(), /Pools|Users/)
+})
+
+t.test('the log names a node that was removed', async t => {
+  await fleet.join('client', 'a')
+  await cluster.hivemind('node', 'tag', 'client', 'spare=yes')
+  await fleet.agent('a').client.call('member-remove', { params: { name: 'client' } }, { deadlineMs: 60_000 })
+  await openMenu('Log')
+  for (const deed of ['removed', 'tagged']) await text(page, `node client was ${deed}`).waitFor()
   for (const visitor of visitors) t.same(await visitor.leave(), [], 'no violation, reload or foreign request')
 })

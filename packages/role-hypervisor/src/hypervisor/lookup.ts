@@ -46,10 +46,12 @@ export class GuestLookup {
 
   /** The guests that have run on this node in the last hour, and are still here. */
   listMeasured (): readonly MeasuredGuest[] {
-    return [...this.#node.context().view.here].map(([id, { name }]) => ({
-      name, points: this.#node.guests()?.history.get(id) ?? [], isRunning: this.workerOf(id)?.fact?.state === 'running',
-      locate: () => this.#running(id)
-    })).filter(({ points }) => points.length > 0)
+    return [...this.#node.context().view.here].flatMap(([id, row]) => {
+      const [vm, points] = [readVm(row), this.#node.guests()?.history.get(id) ?? []]
+      if (typeof vm === 'string' || points.length === 0) return []
+      const isRunning = this.workerOf(id)?.fact?.state === 'running'
+      return [{ name: vm.name, reservedMiB: vm.memoryMiB, points, isRunning, locate: () => this.#running(id) }]
+    })
   }
 
   /** @throws when it does not run on this node */

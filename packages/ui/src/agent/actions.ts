@@ -193,7 +193,8 @@ export function repairsOf ({ object, remedy }: Pick<ClusterProblem, 'object' | '
     ['vm', [startGuest(name), restartGuest(name), restart(app, part)]],
     ['node', [endDrain(name)]]
   ])
-  return actions.get(kind)?.filter(({ command }) => remedy.includes(commandText(command))) ?? []
+  const commands = remedy.replaceAll(object, name) // Some commands also take KIND/NAME.
+  return actions.get(kind)?.filter(({ command }) => commands.includes(commandText(command))) ?? []
 }
 
 export const backUp = (name: string): Action => ({

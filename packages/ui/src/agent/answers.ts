@@ -39,6 +39,7 @@ export interface GuestSample { readonly at: string, readonly cpuPercent: number 
 
 export interface GuestUsage {
   readonly name: string
+  readonly reservedMiB: number
   /** Without its image and its volumes; null if it is not known. */
   readonly diskBytes: number | null
   readonly samples: readonly GuestSample[]

@@ -144,6 +144,9 @@ export const applicationOutput = (name: string, replica: string, count: number) 
 
 export const routes = ofRole<readonly answers.RouteRow[]>('nginx', 'route-list', {}, ['route'])
 export const route = (name: string) => ofRole<answers.Route>('nginx', 'route-show', { route: name }, ['route'])
+export const applicationOfRoute = (name: string) => ofAgent(
+  'resource-show', { params: { name: `route/${name}` } }, [], ({ item }) => item.tags['hivemind-app'] ?? ''
+)
 export const certificates =
   ofRole<readonly answers.CertificateRow[]>('certificates', 'certificate-list', {}, ['certificate'], SETTLED_MS)
 export const shadows = ofRole<readonly answers.ShadowRow[]>('nginx', 'shadow-list', {}, ['hivemind-shadow'])

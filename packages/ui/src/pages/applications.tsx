@@ -70,8 +70,10 @@ export function ApplicationPage ({ name }: { readonly name: string }): JSX.Eleme
   const isOfPart = ({ object }: { readonly object: string }): boolean => object.startsWith(`app/${name}/`) ||
     routes.some(one => object === `route/${one.name}`) ||
     app?.replicas.some(one => object === `vm/${one.name}`) === true
+  const isFailing = useQuery(queries.problems).value?.some(one => one.severity === 'critical' && isOfPart(one))
   return <Page
-    title={name} within='applications' state={app && <State state={app.state} />} about={app && rolloutText(app)}
+    title={name} within='applications' about={app && rolloutText(app)}
+    state={app && <State state={isFailing && app.state === 'settled' ? 'failing' : app.state} />}
     actions={app && <>
       {canRestart(app) && <ActionButton action={restart(name)} />}
       {canRollBack(app) && <ActionButton action={rollBack(name)} />}

@@ -11,17 +11,24 @@ import { Card, Columns, Facts, Page } from '../components/layout.tsx'
 import { Empty, Loaded } from '../components/results.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { Age, Link, State, Tags } from '../components/values.tsx'
-import { bytesText, countText, latencyText, tagTexts } from '../model/format.ts'
+import { bytesText, countText, latencyText, MIB, tagTexts } from '../model/format.ts'
 import { isReachable, nodeState, raftRole } from '../model/states.ts'
-import type { GuestRow } from '../agent/answers.ts'
+import type { GuestRow, GuestUsage } from '../agent/answers.ts'
 import { GUEST_COLUMNS } from './guests.tsx'
 import { NodeChart, NodeStats } from './usage.tsx'
 
 interface NodeProps { readonly node: MemberShown }
 
-const COLUMNS: ReadonlyArray<Column<GuestRow & { readonly diskBytes: number | null | undefined }>> = [
+const COLUMNS: ReadonlyArray<Column<GuestRow & { readonly usage: GuestUsage | undefined }>> = [
   ...GUEST_COLUMNS.filter(({ title }) => !['Node', 'Address', 'Problem'].includes(title)),
-  { title: 'Disk', value: row => row.diskBytes, cell: row => bytesText(row.diskBytes), isNumber: true, isMinor: true }
+  {
+    title: 'Reserved', value: row => row.usage?.reservedMiB, isNumber: true, isMinor: true,
+    cell: ({ usage }) => bytesText(usage && usage.reservedMiB * MIB)
+  },
+  {
+    title: 'Disk', value: row => row.usage?.diskBytes, isNumber: true, isMinor: true,
+    cell: ({ usage }) => bytesText(usage?.diskBytes)
+  }
 ]
 
 export function NodePage ({ name }: { readonly name: string }): JSX.Element {
@@ -46,8 +53,8 @@ function Guests ({ node }: NodeProps): JSX.Element | null {
   const hasGuests = Boolean(guests.value?.length)
   const { value: usages } = useQuery(hasGuests && isReachable(node) && queries.guestUsage(node.name))
   if (!hasGuests) return null
-  const disks = new Map(usages?.map(({ name, diskBytes }) => [name, diskBytes]))
-  const rows = guests.value?.map(row => ({ ...row, diskBytes: disks.get(row.name) })) ?? []
+  const byName = new Map(usages?.map(usage => [usage.name, usage]))
+  const rows = guests.value?.map(row => ({ ...row, usage: byName.get(row.name) })) ?? []
   return <Card title='Guests'>
     <Loaded result={guests}>{() => <Table noun='guest' columns={COLUMNS} rows={rows} />}</Loaded>
   </Card>

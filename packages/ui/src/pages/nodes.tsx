@@ -30,7 +30,7 @@ const reservedShare = ({ host }: NodeRow): number | null =>
 const COLUMNS: ReadonlyArray<Column<NodeRow>> = [
   { title: 'Name', value: row => row.name, cell: row => <Link to='nodes' name={row.name} />, weight: 2.5 },
   { title: 'State', value: nodeState, cell: row => <State state={nodeState(row)} />, weight: 2.7 },
-  { title: 'Raft', value: row => row.part, weight: 1.8 },
+  { title: 'Raft', value: row => row.part, weight: 1.9 },
   { title: 'Address', value: row => row.addresses[0], weight: 3.4, isMinor: true },
   { title: 'Version', value: row => row.version, weight: 1.6, isMinor: true },
   {
@@ -49,9 +49,9 @@ const USAGE_COLUMNS = NODE_MEASURES.map(({ label, value }): Column<NodeRow> => (
 }))
 
 const GUEST_COLUMNS: ReadonlyArray<Column<NodeRow>> = [
-  { title: 'Guests', value: row => row.host?.guests, weight: 1.5, isNumber: true, isMinor: true },
+  { title: 'Guests', value: row => row.host?.guests, weight: 1.6, isNumber: true, isMinor: true },
   {
-    title: 'Memory for guests', value: reservedShare, weight: 4, isMinor: true,
+    title: 'Memory for guests', value: reservedShare, weight: 4.4, isMinor: true,
     cell: row => row.host?.freeMemoryMiB != null &&
       <Meter share={reservedShare(row) ?? 0} text={`${bytesText(row.host.freeMemoryMiB * MIB)} free`} />
   }
@@ -65,6 +65,7 @@ export function NodesPage (): JSX.Element {
   const isMeasured = (result.value?.length ?? Infinity) <= MEASURED_MAX
   const { value: usages } = useQuery(isMeasured && queries.nodeUsages)
   const columns = [...COLUMNS, ...isMeasured ? USAGE_COLUMNS : [], ...hosts ? GUEST_COLUMNS : []]
+    .filter(({ title }) => !(isMeasured && hosts && title === 'Address')) // There is no room for all.
   const rows = useMemo(() => {
     const byName = new Map(hosts?.map(host => [host.name, host]))
     const samples = new Map(usages?.map(({ node, samples }) => [node, samples.at(-1)]))

@@ -11,7 +11,7 @@ import { ProblemsOf } from '../components/problems.tsx'
 import { Card, Columns, Facts, Page, Stat, Stats } from '../components/layout.tsx'
 import { Empty, Loaded } from '../components/results.tsx'
 import { type Column, Table } from '../components/table.tsx'
-import { Link, State } from '../components/values.tsx'
+import { Link, ObjectLink, State } from '../components/values.tsx'
 import { clockText, countText, latencyText, numberText, percentText } from '../model/format.ts'
 import { errorShare, NOW, outagesIn, slotMsOf, spanOf, sumOf, toneOfErrors, totalOf } from '../model/series.ts'
 import { endpointOf, healthOf } from './services.tsx'
@@ -84,10 +84,12 @@ export const RouteChart = ({ route }: { readonly route: string }): JSX.Element =
 export function RoutePage ({ name }: { readonly name: string }): JSX.Element {
   const result = useQuery(queries.route(name))
   const { value: route } = result
+  const { value: app } = useQuery(route !== undefined && queries.applicationOfRoute(route.name))
   const hours = useHours(1)
   const history = useQuery(route !== undefined && queries.traffic({ route: route.name, ...spanOf(hours) }))
   return <Page
-    title={route?.match ?? name} within='traffic' about={route && `Requests go to ${route.to}.`}
+    title={route?.match ?? name} within='traffic'
+    about={route && <>Requests go to {app ? <ObjectLink object={`app/${app}`} /> : route.to}.</>}
     actions={route && <HoursChoice hours={hours} />}
   >
     {route && <TrafficStats rows={history.value} route={route.name} />}

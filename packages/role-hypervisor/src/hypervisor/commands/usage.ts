@@ -9,6 +9,7 @@ import type { View } from '../view.ts'
 
 export interface MeasuredGuest {
   readonly name: string
+  readonly reservedMiB: number
   readonly points: readonly UsagePoint[]
   readonly isRunning: boolean
   /** @throws when it does not run, or its storage does not answer */
@@ -21,7 +22,7 @@ export const usageAsk = (list: () => readonly MeasuredGuest[]): Ask<unknown, Vie
   async ({ name }) => await Promise.all(list()
     .filter(guest => name === undefined ? guest.isRunning : guest.name === name)
     .map(async guest => ({
-      name: guest.name, diskBytes: await diskBytesOf(guest).catch(() => null),
+      name: guest.name, reservedMiB: guest.reservedMiB, diskBytes: await diskBytesOf(guest).catch(() => null),
       samples: guest.points.slice(name === undefined ? -1 : 0)
         .map(point => ({ ...point, at: new Date(point.at).toISOString() }))
     }))),
