@@ -164,6 +164,7 @@ t.test('an operator finds a hung application, and restarts it', async t => {
   await openMenu('Overview')
   const missing = problem(/0 of 1 replicas work/)
   await button(missing, 'Restart').waitFor()
+  await page.locator('.effects').getByText('the route has no instance').waitFor()
   await photograph('hung-overview')
   await link(missing, 'application shop/web').click()
   await card('Services').waitFor()

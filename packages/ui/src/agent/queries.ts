@@ -1,5 +1,5 @@
 /** All that the console reads, and when it may have changed. */
-import type { Args, Reply, RouteName } from '@hivemind/api'
+import type { Args, Reply, Resource, RouteName } from '@hivemind/api'
 import { verdictOf } from '@hivemind/api/health'
 import type {
   AppStatus, BackupEntry, JobStatus, LogLine, LogPlaces, RouteHistoryRow, RunStatus, ShadowReport
@@ -9,6 +9,7 @@ import type { Span } from '../model/series.ts'
 import type * as answers from './answers.ts'
 import { ask, askAll, call } from './calls.ts'
 import type { Answer, Query } from './query-cache.ts'
+import { ApiError } from './session.ts'
 
 export const DEPLOYER = 'hivemind-deployer'
 export const BACKUP = 'hivemind-backup'
@@ -27,6 +28,19 @@ const query = <Value>(
 const ofAgent = <Name extends RouteName, Value>(
   route: Name, args: Args<Name>, topics: readonly string[], pick: (reply: Reply<Name>) => Value, everyMs = SETTLED_MS
 ): Query<Value> => query([route, args], topics, everyMs, async () => ({ value: pick(await call(route, args)) }))
+
+/** A proxy that removes a path decodes the slash of `KIND/NAME`, which then matches no route. The list still works. */
+const ofResource = <Value>(kind: string, name: string, pick: (resource: Resource) => Value): Query<Value> =>
+  query(['resource', kind, name], [`resources/${kind}`], SETTLED_MS, async () => {
+    try {
+      return { value: pick((await call('resource-show', { params: { name: `${kind}/${name}` } })).item) }
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.status !== 404) throw error
+      const found = (await call('resource-list', { query: { kind } })).items.find(one => one.name === name)
+      if (found === undefined) throw error
+      return { value: pick(found) }
+    }
+  })
 
 const ofRole = <Value>(
   role: string, name: string, input: object, kinds: readonly string[], everyMs = MEASURED_MS
@@ -144,9 +158,7 @@ export const applicationOutput = (name: string, replica: string, count: number) 
 
 export const routes = ofRole<readonly answers.RouteRow[]>('nginx', 'route-list', {}, ['route'])
 export const route = (name: string) => ofRole<answers.Route>('nginx', 'route-show', { route: name }, ['route'])
-export const applicationOfRoute = (name: string) => ofAgent(
-  'resource-show', { params: { name: `route/${name}` } }, [], ({ item }) => item.tags['hivemind-app'] ?? ''
-)
+export const applicationOfRoute = (name: string) => ofResource('route', name, ({ tags }) => tags['hivemind-app'] ?? '')
 export const certificates =
   ofRole<readonly answers.CertificateRow[]>('certificates', 'certificate-list', {}, ['certificate'], SETTLED_MS)
 export const shadows = ofRole<readonly answers.ShadowRow[]>('nginx', 'shadow-list', {}, ['hivemind-shadow'])
@@ -176,9 +188,7 @@ export const users = ofRole<readonly answers.UserRow[]>('ssh-proxy', 'user-list'
 export const user = (name: string) => ofRole<answers.User>('ssh-proxy', 'user-show', { name }, ['user'])
 export const usages = ofRole<readonly answers.UsageRow[]>('accounts', 'user-usage', {}, ['user'], SETTLED_MS)
 export const usage = (name: string) => ofRole<answers.UsageRow>('accounts', 'user-usage', { name }, ['user'])
-export const isUserEnabled = (name: string) => ofAgent(
-  'resource-show', { params: { name: `user/${name}` } }, ['resources/user'],
-  ({ item }) => item.definition['enabled'] !== false
-)
+export const isUserEnabled = (name: string) =>
+  ofResource('user', name, ({ definition }) => definition['enabled'] !== false)
 export const sessions =
   query(['sessions'], ['members'], MEASURED_MS, () => askAll<answers.Session>('ssh-proxy', 'user-sessions'))
