@@ -28,8 +28,8 @@ function externalOf (key: string, definition: Value | undefined): Pick<ServiceDr
   if (definition === undefined || !isExternal(definition)) return {}
   const name = definition.checked(sharedNetworkName, externalNameOf(key, definition))
   if (name === undefined) return {}
-  definition.get('external').note(`another application must have a network with "name: ${name}"; ` +
-    'instead of the network of a proxy, give a service a route under x-hivemind')
+  definition.get('external').note(`this is the network of another application that has "name: ${name}"; ` +
+    'if it was for a proxy, give the service a route under x-hivemind instead')
   return { external: { name } }
 }
 

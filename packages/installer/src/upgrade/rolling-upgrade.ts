@@ -128,7 +128,8 @@ async function awaitHealth (
 
 function stoppedAt ({ member: { name }, machine: { destination } }: UpgradeNode, cause: Error): HivemindError {
   const hint = `Later nodes were not touched, and the next run begins with ${name}. As root on ${destination}, see why ` +
-    `with journalctl -u hivemind, or go back with: dpkg -i ${PREVIOUS} && systemctl start hivemind && rm ${UPGRADING}`
+    'with hivemind problems or journalctl -u hivemind, ' +
+    `or go back with: dpkg -i ${PREVIOUS} && systemctl start hivemind && rm ${UPGRADING}`
   const message = `the upgrade has stopped at node ${name}: ${cause.message}`
   return new HivemindError(errorOf('HIVE_INSTALL_UPGRADE_STOPPED', message, { hint }), { cause })
 }

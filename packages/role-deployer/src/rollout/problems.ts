@@ -66,7 +66,7 @@ function stalled (outcomes: readonly Outcome[], at: Situation): readonly Problem
   const late = outcomes.find(({ isDone }) => !isDone)
   const cause = isRemoving
     ? `it is not removed yet${left === undefined ? '' : `: ${left.row.name} on ${left.node?.name} has not stopped`}`
-    : `release ${release} does not get on${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
+    : `release ${release} is stuck${late === undefined ? '' : `: ${late.service.name}: ${noteOf(late)}`}`
   const remedy = isRemoving ? removalRemedy(left, name) : startRemedy(outcomes, at)
   const waiting = isRemoving ? left : late?.replicas.find(({ node }) => node?.reachable === false)
   const dependsOn = absentNodeOf(waiting)

@@ -4,13 +4,14 @@
  */
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { BACKUP_ROLE } from '@hivemind/contracts'
+import { BACKUP_ROLE, DEPLOYER } from '@hivemind/contracts'
 import type { Row } from './checks.ts'
 
 const NOTIFIER_ROLE = 'hivemind-notifier'
 const NAMES_SHOWN = 8
 
-interface Volume { readonly name: string, readonly backup?: unknown }
+interface Volume { readonly name: string, readonly application?: string, readonly backup?: unknown }
+interface Application { readonly name: string, readonly expiresAt?: string }
 
 /** @param roles - names of the enabled roles */
 export async function productionRows (client: Client, roles: readonly string[]): Promise<readonly Row[]> {
@@ -18,7 +19,7 @@ export async function productionRows (client: Client, roles: readonly string[]):
     roles.includes(BACKUP_ROLE)
       ? ['backups', 'ok', 'enabled']
       : ['backups', 'warning', 'not enabled', 'Choose where they go: hivemind backup enable REPOSITORY'],
-    ...roles.includes('placement') ? [await volumesRow(client)] : [],
+    ...roles.includes('placement') ? [await volumesRow(client, roles)] : [],
     roles.includes(NOTIFIER_ROLE)
       ? ['notices', 'ok', 'enabled']
       : ['notices', 'warning', 'nobody is told of problems, unless Prometheus watches the cluster',
@@ -26,10 +27,18 @@ export async function productionRows (client: Client, roles: readonly string[]):
   ]
 }
 
-async function volumesRow (client: Client): Promise<Row> {
+async function listOf<Item> (client: Client, name: string, ask: string): Promise<readonly Item[]> {
+  return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as readonly Item[]
+}
+
+/** A preview cannot have backups, so its volumes do not count. */
+async function volumesRow (client: Client, roles: readonly string[]): Promise<Row> {
   try {
-    const { item } = await client.call('role-look', { params: { name: 'placement', ask: 'volume-list' }, query: {} })
-    const names = (item.answer as unknown as readonly Volume[]).flatMap(one => one.backup === undefined ? one.name : [])
+    const applications = roles.includes(DEPLOYER) ? await listOf<Application>(client, DEPLOYER, 'app-list') : []
+    const previews = applications.filter(({ expiresAt }) => expiresAt !== undefined).map(({ name }) => name)
+    const names = (await listOf<Volume>(client, 'placement', 'volume-list'))
+      .filter(({ backup, application = '' }) => backup === undefined && !previews.includes(application))
+      .map(({ name }) => name)
     if (names.length === 0) return ['volumes', 'ok', 'each has a backup schedule']
     const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
     return ['volumes', 'warning', `without a backup: ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`,

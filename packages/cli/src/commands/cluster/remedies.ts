@@ -16,7 +16,7 @@ export function quorumRemedy ({ phase, quorum: { reachable, needed, voters } }: 
   if (phase === 'joining') return 'This agent knows the voters and the leader once it has joined.'
   if (reachable < needed) {
     return 'See which voters this agent does not reach: hivemind cp peers. Start them, or repair the network if they ' +
-      'are up. If their disks are lost for good: hivemind recover plan.'
+      'are up. If their disks are lost for good, stop this agent and run: hivemind recover plan DATA_DIRECTORY'
   }
   if (reachable < voters)
     return 'Start the voters that are down: hivemind cp peers. Replace one that is lost: hivemind cp replace OLD NEW.'
