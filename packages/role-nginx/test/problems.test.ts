@@ -25,7 +25,10 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteSituation>, RegExp]> =
   [
     'a service that moves',
     {
-      route: route('shop.test', '/', 'service:shop', { hold: true, groups: [{ name: 'v1', weight: 1, instances: [] }] }),
+      route: route('shop.test', '/', 'service:shop', {
+        hold: true,
+        groups: [{ name: 'v1', weight: 1, instances: [] }]
+      }),
       instances: []
     },
     /^warning no-instance: .*holds its requests/

@@ -1,6 +1,7 @@
 /** Finds the guests of this node for those who ask for one: commands, and the other node of a move. */
-import { whereAdvice } from '../shared/advice.ts'
+
 import type { Context } from '@hivemind/role'
+import { whereAdvice } from '../shared/advice.ts'
 import { factName, type GuestFact } from '../shared/facts.ts'
 import { readVm, type Vm, withDefinition } from '../shared/vm.ts'
 import type { ConsoleGuest } from './commands/console.ts'

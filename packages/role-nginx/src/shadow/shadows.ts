@@ -1,5 +1,5 @@
 /** Runs the shadows of the cluster on this balancer, and publishes their tallies. */
-import { idleShadowProblem } from '../problems.ts'
+
 import { readFileSync, rmSync } from 'node:fs'
 import {
   SHADOW_TALLIES, SHADOWS_MAX, type ShadowExample, type ShadowTally, shadowFactName, shadowTally
@@ -8,6 +8,7 @@ import type { Problem } from '@hivemind/role'
 import { type Endpoint, replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
 import { FILES } from '../nginx/files.ts'
+import { idleShadowProblem } from '../problems.ts'
 import type { TapQueue } from '../taps/tap-queue.ts'
 import { instancesOf, type Pools, type ProxyContext, type View } from '../view.ts'
 import { ShadowRun } from './run.ts'

@@ -1,19 +1,19 @@
 /** Containers and virtual machines, and what they print. */
 import type { JSX } from 'preact'
 import { moveGuest, restart, restartGuest, startGuest, stopGuest } from '../agent/actions.ts'
-import { ActionButton } from '../components/actions.tsx'
-import { Output } from '../components/output.tsx'
-import { GuestCharts, useGuestUsage } from './usage.tsx'
 import type { Guest, GuestRow } from '../agent/answers.ts'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { ActionButton } from '../components/actions.tsx'
 import { Why } from '../components/history.tsx'
-import { ProblemsOf } from '../components/problems.tsx'
 import { Card, Columns, Facts, Page } from '../components/layout.tsx'
+import { Output } from '../components/output.tsx'
+import { ProblemsOf } from '../components/problems.tsx'
 import { Empty, Loaded, WithRole } from '../components/results.tsx'
 import { type Column, FilteredTable } from '../components/table.tsx'
 import { Age, Link, Meter, State, Tags } from '../components/values.tsx'
 import { amountIn, bytesText, MIB, numberText, tagTexts } from '../model/format.ts'
+import { GuestCharts, useGuestUsage } from './usage.tsx'
 
 const stateOf = ({ state, health }: GuestRow): string => health === 'unhealthy' ? health : state
 

@@ -3,9 +3,8 @@ import type { JSX } from 'preact'
 import { useQuery, useQueryOf } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import { Events, useEvents } from '../components/history.tsx'
-import { ClusterProblems, Verdict } from '../components/problems.tsx'
-import { useErrorsNow } from './route.tsx'
 import { Card, Columns, Page, Stat, Stats } from '../components/layout.tsx'
+import { ClusterProblems, Verdict } from '../components/problems.tsx'
 import { Loaded } from '../components/results.tsx'
 import { hrefOf } from '../model/address.ts'
 import { headlines } from '../model/events.ts'
@@ -13,6 +12,7 @@ import { countText, numberText, percentText } from '../model/format.ts'
 import { sumOf, toneOfErrors, totalOf } from '../model/series.ts'
 import { ApplicationTable } from './applications.tsx'
 import { NodeMap } from './node-map.tsx'
+import { useErrorsNow } from './route.tsx'
 
 const [ENTRIES, HEADLINES, APPLICATIONS] = [100, 9, 8]
 

@@ -2,7 +2,7 @@
 import { existsSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type CaughtUp, type LogLine, type LogRequest } from '@hivemind/contracts'
+import type { CaughtUp, LogLine, LogRequest } from '@hivemind/contracts'
 import { logTime, mergeByTime } from '@hivemind/system'
 import PQueue from 'p-queue'
 import { firstTimeOf, LogReader, type TimedLine, type Window } from './reader.ts'

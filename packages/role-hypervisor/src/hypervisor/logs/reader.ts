@@ -4,7 +4,7 @@
  * byte.
  */
 import { open } from 'node:fs/promises'
-import { type LogRequest } from '@hivemind/contracts'
+import type { LogRequest } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
 import { decodeOutput } from '../drivers/container/running/output.ts'
 import type { OutputPiece } from '../drivers/driver.ts'

@@ -3,7 +3,7 @@
  *
  * Disabling the role removes only the networks that no guest uses.
  */
-import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
+
 import { GUEST_NETWORKS, publishFacts } from '@hivemind/contracts'
 import { type Context, type Problem, SERVICES } from '@hivemind/role'
 import { findProgram } from '@hivemind/system'
@@ -11,6 +11,7 @@ import { NETWORKS_FEATURE, type NodePorts, WIREGUARD_FEATURE } from '../../share
 import { readVm, type Vm } from '../../shared/vm.ts'
 import type { Config } from '../config.ts'
 import type { Guests } from '../guests/guests.ts'
+import { forwardingProblem, networkProblem, refusedPortProblem } from '../problems.ts'
 import type { View } from '../view.ts'
 import { type NetworkState, NodeNetworks } from './node-networks.ts'
 import { closedPorts, type Forwards, planForwards } from './ports/forwards.ts'

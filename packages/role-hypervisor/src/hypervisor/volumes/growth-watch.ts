@@ -4,7 +4,7 @@
  * Where the kernel does not let a mounted file system grow, the replicas that use it are restarted for that, but only
  * when it is urgent. Jobs and containers of `vm define` are never interrupted.
  */
-import { growthProblem } from '../problems.ts'
+
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
@@ -13,6 +13,7 @@ import { resourceNameOf } from '../../shared/volume.ts'
 import { DisksBusyError } from '../drivers/driver.ts'
 import type { Guests } from '../guests/guests.ts'
 import type { NodeServices } from '../guests/services.ts'
+import { growthProblem } from '../problems.ts'
 import { ROOT_FILE, rootOf, volumePointOf } from './container-mounts.ts'
 import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, inTurn, isBtrfsAt } from './file-system.ts'
 import { isDue, planGrowth, reserveGrowth, URGENT_PERCENT } from './growth.ts'

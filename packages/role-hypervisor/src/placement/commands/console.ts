@@ -1,8 +1,8 @@
 /** `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console. */
 
-import { startAdvice } from '../../shared/advice.ts'
 import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
+import { startAdvice } from '../../shared/advice.ts'
 import { guestState } from '../guest-state.ts'
 import { findVm, guestName, } from '../lookup.ts'
 import type { PlacementView } from '../view.ts'

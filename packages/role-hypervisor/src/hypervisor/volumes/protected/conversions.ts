@@ -4,7 +4,7 @@
  * The space is reserved first, and then the replicas are stopped for the copy. Jobs and containers of `vm define` are
  * never interrupted: the conversion waits until they have ended, and comes before their next start.
  */
-import { conversionProblem } from '../../problems.ts'
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Problem } from '@hivemind/role'
 import type { GuestFact } from '../../../shared/facts.ts'
@@ -12,6 +12,7 @@ import { isVolume, needsProtection, type Vm, type Volume } from '../../../shared
 import { DisksBusyError, type VolumeFile } from '../../drivers/driver.ts'
 import type { Guests } from '../../guests/guests.ts'
 import type { NodeServices } from '../../guests/services.ts'
+import { conversionProblem } from '../../problems.ts'
 import { RETRY_MS, unmountLimitMs, uses } from '../growth-watch.ts'
 import { isProtected } from './btrfs.ts'
 import { convertVolume, dropConversion, prepareConversion } from './convert.ts'

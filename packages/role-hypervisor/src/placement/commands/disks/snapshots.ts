@@ -1,8 +1,8 @@
 /** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
 
-import { startAdvice } from '../../../shared/advice.ts'
 import { defineAsk, } from '@hivemind/role'
 import * as z from 'zod'
+import { startAdvice } from '../../../shared/advice.ts'
 import { guestState } from '../../guest-state.ts'
 import { findVm, guestName, } from '../../lookup.ts'
 import type { Asks, Commands, PlacementAskContext } from '../asks.ts'

@@ -1,5 +1,5 @@
 /** Which runc this node uses, and what is known against it. Starts runc, and dpkg-query or rpm. */
-import { unusableRuncProblem } from '../../../problems.ts'
+
 import {
   accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync
 } from 'node:fs'
@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib'
 import type { Problem } from '@hivemind/role'
 import { findProgram, run } from '@hivemind/system'
 import { type HypervisorFact, UNKNOWN_RUNC } from '../../../../shared/facts.ts'
+import { unusableRuncProblem } from '../../../problems.ts'
 import { escapesOf } from './escapes.ts'
 
 type RuncFact = NonNullable<HypervisorFact['runc']>
