@@ -43,11 +43,11 @@ function typesIn (file: ts.SourceFile): string[] {
   })
 }
 
-/** What a file passes to a helper of the form `const found = (type, ...) => ({ type, ... })`. */
+/** What a file passes to a function of the form `const found = (type, ...) => ({ type, ... })`. */
 function argumentsFor (shorthand: ts.Node, nodes: readonly ts.Node[]): ts.Expression[] {
-  const helper = ts.findAncestor(shorthand, ts.isArrowFunction)
-  if (helper?.parameters[0]?.name.getText() !== 'type' || !ts.isVariableDeclaration(helper.parent)) return []
-  const name = helper.parent.name.getText()
+  const maker = ts.findAncestor(shorthand, ts.isArrowFunction)
+  if (maker?.parameters[0]?.name.getText() !== 'type' || !ts.isVariableDeclaration(maker.parent)) return []
+  const name = maker.parent.name.getText()
   return nodes.filter(ts.isCallExpression)
     .flatMap(call => call.expression.getText() === name ? call.arguments.slice(0, 1) : [])
 }

@@ -4,8 +4,8 @@ import type { ResourceRow, RoleFact, RoleState } from '@hivemind/role'
 import { Model } from '../../packages/role-deployer/test/rollout/model.ts'
 import { type PlacementView, trackPlacement } from '../../packages/role-hypervisor/src/placement/view.ts'
 import { NETWORKS_FEATURE } from '../../packages/role-hypervisor/src/shared/exposure.ts'
-import { PROTECTION_FEATURE } from '../../packages/role-hypervisor/src/shared/protection.ts'
 import { RUN_OPTIONS } from '../../packages/role-hypervisor/src/shared/run-options.ts'
+import { PROTECTION_FEATURE } from '../../packages/role-hypervisor/src/shared/volume.ts'
 
 export const VOLUMES = ['data', 'wal', 'files']
 export const NAMES = VOLUMES.map(name => `volume.shop_${name}`)

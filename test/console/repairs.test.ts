@@ -130,7 +130,7 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   const lines = card('Logs').locator('pre')
   await lines.getByText('cart 200').waitFor()
   await button(page, 'Pause').click()
-  const paused = await lines.innerText()
+  const paused = await lines.textContent() ?? ''
   await page.waitForResponse(async answer => answer.url().includes('hypervisor/asks/app-logs') && answer.ok() &&
     (await answer.json()).item.answer.length > paused.split('\n').length)
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
@@ -139,9 +139,9 @@ t.test('logs can be paused, searched and copied while they grow, and a job can b
   await button(page, 'Copied').waitFor()
   t.match(await page.evaluate('navigator.clipboard.readText()'), /^[^\n]* the shop opens$/)
   await page.getByLabel('Search the logs').fill('')
-  t.equal(await lines.innerText(), paused)
+  t.equal(await lines.textContent(), paused)
   await button(page, 'Follow').click()
-  await until('more lines', async () => await lines.innerText() !== paused)
+  await until('more lines', async () => await lines.textContent() !== paused)
 
   await confirm(page, 'Run now')
   await card('Jobs').getByText('succeeded').waitFor()
@@ -282,7 +282,7 @@ t.test('the menu has roles and services, and no section without content', async 
   await link(page, 'hypervisor').click()
   await page.getByRole('table', { name: '2 nodes' }).waitFor()
   await photograph('role')
-  t.notMatch(await page.getByRole('navigation').innerText(), /Pools|Users/)
+  t.notMatch(await page.getByRole('navigation').textContent(), /Pools|Users/)
 })
 
 t.test('the log names a node that was removed', async t => {

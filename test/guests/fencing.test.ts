@@ -15,8 +15,7 @@ import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/cloud
 import { checkConfig, config } from '../../packages/role-hypervisor/src/placement/config.ts'
 import { role } from '../../packages/role-hypervisor/src/placement/index.ts'
 import { factName, GUESTS, HYPERVISORS } from '../../packages/role-hypervisor/src/shared/facts.ts'
-import { PROTECTION_FEATURE } from '../../packages/role-hypervisor/src/shared/protection.ts'
-import { resourceNameOf } from '../../packages/role-hypervisor/src/shared/volume.ts'
+import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/role-hypervisor/src/shared/volume.ts'
 import { OFFER } from '../../packages/role-hypervisor/test/placement-cluster.ts'
 
 /** The clock moves only when a test moves it. */

@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { factName } from '../src/shared/facts.ts'
-import { PROTECTION_FEATURE } from '../src/shared/protection.ts'
 import { isStandby, type Standby } from '../src/shared/vm.ts'
+import { PROTECTION_FEATURE } from '../src/shared/volume.ts'
 import { Cluster } from './placement-cluster.ts'
 
 const OFFER = { features: [PROTECTION_FEATURE], keptDisks: 0 }

@@ -11,7 +11,7 @@ const NOTIFIER_ROLE = 'hivemind-notifier'
 const NAMES_SHOWN = 8
 
 interface Volume { readonly name: string, readonly application?: string, readonly backup?: unknown }
-interface Application { readonly name: string, readonly expiresAt?: string }
+interface Application { readonly app: string, readonly expires: string }
 
 /** @param roles - names of the enabled roles */
 export async function productionRows (client: Client, roles: readonly string[]): Promise<readonly Row[]> {
@@ -28,14 +28,14 @@ export async function productionRows (client: Client, roles: readonly string[]):
 }
 
 async function listOf<Item> (client: Client, name: string, ask: string): Promise<readonly Item[]> {
-  return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as readonly Item[]
+  return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as unknown as Item[]
 }
 
 /** A preview cannot have backups, so its volumes do not count. */
 async function volumesRow (client: Client, roles: readonly string[]): Promise<Row> {
   try {
     const applications = roles.includes(DEPLOYER) ? await listOf<Application>(client, DEPLOYER, 'app-list') : []
-    const previews = applications.filter(({ expiresAt }) => expiresAt !== undefined).map(({ name }) => name)
+    const previews = applications.filter(({ expires }) => expires !== '').map(({ app }) => app)
     const names = (await listOf<Volume>(client, 'placement', 'volume-list'))
       .filter(({ backup, application = '' }) => backup === undefined && !previews.includes(application))
       .map(({ name }) => name)

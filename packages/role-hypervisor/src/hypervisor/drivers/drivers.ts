@@ -1,8 +1,7 @@
 /** The drivers of this node: the built-in ones, and modules that a team names in the settings. */
 
 import { pathToFileURL } from 'node:url'
-import { PROTECTION_FEATURE } from '../../shared/protection.ts'
-import { VOLUME_DRIVER } from '../../shared/volume.ts'
+import { PROTECTION_FEATURE, VOLUME_DRIVER } from '../../shared/volume.ts'
 import { volume } from '../volumes/driver.ts'
 import { protectionProblem } from '../volumes/protected/btrfs.ts'
 import { container } from './container/driver.ts'

@@ -14,8 +14,7 @@ import {
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
-import { protectedFileMiB, protectedSizeMiB } from '../../shared/protection.ts'
-import { SIZE_MIN_MIB } from '../../shared/volume.ts'
+import { protectedFileMiB, protectedSizeMiB, SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { exists } from '../own-paths.ts'
 import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import {

@@ -1,8 +1,8 @@
 /** What backups, standbys and restores need of a guest and of its node. Pure. */
 import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { PROTECTION_FEATURE } from '../../shared/protection.ts'
 import { isVolume, needsProtection, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { PROTECTION_FEATURE } from '../../shared/volume.ts'
 import { replacementProblem } from '../replacements/sets.ts'
 import type { Host, PlacementView } from '../view.ts'
 

@@ -8,7 +8,7 @@
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { findProgram, run } from '@hivemind/system'
-import { protectedSizeMiB } from '../../../shared/protection.ts'
+import { protectedSizeMiB } from '../../../shared/volume.ts'
 import type { VolumeFile } from '../../drivers/driver.ts'
 
 export type VolumePlace = Pick<VolumeFile, 'file' | 'directory'>

@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
-import { protectedFileMiB } from '../../../shared/protection.ts'
+import { protectedFileMiB } from '../../../shared/volume.ts'
 import type { VolumeFile } from '../../drivers/driver.ts'
 import { MIB } from '../../storages.ts'
 import { PARTIAL_SUFFIX } from '../../transfer/protocol.ts'

@@ -5,7 +5,7 @@
  * include the writes that wait in memory, which can be gigabytes.
  */
 import { readFileSync, statSync } from 'node:fs'
-import { protectedSizeMiB } from '../../../shared/protection.ts'
+import { protectedSizeMiB } from '../../../shared/volume.ts'
 import { MIB } from '../../storages.ts'
 import { readBtrfs, SYSFS } from './btrfs.ts'
 
