@@ -200,8 +200,12 @@ export class WebProxy {
   async problems ({ view }: ProxyContext): Promise<readonly Problem[]> {
     await this.#monitor.update(this.#servedRoutes(view), this.#servedPools(view))
     const situation = this.situation(view)
+    // After its boot, a drained balancer reaches nothing for some seconds. The others report what clients meet.
+    const harmless = view.isRelieved ? ['no-instance', 'connection-refused'] : []
+    const own = proxyProblems(situation)
+      .map((one): Problem => harmless.includes(one.type) ? { ...one, severity: 'warning' } : one)
     return [
-      ...proxyProblems(situation), ...offerProblems(view.refusedOffers, view.targetRule.behind === 'manifest'),
+      ...own, ...offerProblems(view.refusedOffers, view.targetRule.behind === 'manifest'),
       ...clusterProblems(situation.routes, this.clusters.problem)
     ]
   }

@@ -112,6 +112,8 @@ export interface View extends Certificates {
   readonly unknownNodes: readonly string[]
   /** The nodes that run the role, and whether they are known to run release 0.1.1. */
   readonly balancers: ReadonlyArray<{ readonly name: string, readonly reachable: boolean, readonly isOld: boolean }>
+  /** Whether this node is drained, and other balancers have its clients. */
+  readonly isRelieved?: true
   /** Routes without the unique key of their host and path, if this node is the one that claims it. */
   readonly unclaimed: readonly string[]
   readonly shadows: readonly SelectedShadow[]
@@ -153,7 +155,7 @@ export function selectView (state: RoleState, config: LocalPaths & OwnOffer & Pi
     shadows: selectShadows(state, offers, ({ host, port, node }) => instanceAt(host, port, node)),
     canShadow: publishersOf(SHADOW_TALLIES, state.members).length > 0,
     unclaimed: isClaimant(state) ? unclaimed : [],
-    targetRule,
+    targetRule, ...isRelieved(state) && { isRelieved: true },
     refusedOffers: refused.filter(({ service }) =>
       routes.some(({ targets: [target] }) => target?.type === 'service' && target.service === service))
   }
@@ -289,6 +291,10 @@ export const endpointOf = ({ address, port }: Instance): Endpoint => ({ host: ad
 /** The nodes that run the role. */
 const balancersOf = ({ members }: RoleState): RoleState['members'] =>
   publishersOf(ROUTES, members).sort((one, other) => one.id < other.id ? -1 : 1)
+
+const isRelieved = (state: RoleState): boolean =>
+  state.members.some(({ id, isDraining }) => id === state.self.id && isDraining) &&
+  balancersOf(state).some(({ reachable, isDraining }) => reachable && !isDraining)
 
 /** One node claims keys: the first that can be reached and runs the role. */
 const isClaimant = (state: RoleState): boolean =>

@@ -127,6 +127,12 @@ t.test('a drain leaves each group of a route its last instance', async t => {
   t.same([view.services, view.draining].map(nodesIn), ['a,c', 'b'])
 })
 
+t.test('a drained balancer is relieved only while another one can take its clients', async t => {
+  const self = { ...DRAINED, balancer: {} }
+  t.same([{}, DRAINED, AWAY].map(other => viewOf({ self, b: { ...other, balancer: {} } }).isRelieved === true),
+    [true, false, false])
+})
+
 t.test('a TCP route prefers a live standby to a kept primary', async t => {
   const view = viewOf({ a: AWAY, b: STANDBY })
   const pools = new KeptInstances().pools(view, viewOf({ a: {} }).services)

@@ -150,8 +150,8 @@ export async function * hurtReplicas (cluster: AppHosts, shop: Shop): AsyncGener
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })
   writeFileSync(`${site}.yaml`, COMPOSE)
   expectOk(await cluster.apply(`${site}.yaml`, ['--yes']))
-  await awaitServing(cluster, HOSTS.length)
-  for (const fault of [hang, breakFiles, losePower, loseDatabase]) {
+  for (const fault of [hang, loseDatabase, breakFiles, losePower]) {
+    await awaitServing(cluster, HOSTS.length)
     const load = new Load(cluster.addresses, WEB)
     const outcome = fault(cluster, load)
     await Promise.allSettled([outcome])
