@@ -242,5 +242,5 @@ t.test('the forecast of a drain names the guests for which the others have left 
   for (const name of ['one', 'two', 'three']) await cluster.add(name, WEB, 'a')
   await cluster.add('global', startedReplica(replicaOf({ runtime: { global: true } })), 'a')
   t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
-    { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } })
+    { stranded: { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } }, interrupted: { length: 0 } })
 })

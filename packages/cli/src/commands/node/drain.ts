@@ -6,7 +6,7 @@ import { defineCommand } from '../../framework/command.ts'
 import { type Context, pause } from '../../framework/context.ts'
 import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
 import { dryRunOption, processPositionText } from '../process/process-options.ts'
-import { dataMoved, strandedGuests } from './node-data.ts'
+import { dataMoved, drainForecast } from './node-data.ts'
 
 const POLL_MS = 100
 const BALANCER_MS = { poll: 500, answer: 10_000, wait: 60_000 }
@@ -18,7 +18,7 @@ export const nodeDrain = defineCommand({
     'the last instance. Roles with a limited number of holders move to other nodes within a ' +
     'second. Roles that run on every node and processes keep running until you stop them. Guests move away, and ' +
     'the command waits for them. Exit code 10 means that the roles or guests that it names are still there; guests ' +
-    'go on moving if they can. A dry run names the guests that fit on no other node.',
+    'go on moving if they can. A dry run names the guests that fit on no other node, or must stop to move.',
   examples: ['hivemind node drain px-09 --reason "new kernel"', 'hivemind node drain px-09 --undo'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
@@ -44,9 +44,13 @@ export const nodeDrain = defineCommand({
     const { member, roles, place: position } = reply.item
     const holds = roles.length === 0 ? '' : `; moving ${roles.join(', ')}`
     const sentence = undo ? `cancelled the drain of ${member.name}` : `${member.name} is draining${holds}`
-    const stranded = options['dry-run'] && !undo ? await strandedGuests(context, client, member.id) : undefined
-    const lines = [sentence, ...(stranded ?? []).map(one => `${one.name} fits on no other node: ${one.reason}`)]
-    const shown = { ...reply, item: { ...reply.item, ...stranded && { stranded } } }
+    const forecast = options['dry-run'] && !undo ? await drainForecast(context, client, member.id) : undefined
+    const lines = [
+      sentence,
+      ...forecast?.stranded.map(one => `${one.name} fits on no other node: ${one.reason}`) ?? [],
+      ...forecast?.interrupted.map(one => `${one} must stop while its volumes move`) ?? []
+    ]
+    const shown = { ...reply, item: { ...reply.item, ...forecast } }
     context.output.show(resultOf(shown, style => [...lines, processPositionText(style, position)].join('\n')))
     if (undo || position === null) return EXIT.ok
     const stay = await handedOver(context, client, member.id, roles, wait)

@@ -30,16 +30,22 @@ export function checkNoData ({ name, data = [] }: MemberShown, command: string):
   })
 }
 
-interface StrandedGuest { readonly name: string, readonly reason: string }
+interface DrainForecast {
+  /** The guests that fit nowhere else. */
+  readonly stranded: ReadonlyArray<{ readonly name: string, readonly reason: string }>
+  /** The containers that stop while their volumes move. */
+  readonly interrupted: readonly string[]
+}
 
-/** The guests of a node that fit nowhere else. @returns undefined if `placement` cannot tell */
-export async function strandedGuests (
+/** @returns undefined if `placement` cannot tell */
+export async function drainForecast (
   { progress }: Context, client: Client, node: string
-): Promise<readonly StrandedGuest[] | undefined> {
-  if (!(await client.call('role-list')).items.some(({ name }) => name === 'placement')) return []
+): Promise<DrainForecast | undefined> {
+  if (!(await client.call('role-list')).items.some(({ name }) => name === 'placement'))
+    return { stranded: [], interrupted: [] }
   try {
     const reply = await client.askRole({ role: 'placement', ask: 'drain-forecast', input: { node }, reads: true })
-    return reply.type === 'reply' ? reply.reply.item.answer as unknown as readonly StrandedGuest[] : undefined
+    return reply.type === 'reply' ? reply.reply.item.answer as unknown as DrainForecast : undefined
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)

@@ -4,13 +4,13 @@ import * as z from 'zod'
 import { accelerationOf } from '../../shared/processors.ts'
 import { isGuest } from '../../shared/vm.ts'
 import { runcWarnings } from '../checks/runc.ts'
-import { strandedGuests } from '../scoring/drain-forecast.ts'
+import { interruptedGuests, strandedGuests } from '../scoring/drain-forecast.ts'
 import { capacityOf, scorers } from '../scoring/scorers.ts'
 import { sizeText } from '../scoring/scoring.ts'
 import type { Host } from '../view.ts'
 import type { Asks, Commands } from './asks.ts'
 
-const STRANDED_MAX = 100
+const FORECAST_MAX = 100
 
 const stateOf = ({ reachable, isDraining, offer }: Host): string =>
   !reachable ? 'unreachable' : offer === null ? 'unknown' : isDraining ? 'drained' : 'ready'
@@ -30,8 +30,10 @@ export const hypervisorAsks: Asks = {
       }
     })
   }, { reads: true }),
-  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }),
-    ({ node }, { view }) => strandedGuests(node, view, scorers.present).slice(0, STRANDED_MAX), { reads: true }),
+  'drain-forecast': defineAsk(z.strictObject({ node: z.string().max(128) }), ({ node }, { view }) => ({
+    stranded: strandedGuests(node, view, scorers.present).slice(0, FORECAST_MAX),
+    interrupted: interruptedGuests(node, view).slice(0, FORECAST_MAX)
+  }), { reads: true }),
   warnings: defineAsk(z.strictObject({}), (_, { view }) => runcWarnings(view), { reads: true })
 }
 

@@ -1,4 +1,4 @@
-/** Which guests a drain could not take from their node, found by placing them one after the other. Pure. */
+/** What a drain would do to the guests of a node. Pure. */
 import type { Vm } from '../../shared/vm.ts'
 import { isReplaceable } from '../orders/replicas.ts'
 import type { PlacementView } from '../view.ts'
@@ -12,6 +12,13 @@ export interface StrandedGuest { readonly name: string, readonly reason: string 
 const needsNode = (vm: Vm): boolean => vm.follows === undefined &&
   !(isReplaceable(vm) && (vm.wanted === 'stopped' || vm.replica?.job === true || vm.replica?.runtime?.global === true))
 
+/** The names of the containers that would stop while their volumes move. */
+export const interruptedGuests = (node: string, { vms }: PlacementView): readonly string[] => [...vms.values()]
+  .filter(({ parent, wanted, volumes = [], replica }) =>
+    parent === node && wanted === 'running' && volumes.length > 0 && replica?.job !== true)
+  .map(({ name }) => name).sort()
+
+/** The guests that fit nowhere else, found by placing them one after the other. */
 export function strandedGuests (node: string, view: PlacementView, score: Scorer): readonly StrandedGuest[] {
   const capacity = new ClusterCapacity(view, score)
   const leaving = [...view.vms.values()]

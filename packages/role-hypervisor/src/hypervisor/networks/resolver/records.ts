@@ -14,9 +14,12 @@ export const dockerHostName = (guest: string): string => createHash('sha256').up
 
 /**
  * The names of a replica at one of its addresses. Docker also answers a container's host name, the name that Compose
- * gives it, and each name followed by that of the network.
+ * gives it, and each name followed by that of the network. In a shared network, the long form means the owner's service
+ * if the owner has one of that name.
  */
-function replicaNames ({ name: guest, replica, networks }: Vm, address: string): readonly string[] {
+function replicaNames (
+  { name: guest, replica, networks }: Vm, address: string, claimants: Claimants
+): readonly string[] {
   if (replica?.runtime === undefined || replica.names.length === 0) return replica?.names ?? []
   const { application, service, hostname = dockerHostName(guest), names } = replica
   const network = networks.find(card => card.address === address)?.network ?? ''
@@ -24,12 +27,16 @@ function replicaNames ({ name: guest, replica, networks }: Vm, address: string):
   // The network `shop.default` is `shop_default` under Compose.
   const domain = network.replace('.', '_').replace(/\.internal$/, '')
   const aliases = names.filter(name => limited.get(name)?.includes(network) ?? true)
+  const [owner = ''] = network.split('.')
+  const isOwners = (name: string): boolean => owner !== application && claimants.get(name)?.has(owner) === true
   return [...aliases, `${application}-${service}-1`, hostname]
-    .flatMap(name => [name, `${name}.${domain}`]).filter(name => /^[\w.-]+$/.test(name))
+    .flatMap(name => isOwners(name) ? [name] : [name, `${name}.${domain}`]).filter(name => /^[\w.-]+$/.test(name))
 }
 
 /** By a name, the applications that have a service or an alias of that name. */
-function claimantsIn (vms: readonly Vm[]): ReadonlyMap<string, ReadonlySet<string>> {
+type Claimants = ReadonlyMap<string, ReadonlySet<string>>
+
+function claimantsIn (vms: readonly Vm[]): Claimants {
   const claimants = new Map<string, Set<string>>()
   for (const { application, names } of vms.flatMap(({ replica }) => replica ?? []))
     for (const name of names) claimants.set(name, (claimants.get(name) ?? new Set<string>()).add(application))
@@ -53,7 +60,8 @@ export function nameRecords ({ vms, net }: Pick<View, 'vms' | 'net'>, self: Role
     if (guest === undefined && (report !== undefined || vm.wanted !== 'running')) return []
     const addresses = guest?.addresses ?? vm.networks.map(({ address }) => address).filter(one => one !== '')
     const isConfirmed = guest?.isConfirmed === true && reachable.has(vm.parent)
-    return addresses.flatMap(address => [...namesOf(vm), ...replicaNames(vm, address)].map((name): NameRecord => ({
+    const namesAt = (address: string): string[] => [...namesOf(vm), ...replicaNames(vm, address, claimants)]
+    return addresses.flatMap(address => namesAt(address).map((name): NameRecord => ({
       type: 'guest', name, address, isConfirmed,
       ...vm.replica && { application: vm.replica.application, claimants: claimants.get(name) }
     })))
