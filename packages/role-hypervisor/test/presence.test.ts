@@ -117,6 +117,15 @@ t.test('in a shared network, a name of its own application hides that of another
   t.same(found('wiki'), ['10.20.0.1 web', '10.20.0.2 web'])
 })
 
+t.test('a name followed by that of a shared network leads only to the service of its owner', async t => {
+  const rows = ['shop', 'blog'].map((application, at) => row(at + 1, 'a', {
+    replica: replicaOf({ runtime: {} }, { application })['replica'], ready: true,
+    networks: [{ network: 'shop.back', address: `10.20.0.${at + 1}` }]
+  }))
+  for (const asker of ['shop', 'blog'])
+    t.same(names(rows, { a: rows }, asker).filter(line => line.endsWith(' web.shop_back')), ['10.20.0.1 web.shop_back'])
+})
+
 t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {
   const [one, two, three] = [row(1, 'a'), row(2, 'b'), row(3, 'lost')]
   t.same(names([one, two, three], { a: [one], lost: [three] }),

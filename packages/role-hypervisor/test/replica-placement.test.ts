@@ -244,3 +244,11 @@ t.test('the forecast of a drain names the guests for which the others have left 
   t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
     { stranded: { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } }, interrupted: { length: 0 } })
 })
+
+t.test('the forecast of a drain names the replicas that stop while their volumes move', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', volumeDefinition(16), 'a')
+  await cluster.add('db', startedReplica(replicaOf(STATEFUL)), 'a')
+  await cluster.add('web', WEB, 'a')
+  t.same(await cluster.role.ask('drain-forecast', { node: 'a' }, true), { stranded: [], interrupted: ['db'] })
+})
