@@ -10,6 +10,9 @@ local M = {}
 
 local shared = ngx.shared.hive_statistics
 
+--- A client that leaves after so long without an answer has given up. One that leaves sooner has changed its mind.
+local CLIENT_LEFT, PATIENCE_MS = 499, 4000
+
 --- Upper ends of the classes of times, in milliseconds: each is 1.5 times the one before.
 local CLASSES = {}
 for class = 1, 32 do CLASSES[class] = math.floor(1.5 ^ class + 0.5) end
@@ -36,6 +39,8 @@ function M.count(route, status, ms, now)
   if status >= 500 then
     cells.add(count.errors, 1, now)
     cells.set(count.status, status, now)
+  elseif status == CLIENT_LEFT and ms >= PATIENCE_MS then
+    cells.add(count.abandoned, 1, now)
   end
   cells.add(count.ms, ms, now)
   cells.add(count[CLASS_OF[ms] or class_of(ms)], 1, now)
@@ -74,13 +79,15 @@ function M.of(route)
   return found
 end
 
---- Answers the PUT of names of routes with `{ requests, errors, status }` for each, the last status of an error.
+--- Answers the PUT of names of routes with `{ requests, errors, abandoned, status }`: the last status of an error.
 function M.errors()
   ngx.req.read_body()
   local routes = {}
   for _, name in ipairs(cjson.decode(ngx.req.get_body_data() or '') or {}) do
     local function get(what) return shared:get(name .. what) or 0 end
-    routes[name] = { errors = get('|errors'), requests = get('|requests'), status = get('|status') }
+    routes[name] = {
+      errors = get('|errors'), abandoned = get('|abandoned'), requests = get('|requests'), status = get('|status')
+    }
   end
   ngx.say(cjson.encode(routes))
 end

@@ -48,6 +48,8 @@ export interface Situation {
 const ERRORS_MIN = 3
 const LOOP_DETECTED = 508
 const SHARES = { warning: 0.1, critical: 0.5 } as const
+/** Clients also leave long polls, so that counts only if next to no request is answered. */
+const UNANSWERED_SHARE = 0.9
 
 export const proxyProblems = (
   { routes, invalid, https, buckets, address, auth, exaggerating }: Situation
@@ -142,6 +144,8 @@ function noInstanceRemedy ({ route, untested, application }: RouteSituation): st
     : `See ${show}`
 }
 
+const HANG_ADVICE = 'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
+
 function refusedConnections (situation: RouteSituation): Finding {
   const { instances } = situation
   const failing = instances.filter(({ failure }) => failure !== '')
@@ -156,8 +160,10 @@ function refusedConnections (situation: RouteSituation): Finding {
     type: 'connection-refused', severity: failing.length === instances.length ? 'critical' : 'warning',
     cause: `instance ${first.id} on ${first.node} passes its check, but ${what}${more}`,
     dependsOn: [...isRefused ? [] : [`node/${first.node}`], ...providersOf(situation)],
-    remedy: `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
-      'the nodes with the role nginx.'
+    remedy: isRefused
+      ? `Make the application listen on ${first.address} or on all addresses, and open port ${first.port} for ` +
+        'the nodes with the role nginx.'
+      : `Check the network and the firewalls between the balancers and ${first.node}. ${HANG_ADVICE}`
   }
 }
 
@@ -166,7 +172,13 @@ const logAdvice = (application: string | undefined): string =>
 
 function serverErrors ({ errors: counted, application }: RouteSituation): Finding {
   if (counted === null) return null
-  const { requests, errors, status } = counted
+  const { requests, errors, status, abandoned = 0 } = counted
+  if (abandoned >= ERRORS_MIN && abandoned > errors && abandoned + errors >= requests * UNANSWERED_SHARE) {
+    return {
+      type: 'server-errors', severity: 'critical', cause: 'its instances do not answer, and clients give up waiting',
+      remedy: `${logAdvice(application)}. ${HANG_ADVICE}`
+    }
+  }
   if (errors < ERRORS_MIN || errors < requests * SHARES.warning) return null
   const isMost = errors >= requests * SHARES.critical
   return {

@@ -46,6 +46,8 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteSituation>, RegExp]> =
   ['two errors', errors(2, 2), /^$/],
   ['a small part of errors', errors(9, 100), /^$/],
   ['a tenth of errors', errors(10, 100), /^warning server-errors: .*502/],
+  ['clients that give up', { errors: { requests: 20, errors: 0, abandoned: 19, status: 0 } }, /^critical .*give up/],
+  ['clients that leave long polls', { errors: { requests: 20, errors: 0, abandoned: 12, status: 0 } }, /^$/],
   ['only errors', errors(3, 3), /^critical server-errors: most .*502/]
 ]
 for (const [what, over, expected] of CASES) {

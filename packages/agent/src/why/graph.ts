@@ -33,6 +33,16 @@ export function partsOf (object: string): Pick<Resource, 'kind' | 'name'> {
 const link = (object: string, on: string): Dependency =>
   ({ object, on, type: /^(node|role|secret)\//.test(on) ? 'shared' : 'part' })
 
+/**
+ * What problems say that they depend on. The problem of a route can name only its whole application, although the route
+ * needs one service of it. So what the definitions call related stays related.
+ */
+function reportedLinks (problems: readonly ClusterProblem[], defined: ReadonlyArray<Dependency | Halt>): Dependency[] {
+  const related = new Set(defined.flatMap(one => 'on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
+  return problems.flatMap(({ object, dependsOn = [] }) =>
+    dependsOn.map((on): Dependency => related.has(`${object} ${on}`) ? { object, on, type: 'related' } : link(object, on)))
+}
+
 export class DependencyGraph {
   readonly #control: Applied
   readonly #seen: Observations
@@ -48,10 +58,11 @@ export class DependencyGraph {
     this.#resources = new Map(resources.map(one => [objectOf(one), one]))
     this.#members = new Map([...control.members.values()].map(one => [`node/${one.name}`, one]))
     this.#problems = Map.groupBy(seen.problems, ({ object }) => object)
+    const defined = resources.flatMap(one =>
+      dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => this.#resources.get(object)))
     this.#stated = Map.groupBy([
-      ...resources.flatMap(one =>
-        dependenciesOf(control.kinds.get(one.kind)?.role ?? '', one, object => this.#resources.get(object))),
-      ...seen.problems.flatMap(({ object, dependsOn = [] }) => dependsOn.map(on => link(object, on))),
+      ...defined,
+      ...reportedLinks(seen.problems, defined),
       ...(seen.registrations ?? []).map(({ service, node }) => link(`service/${service}`, `node/${node}`)),
       ...(seen.silent ?? []).map(node => link('cluster', `node/${node}`))
     ], ({ object }) => object)

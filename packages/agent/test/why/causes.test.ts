@@ -70,6 +70,12 @@ for (const [title, problems, expected] of ORDERS) {
   })
 }
 
+t.test('a route whose problem names its application is not explained by a service that it does not need', async t => {
+  const cluster = await shop(t)
+  cluster.problems = [critical('route/shop.test', { dependsOn: ['app/shop'] }), warning('vm/cache')]
+  t.equal(await causesOf(cluster, 'shop.test'), 'route/shop.test vm/cache')
+})
+
 t.test('services, volumes and roles are found by the names that users know', async t => {
   const cluster = await shop(t)
   const names = ['app/shop', 'shop/web', 'service/shop-web', 'shop_pg', 'nginx', 'mail']

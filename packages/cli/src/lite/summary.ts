@@ -33,7 +33,7 @@ export async function readSummary (path: string, deadlineMs: number): Promise<Li
       'It is stopped, or has no cluster yet. Root can find out: sudo hivemind doctor.')
   }
   if (summary !== null) return summary
-  throw await liteError('HIVE_API_FORBIDDEN', 'this cluster does not show its state to every account',
+  throw await liteError('HIVE_API_FORBIDDEN', 'this cluster does not show its state to every account (lite.access)',
     'An admin can allow it: hivemind config set lite.access everyone.')
 }
 

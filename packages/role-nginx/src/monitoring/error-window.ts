@@ -1,7 +1,13 @@
 /** The latest requests of each route, and how many of them have failed. Pure. */
 
 /** Requests, those with a status of 500 or more, and the last such status. */
-export interface Errors { readonly requests: number, readonly errors: number, readonly status: number }
+export interface Errors {
+  readonly requests: number
+  readonly errors: number
+  readonly status: number
+  /** Requests whose clients gave up waiting. */
+  readonly abandoned?: number
+}
 
 /** The window is as short as it can be with so many requests, so that a busy route shows a change at once. */
 const REQUESTS_MIN = 20
@@ -29,7 +35,11 @@ export class ErrorWindow {
     const readings = this.#readings.get(route) ?? []
     const [first, last] = [readings[0], readings.at(-1)]
     if (first === undefined || last === undefined || first === last) return null
-    return { requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status }
+    const abandoned = (last.abandoned ?? 0) - (first.abandoned ?? 0)
+    return {
+      requests: last.requests - first.requests, errors: last.errors - first.errors, status: last.status,
+      ...abandoned > 0 && { abandoned }
+    }
   }
 
   /** Its errors until the next reading have a known cause, and must not outlast it. */
