@@ -17,6 +17,12 @@ function canExplain ({ role, type, object, severity, muted, adminOnly }: Cluster
   return (muted?.severity ?? severity) !== 'info' && adminOnly !== true
 }
 
+const isCritical = ({ severity, muted }: ClusterProblem): boolean => (muted?.severity ?? severity) === 'critical'
+
+/** A warning about some part of an application, such as a job that has failed, is not why its route is down. */
+const isEnough = (cause: ClusterProblem, effect: ClusterProblem): boolean =>
+  isCritical(cause) || !isCritical(effect) || dependenciesOf(effect).includes(cause.object)
+
 /**
  * Set `causedBy`. Of several possible causes the worst is taken, and so a muted one only if there is no other. A link
  * that would close a circle is left out.
@@ -31,7 +37,7 @@ export function withCauses (problems: readonly ClusterProblem[]): readonly Clust
     from !== undefined && (from === to || leadsTo(causes.get(from), to))
   return problems.map(problem => {
     const cause = dependenciesOf(problem).flatMap(object => byWhole.get(object) ?? byObject.get(object) ?? [])
-      .sort(byUrgency).find(one => !leadsTo(keyOf(one), keyOf(problem)))
+      .sort(byUrgency).find(one => isEnough(one, problem) && !leadsTo(keyOf(one), keyOf(problem)))
     if (cause === undefined) return problem
     causes.set(keyOf(problem), keyOf(cause))
     const { role, type, object } = cause

@@ -112,6 +112,12 @@ t.test('problems of security and backups are for admins, and the mute of an oper
   t.equal(mutedAt([{ ...PROBLEM, adminOnly: true }], 1)[0]?.muted, undefined)
 })
 
+t.test('a warning about one service of an application does not explain an outage of its route', async t => {
+  const outage = { ...about('route/a', ['app/shop']), severity: 'critical' } as const
+  t.same(judged([outage, about('app/shop/dump', [])], [], new Map(), 1).toSorted(),
+    ['app/shop/dump warning - -', 'route/a critical - -'])
+})
+
 t.test('what depends on an application is explained by a problem of one of its services', async t => {
   t.same(judged([about('route/a', ['app/shop']), about('app/shop/web', []), about('app/shop2', [])], [], new Map(), 1),
     ['app/shop/web warning - -', 'app/shop2 warning - -', 'route/a warning app/shop/web -'])
