@@ -136,7 +136,7 @@ function providersOf ({ route: { targets: [target] }, application }: RouteSituat
 function noInstanceRemedy ({ route, untested, application }: RouteSituation): string {
   const show = `hivemind route show ${route.name}`
   if (application !== undefined || admitsByName(route)) {
-    const replicas = application === undefined ? '' : `See whether its replicas run: hivemind app show ${application}. `
+    const replicas = application === undefined ? '' : `See whether its replicas run (hivemind app show ${application}). `
     return `${replicas}A balancer reaches guests only if it has the role hypervisor too. See: ${show}`
   }
   return route.targets[0]?.type === 'service' && untested === '' && route.groups === undefined

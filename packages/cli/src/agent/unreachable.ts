@@ -8,7 +8,7 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
   if (!(error instanceof HivemindError) || error.code !== 'HIVE_AGENT_UNREACHABLE') return error
   if (location.context !== undefined) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
-      'and that its HTTPS port can be reached. While it is down, type commands on another voter. ' +
+      'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
       'Other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }

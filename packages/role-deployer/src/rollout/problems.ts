@@ -86,7 +86,7 @@ function startRemedy (outcomes: readonly Outcome[], at: Situation): string {
   const job = outcomes.flatMap(({ replicas }) => replicas).find(one => one.isJob && isAtWork(one, at))
   const next = job !== undefined ? `If its job hangs, end it: hivemind vm stop ${job.row.name}`
     : serving === 0 ? 'Correct it, and run: hivemind apply' : `To go back: hivemind app rollback ${at.name}`
-  return `See why: hivemind app show ${at.name}. ${next}`
+  return `See why (hivemind app show ${at.name}). ${next}`
 }
 
 /** A revision on trial fails instead. */
