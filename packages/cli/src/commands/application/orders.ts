@@ -27,8 +27,6 @@ async function order (
 ): Promise<ExitCode> {
   const dryRun = given['dry-run']
   const plan = await askDeployer<Plan>(context, ask, input, { dryRun, ...reasonOf(given.reason) })
-  // A removal shows its notes with its result.
-  if (!dryRun && ask !== 'app-remove') for (const note of plan.notes) context.progress.hint(`note: ${printable(note)}`)
   if (!dryRun) return await follow(context, plan, { ...given, mayBeCanary: ask === 'app-scale' })
   showPlan(context, plan)
   return plan.refusals.length === 0 ? EXIT.ok : EXIT.conflict

@@ -17,6 +17,6 @@ export const failing = ({ name, reachable }: Pick<Host, 'name' | 'reachable'>, e
 export const withheld = ({ name }: Pick<Host, 'name'>, obstacles: readonly string[]): Problem => ({
   type: 'failover-withheld', object: `node/${name}`, severity: 'warning',
   cause: `${name} does not fail over by itself: ${obstacles.join('; ')}`,
-  remedy: 'Bring it back, or switch it off yourself. Then, for each volume with a standby: ' +
-    `hivemind volume promote VOLUME. For guests on a shared storage: hivemind vm fence ${name} --reason TEXT`
+  remedy: 'Bring it back, or switch it off yourself. Then promote each volume with a standby ' +
+    `(hivemind volume promote VOLUME). For guests on a shared storage: hivemind vm fence ${name} --reason TEXT`
 })
