@@ -81,6 +81,12 @@ const APPLICATIONS: readonly Incident[] = [{
   name: 'dead-database', prepare: application({ db: {}, web: { ...NEEDS_DB, depends_on: ['db'] } }),
   strike: async (stage, name) => await stage.plant(name, 'db', 'exit 4'), cause: /dead-database.db.*exit code 4/
 }, {
+  name: 'wrong-password',
+  prepare: application({
+    web: { environment: { NEEDS: 'test ! -e /rotated || ! echo FATAL: password authentication failed >&2' } }
+  }),
+  strike: async (stage, name) => await stage.inside(name, 'web', ': > /rotated'), cause: /password authentication failed/
+}, {
   name: 'scaled-away', prepare: application(), strike: command('app scale scaled-away web=0 --detach'),
   cause: /scaled to 0/
 }, {

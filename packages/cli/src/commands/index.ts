@@ -107,7 +107,7 @@ export const commands = {
   'dns import': () => import('./dns/import.ts').then(({ dnsImport }) => any(dnsImport)),
   'app check': () => import('./application/check.ts').then(({ appCheck }) => any(appCheck)),
   'app backup': () => import('./backup/app-backup.ts').then(({ appBackup }) => any(appBackup)),
-  'app logs': () => import('./application/logs.ts').then(({ appLogs }) => any(appLogs)),
+  'app logs': () => import('./application/logs/logs.ts').then(({ appLogs }) => any(appLogs)),
   'app run': () => import('./application/run.ts').then(({ appRun }) => any(appRun)),
   'app scale': () => import('./application/orders.ts').then(({ appScale }) => any(appScale)),
   'app restart': () => import('./application/orders.ts').then(({ appRestart }) => any(appRestart)),

@@ -1,12 +1,14 @@
 /** `hivemind why OBJECT`. */
 import { hash } from 'node:crypto'
-import type { Client, Reply } from '@hivemind/api'
+import type { Client, Explanation, Reply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { parseMatch, routeKey, routeName } from '@hivemind/contracts'
 import { defineCommand } from '../../framework/command.ts'
+import type { Context } from '../../framework/context.ts'
 import { resultOf } from '../../output/reply.ts'
 import { showOrWatch } from '../../output/watch.ts'
-import { explanationsText, localZone } from './why-text.ts'
+import { loggedErrors } from '../application/logs/logged-errors.ts'
+import { type Answer, explanationsText, localZone } from './why-text.ts'
 
 const PATH_PARTS_MAX = 4
 
@@ -28,10 +30,19 @@ export const why = defineCommand({
     const client = await context.client()
     return await showOrWatch(context, async () => {
       const reply = await askWhy(client, [object, ...routeNames(object)]).catch(explainOldAgent)
-      return resultOf(reply, style => explanationsText(reply.items, style))
+      const items = await Promise.all(reply.items.map(async one => await withLoggedErrors(context, one)))
+      return resultOf({ ...reply, items }, style => explanationsText(items, style))
     })
   }
 })
+
+/** The logs are read only if the cluster knows nothing worse than that requests fail. */
+async function withLoggedErrors (context: Context, explanation: Explanation): Promise<Answer> {
+  const [first, ...others] = explanation.causes ?? []
+  const isExplained = others.some(({ type, severity }) => severity === 'critical' && type !== first?.type)
+  if (first?.type !== 'server-errors' || isExplained) return explanation
+  return { ...explanation, logged: await loggedErrors(context, first.object) }
+}
 
 /** @throws the error for the first name, if none is known */
 async function askWhy (client: Client, names: readonly string[]): Promise<Reply<'why'>> {

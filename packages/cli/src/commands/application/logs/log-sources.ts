@@ -2,11 +2,11 @@
 import { HivemindError } from '@hivemind/base'
 import type { CaughtUp, LogLine, LogPlaces, LogRequest, PlacedReplica } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
-import { errorOf } from '../../errors.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { valueIn } from '../../framework/roles/session.ts'
-import { askDeployer } from './deployer.ts'
+import { errorOf } from '../../../errors.ts'
+import type { Context } from '../../../framework/context.ts'
+import { usageError } from '../../../framework/options.ts'
+import { valueIn } from '../../../framework/roles/session.ts'
+import { askDeployer } from '../deployer.ts'
 
 /** A node serves 32 streams at a time, also those of other people. */
 const FOLLOWED_PER_NODE_MAX = 16
