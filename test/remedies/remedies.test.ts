@@ -3,6 +3,8 @@
  * three real agents with all shipped roles, in networks of their own. A type that is quick to cause is raised there;
  * the others come from the real function that finds them. All commands are typed on the real cluster.
  *
+ * That is a sweep. CI checks that each type has a case, and `packages/cli/test/help.test.ts` that the commands exist.
+ *
  * Roles: all.
  */
 import { existsSync } from 'node:fs'
@@ -25,7 +27,8 @@ import { OPERATION } from './operation-cases.ts'
 import { Site } from './site.ts'
 import { TRAFFIC } from './traffic-cases.ts'
 
-const skip = appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
+const skip = (process.env['SWEEP'] !== 'all' && 'takes many minutes: npm run test:sweeps') ||
+  appsUnavailable() || unavailable('sshd', 'ssh-keygen', 'openssl', 'restic', 'btrfs') || NO_BROWSER
 if (skip === false) enterOwnNetwork()
 
 const RUNNING = [...TRAFFIC, ...GUESTS, ...AGENT, ...OPERATION, ...LOST_VOTER]
