@@ -236,9 +236,10 @@ t.test('an agent stops and starts by command, and doctor reports its state', asy
 t.test('hivemind-lite shows everything, healthy and degraded, with its age', async t => {
   const { name, dataDir } = await fleet.leader()
   const looks = ['status', 'nodes', 'log', 'health', 'who-leads', 'version']
+  await until('the problem of d', async () => /voter d /.test((await lite(['health', '--data-dir', dataDir])).stdout))
   await Promise.all(looks.map(async word => {
     const { code, stdout, stderr } = await lite([word, '--data-dir', dataDir])
-    t.equal(code, word === 'health' ? 1 : 0, `${word}: d is stopped, which is a warning`)
+    t.equal(code, word === 'health' ? 2 : 0, `${word}: the voter d is stopped, which is critical`)
     if (word !== 'health' && word !== 'version')
       t.match(word === 'who-leads' ? stderr : stdout, /as of .* ago, index \d+/)
     t.match(JSON.parse((await lite([word, '--json', '--data-dir', dataDir])).stdout), { apiVersion: 'hivemind/v1' })
