@@ -100,10 +100,12 @@ function missing (outcome: Outcome, at: Situation): readonly Problem[] {
   const isMoving = replica?.phase !== 'unknown' && Boolean(replica?.row.definition['moveTo'])
   const isDown = passed === 0 && !isMoving && next.leaving.every(({ phase }) => phase !== 'running')
   const remedy = remedyFor(target, replica, at)
+  const replaced = next.leaving.find(({ health }) => health === 'unhealthy')
+  const origin = replaced === undefined ? '' : `${replaced.row.name} fails its health check; `
   return [{
     type: 'replicas-missing', object: `app/${at.name}/${name}`, severity: isDown ? 'critical' : 'warning', remedy,
     dependsOn: dependenciesOf(target, replica, at),
-    cause: `${passed} of ${next.wanted} replicas work: ${replica?.row.name ?? name}: ${noteOf(outcome)}`
+    cause: `${passed} of ${next.wanted} replicas work: ${origin}${replica?.row.name ?? name}: ${noteOf(outcome)}`
   }]
 }
 

@@ -56,6 +56,13 @@ t.test('a service whose last replica fails its health check is a problem at once
   t.match(model.problems, [{ type: 'replicas-missing', severity: 'critical', cause: /health check/ }])
 })
 
+t.test('the problem still names the failed health check while a successor starts', async t => {
+  const model = await serving({ web: { ...WEB, replicas: 1 } }, 0)
+  failChecks(model, true)
+  await model.until(() => model.problems.some(({ cause }) => cause.includes('shop.web.1.2')))
+  t.match(model.problems, [{ type: 'replicas-missing', cause: /shop.web.1.1 fails its health check; shop.web.1.2/ }])
+})
+
 t.test('ten healthy minutes let a replica begin afresh', async t => {
   const model = await serving({ web: { ...WEB, replicas: 1 } }, 0)
   await hang(model, first(model))
