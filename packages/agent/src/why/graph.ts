@@ -38,9 +38,14 @@ const link = (object: string, on: string): Dependency =>
  * needs one service of it. So what the definitions call related stays related.
  */
 function reportedLinks (problems: readonly ClusterProblem[], defined: ReadonlyArray<Dependency | Halt>): Dependency[] {
-  const related = new Set(defined.flatMap(one => 'on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
+  const related = new Set(
+    defined.flatMap(one => ('on' in one && one.type === 'related' ? `${one.on} ${one.object}` : []))
+  )
   return problems.flatMap(({ object, dependsOn = [] }) =>
-    dependsOn.map((on): Dependency => related.has(`${object} ${on}`) ? { object, on, type: 'related' } : link(object, on)))
+    dependsOn.map(
+      (on): Dependency => (related.has(`${object} ${on}`) ? { object, on, type: 'related' } : link(object, on))
+    )
+  )
 }
 
 export class DependencyGraph {

@@ -14,7 +14,8 @@ const SERVICES_MAX = 3
 const TEXT_MAX = 300
 
 /** As in `OperationalError:`, `FATAL:`, `[error]` and `level=error`, but not in a path such as `/error.html`. */
-const ERROR = /(Error|Exception):|\b(ERROR|FATAL|CRITICAL|PANIC)\b|(\[|level"?[=:] ?"?)(error|fatal|crit)|\b(error|fatal|panic):/
+const ERROR =
+  /(Error|Exception):|\b(ERROR|FATAL|CRITICAL|PANIC)\b|(\[|level"?[=:] ?"?)(error|fatal|crit)|\b(error|fatal|panic):/
 
 /** The last error of each service, the newest first. Pure. */
 export function lastErrors (lines: readonly LogLine[]): readonly LogLine[] {
