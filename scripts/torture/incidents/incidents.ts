@@ -85,7 +85,8 @@ const APPLICATIONS: readonly Incident[] = [{
   prepare: application({
     web: { environment: { NEEDS: 'test ! -e /rotated || ! echo FATAL: password authentication failed >&2' } }
   }),
-  strike: async (stage, name) => await stage.inside(name, 'web', ': > /rotated'), cause: /password authentication failed/
+  strike: async (stage, name) => await stage.inside(name, 'web', ': > /rotated'),
+  cause: /password authentication failed/
 }, {
   name: 'scaled-away', prepare: application(), strike: command('app scale scaled-away web=0 --detach'),
   cause: /scaled to 0/
