@@ -42,8 +42,8 @@ export class Hivemind implements Engine {
   async containers ({ name }: Project): Promise<readonly Container[]> {
     const { replicas } = await this.#cluster.status(name)
     return replicas.map(({ service, state, note }) => {
-      // An unhealthy replica has also failed, but has no exit code.
-      const code = state === 'failed' ? /exit code (\d+)/.exec(note)?.[1] : undefined
+      // An unhealthy replica has also failed, but the exit code in its note is that of its check.
+      const code = state === 'failed' && !note.includes('health check') ? /exit code (\d+)/.exec(note)?.[1] : undefined
       return { service, exitCode: state === 'finished' ? 0 : code === undefined ? undefined : Number(code) }
     })
   }
