@@ -4,7 +4,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import { type CommandResult, Fleet } from '../support/fleet.ts'
+import { type Agent, type CommandResult, Fleet, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
@@ -22,36 +22,60 @@ const ok = async (agent: string, words: string): Promise<CommandResult> => {
   return result
 }
 
+/** With these codes an agent asks its caller to try again, as it does when a voter stalls for a second. */
+const UNDECIDED = ['HIVE_DEGRADED', 'HIVE_TIMEOUT', 'HIVE_BUSY']
+
+interface Decision<Answer> {
+  readonly answer?: Answer
+  readonly refusal?: HivemindError
+  /** Whether an earlier attempt may have taken effect, so that a write may have been refused because of itself. */
+  readonly isInDoubt: boolean
+}
+
+/** Repeat a call until the cluster answers or refuses it. */
+function decide<Answer> (call: () => Promise<Answer>): Promise<Decision<Answer>> {
+  let isInDoubt = false
+  return until<Decision<Answer>>('the decision about a call', async () => {
+    try {
+      return { answer: await call(), isInDoubt }
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      if (!UNDECIDED.includes(error.code)) return { refusal: error, isInDoubt }
+      isInDoubt ||= error.details.changed !== 'no'
+      throw error
+    }
+  })
+}
+
+/** @returns `won`, or the code and the message of the refusal without its index */
+async function claim ({ client }: Agent, key: string, holder: string): Promise<string> {
+  const { refusal, isInDoubt } = await decide(() => client.call('key-claim', { body: { key, holder } }))
+  if (refusal === undefined || (isInDoubt && refusal.message.includes(`is held by "${holder}"`))) return 'won'
+  return `${refusal.code}: ${refusal.message.replace(/ since index \d+$/, ' since index N')}`
+}
+
+const countsOf = (outcomes: readonly string[]): Record<string, number> =>
+  Object.fromEntries([...Map.groupBy(outcomes, outcome => outcome)].map(([outcome, all]) => [outcome, all.length]))
+
 t.test('one of 1,000 concurrent claims of a key succeeds, and the others learn the name of the holder', async t => {
   const agents = [...fleet.agents.values()]
   const key = 'ip-10.0.0.7'
-  const outcomes = await Promise.all(Array.from({ length: CLAIMS }, async (_, at) => {
-    const { client } = agents[at % agents.length]!
-    try {
-      await client.call('key-claim', { body: { key, holder: `worker-${at}` } })
-      return { holder: `worker-${at}`, code: '', message: '' }
-    } catch (error) {
-      if (!(error instanceof HivemindError)) throw error
-      return { holder: '', code: error.code, message: error.message }
-    }
-  }))
-  const winners = outcomes.filter(({ holder }) => holder !== '')
-  t.equal(winners.length, 1)
-  const [winner = { holder: '' }] = winners
-  const told = outcomes.filter(({ code, message }) =>
-    code === 'HIVE_KEY_TAKEN' && message.startsWith(`${key} is held by "${winner.holder}" since index `))
-  t.equal(told.length, CLAIMS - 1)
+  const outcomes = await Promise.all(
+    Array.from({ length: CLAIMS }, (_, at) => claim(agents[at % agents.length]!, key, `worker-${at}`))
+  )
+  const winner = `worker-${outcomes.indexOf('won')}`
+  t.same(countsOf(outcomes), { won: 1, [`HIVE_KEY_TAKEN: ${key} is held by "${winner}" since index N`]: CLAIMS - 1 })
   for (const { client } of agents) {
-    t.equal((await client.call('key-show', { params: { key } })).item.holder, winner.holder)
+    const { answer } = await decide(() => client.call('key-show', { params: { key } }))
+    t.equal(answer?.item.holder, winner)
   }
 })
 
 t.test('a key has one holder in all its spellings', async t => {
   const spellings = ['mac-02:42:0A:00:00:01', 'mac-02:42:0a:00:00:01', 'mac-0242.0a00.0001', 'mac-02-42-0A-00-00-01']
   const agents = [...fleet.agents.values()]
-  const claims = await Promise.allSettled(spellings.map(async (key, at) =>
-    await agents[at]!.client.call('key-claim', { body: { key, holder: `worker-${at}` } })))
-  t.equal(claims.filter(({ status }) => status === 'fulfilled').length, 1)
+  const outcomes = await Promise.all(spellings.map((key, at) => claim(agents[at]!, key, `worker-${at}`)))
+  t.same(countsOf(outcomes.map(outcome => outcome.replace(/:.*/, ''))), { won: 1, HIVE_KEY_TAKEN: 3 })
   const shown = await Promise.all(
     spellings.map(async (key, at) => await agents[at]!.client.call('key-show', { params: { key } }))
   )
