@@ -4,9 +4,12 @@
  * The daemon has namespaces, a control group, a disk and a socket of its own, so a Docker of the machine is not used.
  */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { get, type IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { ProgramError, run } from '@hivemind/system'
 import { type Cleanup, runSystem, unavailable } from '../../support/cleanup.ts'
 import { type CommandResult, expectOk, until } from '../../support/fleet.ts'
@@ -25,7 +28,7 @@ const DAEMON = `set -e; exec > daemon.log 2>&1
   for folder in /run /etc/docker; do mount -t tmpfs tmpfs $folder; done
   truncate --size 32G disk && mkfs.btrfs --quiet disk && mount -o loop disk data
   ulimit -n "$(ulimit -Hn)"
-  exec tini-static -- dockerd --data-root "$PWD/data" --storage-driver btrfs \
+  exec tini-static -- dockerd --data-root "$PWD/data" --storage-driver "$1" \
     --cgroup-parent "/$0" --host "$DOCKER_HOST"`
 
 interface Listed { readonly Service: string, readonly State: string, readonly ExitCode: number }
@@ -46,8 +49,8 @@ export class Docker implements Engine {
 
   private constructor (env: NodeJS.ProcessEnv) { this.#env = env }
 
-  static async start (cleanup: Cleanup): Promise<Docker> {
-    const root = installDocker()
+  /** @param root - the folder with the engine */
+  static async start (cleanup: Cleanup, root = installDocker(), storage = 'btrfs'): Promise<Docker> {
     const directory = mkdtempSync(join(tmpdir(), 'hm-docker-'))
     const env = {
       PATH: `${root}/usr/bin:${root}/usr/sbin:${COMPOSE}/bin:/usr/sbin:/usr/bin`,
@@ -57,7 +60,7 @@ export class Docker implements Engine {
     cleanup.add(() => removeControlGroups(basename(directory)))
     const network = new Network(cleanup, [HOST.name], HOST.name)
     cleanup.add(() => network.killProcesses()) // The containers end with process 1 of the daemon's namespace.
-    const words = ['--pid', '--fork', '--mount-proc', 'sh', '-c', DAEMON, basename(directory)]
+    const words = ['--pid', '--fork', '--mount-proc', 'sh', '-c', DAEMON, basename(directory), storage]
     spawn('unshare', words, { cwd: directory, env, stdio: 'ignore' }).unref()
     const docker = new Docker(env)
     await until('Docker', async () => await docker.version(), 60_000).catch(() => {
@@ -67,7 +70,7 @@ export class Docker implements Engine {
   }
 
   async version (): Promise<string> {
-    const engine = await this.#docker('version', '--format', '{{.Server.Version}}')
+    const engine = await this.command('version', '--format', '{{.Server.Version}}')
     return `Docker Engine ${/[\d.]+/.exec(engine)?.[0]} with Docker Compose ${COMPOSE_VERSION}`
   }
 
@@ -109,12 +112,20 @@ export class Docker implements Engine {
   }
 
   async importImage (name: string, archive: string): Promise<void> {
-    const loaded = await this.#docker('load', '--quiet', '--input', archive)
-    await this.#docker('tag', /sha256:\w+/.exec(loaded)?.[0] ?? loaded, name)
+    const loaded = await this.command('load', '--quiet', '--input', archive)
+    await this.command('tag', /sha256:\w+/.exec(loaded)?.[0] ?? loaded, name)
   }
 
-  async #docker (...words: readonly string[]): Promise<string> {
+  /** Runs the command `docker`. @returns its output */
+  async command (...words: readonly string[]): Promise<string> {
     return (await run('docker', words, { env: this.#env })).stdout
+  }
+
+  /** Asks the API of the engine, which costs much less than a command. */
+  async get (path: string): Promise<unknown> {
+    const socketPath = this.#env['DOCKER_HOST']?.slice('unix://'.length)
+    const [response] = await once(get({ socketPath, path }), 'response') as [IncomingMessage]
+    return await json(response)
   }
 
   async #compose ({ name, file, variables }: Project, words: readonly string[], input = ''): Promise<CommandResult> {

@@ -1,0 +1,93 @@
+/** One node of hivemind or of Docker Swarm, and the Compose file that both deploy. Call `enterOwnNetwork` first. */
+import { cpSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { unpackPackages } from '../../test/docker/debian-packages.ts'
+import { Docker } from '../../test/docker/engines/docker.ts'
+import { HOST } from '../../test/docker/engines/engine.ts'
+import { writeImage } from '../../test/docker/image-archive.ts'
+import { AppHosts } from '../../test/support/app-hosts.ts'
+import { type Cleanup, runSystem } from '../../test/support/cleanup.ts'
+import { expectOk, until } from '../../test/support/fleet.ts'
+
+export interface Deployment { readonly replicas: number, readonly version: number }
+
+/** Resolves when the orchestrator says that the deployment is complete. */
+export type Deploy = (file: string, deployment: Deployment) => Promise<void>
+
+/** `until` pauses twice as long again. More questions would take CPU time from Swarm. */
+const POLL_MS = 40
+const SERVE = 'trap "exit 0" TERM; echo $$VERSION > /index.html; httpd -f -p 80 -h / & wait'
+
+export const composeText = ({ replicas, version }: Deployment): string => JSON.stringify({
+  version: '3.8',
+  services: {
+    web: {
+      image: 'box', command: ['sh', '-c', SERVE], environment: { VERSION: String(version) },
+      healthcheck: { test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1/'], interval: '5s' },
+      deploy: {
+        replicas, endpoint_mode: 'dnsrr', update_config: { order: 'start-first', parallelism: 0 },
+        resources: { limits: { memory: '32M' } }
+      },
+      'x-hivemind': { route: 'shop.test', port: 80 }
+    }
+  }
+}, null, 2)
+
+/** @returns the path of its archive */
+export function buildImage (directory: string): string {
+  const [root, archive] = [join(directory, 'root'), join(directory, 'box.tar')]
+  cpSync('/bin/busybox', join(root, 'bin/busybox'))
+  for (const name of ['sh', 'httpd', 'wget']) symlinkSync('busybox', join(root, 'bin', name))
+  writeImage(archive, root, {})
+  return archive
+}
+
+export async function startHivemind (cleanup: Cleanup, image: string): Promise<Deploy> {
+  const cluster = new AppHosts(cleanup, HOST.name)
+  await cluster.fleet.init(HOST.name)
+  // The disk of each replica reserves 1 GiB. In a sparse file, as Docker has one here, that takes no real space.
+  const directory = join(cluster.fleet.directory, 'guests')
+  runSystem('mkfs.ext4', '-q', '-E', 'lazy_itable_init=1,lazy_journal_init=1', `${directory}.ext4`, '160G')
+  runSystem('mount', '--mkdir', '-o', 'loop,noinit_itable', `${directory}.ext4`, directory)
+  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `directory=${directory}`)
+  for (const role of ['nginx', 'hivemind-deployer', 'certificates']) await cluster.hivemind('role', 'enable', role)
+  await until('the role placement', async () => await cluster.hivemind('volume', 'list'))
+  await cluster.hivemind('image', 'import', 'box', image)
+  const env = { COMPOSE_PROJECT_NAME: 'shop' }
+  return async file => {
+    expectOk(await cluster.fleet.run(HOST.name, ['apply', '-f', file, '--yes', '--wait', '3m'], { env }))
+  }
+}
+
+/** Downloads what the cache lacks, so call it once before `enterOwnNetwork`. */
+export const installSwarm = (): string => unpackPackages('bookworm', ['docker.io', 'containerd', 'tini'])
+
+export async function startSwarm (cleanup: Cleanup, image: string): Promise<Deploy> {
+  const docker = await Docker.start(cleanup, installSwarm(), 'overlay2')
+  await docker.command('swarm', 'init', '--advertise-addr', HOST.address)
+  await docker.importImage('box', image)
+  return async (file, { replicas, version }) => {
+    await docker.command('stack', 'deploy', '--resolve-image=never', '--compose-file', file, 'shop')
+    // A task with a health check counts as running only when it is healthy.
+    await until(`${replicas} tasks of version ${version}`, async () => {
+      await delay(POLL_MS)
+      const [service] = await docker.get('/services?status=true') as readonly Service[]
+      const isUpdating = (service?.UpdateStatus?.State ?? 'completed') !== 'completed'
+      if (isUpdating || service?.ServiceStatus.RunningTasks !== replicas) return false
+      const tasks = await docker.get('/tasks') as readonly Task[]
+      return tasks.filter(({ Status, Spec }) =>
+        Status.State === 'running' && Spec.ContainerSpec.Env.includes(`VERSION=${version}`)).length === replicas
+    })
+  }
+}
+
+interface Service {
+  readonly ServiceStatus: { readonly RunningTasks: number }
+  readonly UpdateStatus?: { readonly State: string }
+}
+
+interface Task {
+  readonly Status: { readonly State: string }
+  readonly Spec: { readonly ContainerSpec: { readonly Env: readonly string[] } }
+}

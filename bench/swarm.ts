@@ -1,0 +1,132 @@
+/**
+ * The same Compose file under Docker Swarm and under hivemind, in turn, on one node: memory and CPU time while idle,
+ * the first deployment, an update, and scaling to 30 and to 100 replicas. bench/README.md has the method.
+ *
+ * Limits, times Swarm's: 1.25 for idle memory, 1 with 30 replicas, 0.6 for idle CPU time, and 1 for each step. A replica
+ * that is added on the way to 100 may cost 1.25 times the CPU time of one on the way to 30, which allows for noise.
+ *
+ * Needs root and iptables. `--only hivemind|swarm`, `--replicas 3|30|100` (the most), `--processes` (a table by process;
+ * needs perf), `--json`. `--settle 30` and `--seconds 30` are the times before and of each idle measurement.
+ */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { Cleanup } from '../test/support/cleanup.ts'
+import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { loadAverageText } from './measure/comparison.ts'
+import { type Footprint, managementCpuMs, measureFootprints, startedPrograms, sum } from './measure/footprint.ts'
+import { buildImage, composeText, installSwarm, startHivemind, startSwarm } from './measure/orchestrators.ts'
+import { requireProgram } from './measure/processes.ts'
+
+const SIDES = { swarm: startSwarm, hivemind: startHivemind }
+type Side = keyof typeof SIDES
+
+/** The idle node is measured after the steps with a limit for its memory. */
+const STEPS = [
+  { name: 'first deployment', replicas: 3, version: 1 },
+  { name: 'update', replicas: 3, version: 2, memoryRatioMax: 1.25 },
+  { name: 'from 3 to 30 replicas', replicas: 30, version: 2, added: 27, memoryRatioMax: 1 },
+  { name: 'from 30 to 100 replicas', replicas: 100, version: 2, added: 70 }
+]
+const [CPU_RATIO_MAX, TIME_RATIO_MAX, GROWTH_MAX] = [0.6, 1, 1.25]
+const PROGRAMS_SECONDS = 10
+
+const { values } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    replicas: { type: 'string', default: '100' },
+    settle: { type: 'string', default: '30' },
+    seconds: { type: 'string', default: '30' },
+    processes: { type: 'boolean', default: false },
+    json: { type: 'boolean', default: false }
+  }
+})
+const sides = (['swarm', 'hivemind'] as const).filter(side => side === (values.only ?? side))
+const steps = STEPS.filter(({ replicas }) => replicas <= Number(values.replicas))
+const [settleSeconds, seconds] = [Number(values.settle), Number(values.seconds)]
+if (sides.length === 0) throw new Error('--only: expected hivemind or swarm')
+if (steps.length === 0) throw new Error('--replicas: expected 3, 30 or 100')
+if (!(settleSeconds >= 0 && seconds > 0)) throw new Error('--settle and --seconds: expected numbers of seconds')
+
+type Row = Partial<Record<Side, number>> & { readonly work: string, readonly ratioMax: number | undefined }
+const rows = new Map<string, Row>()
+
+async function printProcesses (title: string, footprints: readonly Footprint[], directory: string): Promise<void> {
+  const programs = await startedPrograms(PROGRAMS_SECONDS, directory)
+  const lines = footprints.map(({ name, count, mb, cpuPercent, childrenPercent, wakeUpsAMinute }) => {
+    const started = [...Map.groupBy(programs.get(name) ?? [], program => program)]
+      .map(([program, { length }]) => `${length * 60 / PROGRAMS_SECONDS} ${program}`).join(', ')
+    const figures = [mb.toFixed(1), cpuPercent.toFixed(2), childrenPercent.toFixed(2), wakeUpsAMinute.toFixed(0)]
+    return `| ${[name, count, ...figures, started].join(' | ')} |`
+  })
+  const head = `| ${title} | processes | MB | CPU % | of that, children | wake-ups a minute | programs a minute |`
+  console.error([head, '|---|---|---|---|---|---|---|', ...lines, ''].join('\n'))
+}
+
+async function measure (side: Side, cleanup: Cleanup): Promise<void> {
+  const note = (work: string, value: number, ratioMax?: number): void => {
+    rows.set(work, { work, ratioMax, [side]: value })
+  }
+  const directory = mkdtempSync(join(tmpdir(), 'hm-swarm-'))
+  cleanup.add(() => rmSync(directory, { recursive: true }))
+  const deploy = await SIDES[side](cleanup, buildImage(directory))
+  const file = join(directory, 'compose.yaml')
+  for (const step of steps) {
+    const { name, replicas, added, memoryRatioMax } = step
+    writeFileSync(file, composeText(step))
+    const [cpuMs, startMs] = [managementCpuMs(), performance.now()]
+    await deploy(file, step)
+    note(`${name}, s`, (performance.now() - startMs) / 1_000, TIME_RATIO_MAX)
+    if (added !== undefined) note(costRow(replicas), (managementCpuMs() - cpuMs) / added)
+    if (memoryRatioMax === undefined) continue
+    await delay(settleSeconds * 1_000)
+    const [idle, footprints] = [`idle with ${replicas} replicas`, await measureFootprints(seconds)]
+    note(`${idle}, MB`, sum(footprints.map(({ mb }) => mb)), memoryRatioMax)
+    note(`${idle}, % of a core`, sum(footprints.map(({ cpuPercent }) => cpuPercent)), CPU_RATIO_MAX)
+    note(`${idle}, wake-ups a minute`, sum(footprints.map(({ wakeUpsAMinute }) => wakeUpsAMinute)))
+    if (values.processes) await printProcesses(`${side}, ${idle}`, footprints, directory)
+  }
+}
+
+/** Each side needs a network namespace of its own, because it leaves devices and firewall rules behind. */
+function measureApart (side: Side): readonly Row[] {
+  const words = [...process.execArgv, ...process.argv.slice(1), '--only', side, '--json']
+  const { stdout } = spawnSync(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'], encoding: 'utf8' })
+  if (stdout === '') throw new Error(`the measurement of ${side} has failed`)
+  return (JSON.parse(stdout) as { readonly rows: readonly Row[] }).rows
+}
+
+const costRow = (replicas: number): string => `each added replica up to ${replicas}, ms of CPU time`
+/** What was not measured is NaN, which exceeds no limit. */
+const ratioOf = ({ hivemind = NaN, swarm = NaN }: Row): number => hivemind / swarm
+const cell = (value = NaN, digits = value < 100 ? 1 : 0): string => Number.isNaN(value) ? '-' : value.toFixed(digits)
+const verdict = (ratio: number, limit?: number): string =>
+  limit === undefined || Number.isNaN(ratio) ? '-' : `${limit}: ${ratio > limit ? 'not met' : 'met'}`
+
+if (values.processes) requireProgram('perf', 'linux-perf')
+if (sides.includes('swarm')) {
+  requireProgram('iptables', 'iptables')
+  installSwarm()
+}
+for (const side of sides) {
+  if (values.only === undefined) {
+    for (const row of measureApart(side)) rows.set(row.work, { ...rows.get(row.work), ...row })
+  } else {
+    enterOwnNetwork()
+    const cleanup = new Cleanup()
+    try { await measure(side, cleanup) } finally { cleanup.run() }
+  }
+}
+const all = [...rows.values()]
+const growth = (rows.get(costRow(100))?.hivemind ?? NaN) / (rows.get(costRow(30))?.hivemind ?? NaN)
+if (growth > GROWTH_MAX || all.some(row => ratioOf(row) > (row.ratioMax ?? Infinity))) process.exitCode = 1
+console.log(values.json ? JSON.stringify({ rows: all, growth }) : [
+  '| work | Swarm | hivemind | ratio | limit |', '|---|---|---|---|---|',
+  ...all.map(row => `| ${row.work} | ${cell(row.swarm)} | ${cell(row.hivemind)} | ${cell(ratioOf(row), 2)} | ` +
+    `${verdict(ratioOf(row), row.ratioMax)} |`),
+  `| our cost of a replica up to 100, to that up to 30 | - | - | ${cell(growth, 2)} | ${verdict(growth, GROWTH_MAX)} |`,
+  loadAverageText()
+].join('\n'))
