@@ -8,7 +8,7 @@ export const SESSIONS = {
     installed(
       'access', 'console', 'secrets', 'monitoring', 'mute',
       'troubleshooting', 'upgrades', 'configuration', 'nodes',
-      'recovery', 'backups'
+      'recovery', 'backups', 'databases', 'disk-space'
     ),
     installed('write-a-role', 'roles', 'tasks', 'processes')
   ],
