@@ -20,6 +20,7 @@ t.test('a new voter installs a snapshot, fetches the remaining history, and vote
     count: 60_000,
     inFlight: 256,
     deadlineMs: 60_000,
+    whileDegraded: 'wait',
     pad: 'x'.repeat(200)
   })
   t.equal(ledger.acknowledged.size, 60_000)

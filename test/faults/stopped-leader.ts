@@ -43,12 +43,12 @@ export async function stopLeader (
   const asked = [0, 1, 2].map(() => readEnd(leader))
   try {
     await appendNumbers(others.map(({ client }) => client), ledger, {
-      first: first + 100, count: 1, inFlight: 1, deadlineMs: 60_000
+      first: first + 100, count: 1, inFlight: 1, deadlineMs: 60_000, whileDegraded: 'wait'
     })
   } finally { if (!ledger.acknowledged.has(first + 100)) process.kill(leader.pid, 'SIGCONT') }
   const progressMs = performance.now() - began
   await appendNumbers(others.map(({ client }) => client), ledger, {
-    first: first + 101, count: 50, inFlight: 8, deadlineMs: 60_000
+    first: first + 101, count: 50, inFlight: 8, deadlineMs: 60_000, whileDegraded: 'wait'
   })
   const written = Math.max(...ledger.acknowledged.values())
   process.kill(leader.pid, 'SIGCONT')

@@ -19,7 +19,7 @@ t.before(async () => {
   await appendNumbers(
     agents.map(agent => agent.client),
     ledger,
-    { first: 0, count: 500, inFlight: 16, deadlineMs: 30_000 }
+    { first: 0, count: 500, inFlight: 16, deadlineMs: 30_000, whileDegraded: 'wait' }
   )
 })
 
@@ -58,7 +58,8 @@ async function repairedAfter (
     first: ledger.acknowledged.size,
     count: 50,
     inFlight: 8,
-    deadlineMs: 30_000
+    deadlineMs: 30_000,
+    whileDegraded: 'wait'
   })
   await fleet.start(agent.name)
   const status = await until('the damage to be repaired', async () => {

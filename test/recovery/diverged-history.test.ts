@@ -14,7 +14,9 @@ const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
 const append = async (first: number, count: number): Promise<void> =>
-  appendNumbers([(await fleet.leader()).client], newLedger(), { first, count, inFlight: 8, deadlineMs: 30_000 })
+  appendNumbers([(await fleet.leader()).client], newLedger(), {
+    first, count, inFlight: 8, deadlineMs: 30_000, whileDegraded: 'wait'
+  })
 
 /** Transfer leadership, which begins a term, until the cluster has reached this one. */
 async function reachTerm (term: number): Promise<void> {
