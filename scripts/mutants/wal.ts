@@ -229,7 +229,7 @@ const READING: readonly Mutant[] = [
   {
     id: 'wal-reads-without-the-chain', rows: ['D9'], file: 'entry-reader.ts',
     bug: 'entries are read without a check of their hash chain',
-    text: '  if (!sameChain(chainAfter(before, record), record.chain)) return null\n', becomes: ''
+    text: '  if (!continuesChain(before, record)) return null\n', becomes: ''
   },
   {
     id: 'wal-opens-without-the-chain', rows: ['D9'], file: 'segment-parser.ts',

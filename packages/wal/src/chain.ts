@@ -32,6 +32,13 @@ export function chainAfter (before: Uint8Array, entry: Hashed): Uint8Array {
   return chain
 }
 
+/** Whether the chain hash that is stored with an entry follows from the one before it. */
+export function continuesChain (before: Uint8Array, entry: Hashed & { readonly chain: Uint8Array }): boolean {
+  const expected = digest(before, 0, entry)
+  for (let at = 0; at < CHAIN_BYTES; at++) if (entry.chain[at] !== expected.charCodeAt(at)) return false
+  return true
+}
+
 /** Chain hashes after each of the entries, in one buffer. */
 export function chainsAfter (before: Uint8Array, entries: readonly Hashed[]): Buffer {
   const chains = Buffer.alloc(entries.length * CHAIN_BYTES)

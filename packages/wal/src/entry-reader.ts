@@ -5,7 +5,7 @@
  * records are never overwritten.
  */
 import { HivemindError, type Index, type Term } from '@hivemind/base'
-import { chainAfter, sameChain } from './chain.ts'
+import { continuesChain } from './chain.ts'
 import { errorOf } from './errors.ts'
 import { CHAIN_BYTES, decodeRecord, ENTRY, HEADER_BYTES, readU64, recordBytes } from './format.ts'
 import { lastIndexOf, type Segment } from './segment.ts'
@@ -88,7 +88,7 @@ async function readBytes (span: Span): Promise<readonly StoredEntry[]> {
 
 function verifyRecord (record: ReturnType<typeof decodeRecord>, before: Uint8Array, index: number): StoredEntry | null {
   if (record === null || record.type !== ENTRY || record.index !== index) return null
-  if (!sameChain(chainAfter(before, record), record.chain)) return null
+  if (!continuesChain(before, record)) return null
   return {
     index: record.index as Index,
     term: record.term as Term,

@@ -258,8 +258,10 @@ export function decodeRecord (bytes: Buffer, at: number, seed: number, offset: n
   if (fields === null) return null
   const content = fields.type === STATE ? readState(bytes, at, at + HEADER_BYTES, fields.term) : null
   if (fields.type === STATE && content === null) return null
+  // Spreading the fields would take longer than the checksum.
+  const { ordinal, link, type, kind, state, index, term, commit } = fields
   return {
-    ...fields, crc, content,
+    ordinal, offset, length, link, type, kind, state, index, term, commit, crc, content,
     chain: bytes.subarray(at + TAIL_AT, at + HEADER_BYTES),
     payload: bytes.subarray(at + HEADER_BYTES, at + HEADER_BYTES + length)
   }
