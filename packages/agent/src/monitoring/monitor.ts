@@ -22,7 +22,7 @@ import { clusterFindings } from './cluster-findings.ts'
 import { Debounce } from './debounce.ts'
 import type { Finding, NodeProblem } from './finding.ts'
 import { mayReport, mergeProblems, type Report } from './merge.ts'
-import { drainsIn, endedMutes, mutesIn, withCausesAndMutes } from './mutes.ts'
+import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
 import { cutOffFindings, nodeFindings, openFileFindings, processFindings, relayFindings } from './node-findings.ts'
 import { DroppedEntries, oldLogFindings, splitFindings } from './recovery-findings.ts'
 import { RecoveryKeyCheck } from './recovery-key-findings.ts'
@@ -68,6 +68,7 @@ export class Monitor {
   readonly #ofCluster = new Debounce(0)
   readonly #dropped: DroppedEntries
   readonly #recoveryKey = new RecoveryKeyCheck()
+  readonly #muteIndex = new MuteIndex()
   readonly #limits = existsSync(LIMITS_FILE) ? readFileSync(LIMITS_FILE, 'utf8') : ''
   #own: readonly NodeProblem[] = []
   #published = { problems: '[]', https: '' }
@@ -129,7 +130,7 @@ export class Monitor {
     }
     const merged = mergeProblems(reports)
     if (merged.length === 0) return merged
-    const mutes = mutesIn(kernel.control.resources.values())
+    const mutes = this.#muteIndex.mutes(kernel.control)
     return withCausesAndMutes(merged, mutes, drainsIn(kernel.control), runtime.wallClock.now())
   }
 
@@ -164,7 +165,7 @@ export class Monitor {
   async #removeEndedMutes (): Promise<void> {
     const { kernel, runtime } = this.#needs
     if (!this.#isInformed || clusterStatus(kernel).leader?.id !== kernel.self) return
-    const stored = mutesIn(kernel.control.resources.values())
+    const stored = this.#muteIndex.mutes(kernel.control)
     if (stored.length === 0) return
     const down = [...kernel.control.members.values()].filter(({ id }) => isUnreachable(kernel.control, id))
       .map(({ name }) => name)

@@ -4,7 +4,9 @@
  * A muted problem is listed as `info`, so that clients and alert rules of every release let it pass. A mute covers what
  * its author saw: no worse severity, no more nodes, and no later problem of the same name.
  */
-import { type Control, isDraining, isUnreachable, MUTE_KIND, type Resource } from '@hivemind/control'
+import {
+  type Control, isDraining, isUnreachable, type JournalPosition, MUTE_KIND, type Resource, resourcesSince
+} from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import { isNode, withCauses } from './causes.ts'
 import { byUrgency, keyOf, RANKS } from './finding.ts'
@@ -37,6 +39,23 @@ const SILENCING: ReadonlySet<string> =
 export const mutesIn = (resources: Iterable<Row>): readonly StoredMute[] => [...resources]
   .filter(({ kind, definition }) => kind === MUTE_KIND && isMute(definition))
   .map(resource => ({ ...resource.definition as unknown as Mute, resource }))
+
+/** Finds the mutes among the resources that have changed. A scan of 100,000 would block every check for 20 ms. */
+export class MuteIndex {
+  #ids: readonly string[] = []
+  #position: JournalPosition | null = null
+
+  mutes (control: Pick<Control, 'changedResources' | 'resources'>): readonly StoredMute[] {
+    const { changedResources: journal, resources } = control
+    const ids = new Set(this.#ids)
+    for (const id of resourcesSince(control, this.#position)) if (resources.get(id)?.kind === MUTE_KIND) ids.add(id)
+    const rows = [...ids].flatMap(id => resources.get(id) ?? [])
+    this.#ids = rows.map(({ id }) => id)
+    this.#position = { journal, count: journal.count }
+    // Of two mutes of one problem, the later one counts on every node.
+    return mutesIn(rows.sort((one, other) => one.changedIndex - other.changedIndex))
+  }
+}
 
 /** An admin may have written the resource by hand. */
 const isMute = ({ role, type, object, severity, nodes, nodeCount, forMs, reason }: Row['definition']): boolean =>

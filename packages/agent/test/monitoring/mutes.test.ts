@@ -1,9 +1,9 @@
 /** Problems are listed under their causes. A mute covers the problem that its author saw, and a drain an absence. */
-import { MUTE_KIND } from '@hivemind/control'
+import { MUTE_KIND, type Resource, recordChange } from '@hivemind/control'
 import type { ClusterProblem } from '@hivemind/role/protocol'
 import t from 'tap'
 import { mergeProblems } from '../../src/monitoring/merge.ts'
-import { type Drains, endedMutes, mutesIn, withCausesAndMutes } from '../../src/monitoring/mutes.ts'
+import { type Drains, endedMutes, MuteIndex, mutesIn, withCausesAndMutes } from '../../src/monitoring/mutes.ts'
 
 const SEEN = {
   role: 'nginx',
@@ -35,6 +35,25 @@ t.test('another, a worse or a wider problem counts, and so does the same one whe
   for (const change of [{ role: 'dns' }, { type: 'test-fails' }, { severity: 'critical' }, { nodeCount: 2 }] as const)
     t.same(mutedAt([{ ...PROBLEM, ...change }], 1), [{ ...PROBLEM, ...change }])
   t.same(mutedAt([PROBLEM], 60_000), [PROBLEM])
+})
+
+t.test('the index follows mutes that are created, changed and removed, and a state from a snapshot', async t => {
+  const row = (id: string, changedIndex: number) => ({ ...ROW, id, changedIndex }) as unknown as Resource
+  const stateWith = (id: string) =>
+    ({ resources: new Map([[id, row(id, 1)]]), changedResources: { count: 0, ids: [] } })
+  const [index, control] = [new MuteIndex(), stateWith('R1')]
+  const idsIn = (state: typeof control): readonly string[] => index.mutes(state).map(({ resource }) => resource.id)
+  const change = (id: string, resource: Resource | null): readonly string[] => {
+    if (resource === null) control.resources.delete(id)
+    else control.resources.set(id, resource)
+    recordChange(control, id)
+    return idsIn(control)
+  }
+  t.same(idsIn(control), ['R1'])
+  t.same(change('R2', row('R2', 2)), ['R1', 'R2'])
+  t.same(change('R1', row('R1', 3)), ['R2', 'R1'])
+  t.same(change('R2', null), ['R1'])
+  t.same(idsIn(stateWith('R3')), ['R3'])
 })
 
 t.test('a resource of another kind or form mutes nothing', async t => {
