@@ -4,10 +4,13 @@
  *
  * Starts three voters with default settings and, with `--peer etcd`, three etcd servers (Debian package `etcd-server`).
  * A client writes to every member every 12 ms; the result is the longest time between two acknowledgements.
- * `--runs 20`, `--json`.
+ * `--before COMMIT` also measures an earlier release. `--runs 20`, `--settle 60`, `--json`.
+ *
+ * An agent that has just started is slow, and its followers wait up to a second longer for a slow leader. The kills
+ * restart the agents, so the bench waits `--settle` seconds before it stops a leader.
  */
 import { parseArgs } from 'node:util'
-import { type Cluster, startHivemind } from './measure/clusters.ts'
+import { type Cluster, startHivemind, startRelease } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { startEtcd } from './measure/etcd.ts'
 import { hasPeer } from './measure/processes.ts'
@@ -19,6 +22,7 @@ type Fault = keyof typeof P50_MS_MAX
 
 /** Time of undisturbed writes before each fault, and after the recovery. */
 const STABLE_MS = 400
+const WARM_MS = 3_000
 const RECOVERY_MS_MAX = 20_000
 
 /** Earlier failures must not slow down later ones. */
@@ -64,9 +68,21 @@ async function waitForRecovery (writer: Writer, failedAt: number): Promise<void>
   throw new Error(`no write was acknowledged within ${RECOVERY_MS_MAX} ms after the leader failed`)
 }
 
-async function measure (clusters: readonly Cluster[], runs: number): Promise<readonly Row[]> {
+/** Let all members compile their code for writes, and then forget how slow they were meanwhile. */
+async function settle (clusters: readonly Cluster[], ms: number): Promise<void> {
+  for (const cluster of clusters) {
+    await cluster.waitForLeader()
+    const writer = new Writer(cluster.targets)
+    await sleep(WARM_MS)
+    writer.stop()
+  }
+  await sleep(ms)
+}
+
+async function measure (clusters: readonly Cluster[], runs: number, settleMs: number): Promise<readonly Row[]> {
   const rows: Row[] = []
   for (const fault of ['killed', 'stopped'] as const) {
+    if (fault === 'stopped') await settle(clusters, settleMs)
     const times = new Map<Cluster, number[]>(clusters.map(cluster => [cluster, []]))
     for (let run = 0; run < runs; run++)
       for (const [cluster, taken] of times) taken.push(await failLeader(cluster, fault))
@@ -81,6 +97,8 @@ async function measure (clusters: readonly Cluster[], runs: number): Promise<rea
 const { values } = parseArgs({
   options: {
     peer: { type: 'string' },
+    before: { type: 'string' },
+    settle: { type: 'string', default: '60' },
     runs: { type: 'string', default: '20' },
     json: { type: 'boolean', default: false }
   }
@@ -89,8 +107,9 @@ const withEtcd = hasPeer(values.peer, 'etcd')
 const clusters: Cluster[] = []
 try {
   clusters.push(await startHivemind())
+  if (values.before !== undefined) clusters.push(await startRelease(values.before))
   if (withEtcd) clusters.push(await startEtcd('etcd', []))
-  const rows = await measure(clusters, Number(values.runs))
+  const rows = await measure(clusters, Number(values.runs), Number(values.settle) * 1_000)
   const isMet = rows.every(({ cluster, fault, p50Ms, lastP50Ms }) =>
     cluster !== 'hivemind' || Math.max(p50Ms, lastP50Ms) <= P50_MS_MAX[fault])
   if (!isMet) process.exitCode = 1

@@ -4,18 +4,21 @@
  * request at a time, and 0.85 times if they handle eight; median at most 1.1 times.
  *
  * Each has four nodes, of speeds 1.5, 1, 1 and 0.5. Needs Debian's nginx with its Lua module. `--seconds 70`,
- * `--seed 1`, `--json`.
+ * `--seed 1`, `--json`. `--before COMMIT` also runs this bench of an earlier release, at the same time.
  *
  * Nodes are busy for 60 % of the time, and one request of 200 takes 60 times as long as most. They only wait, so they
  * need no CPU time.
  */
+import { spawn } from 'node:child_process'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { parseArgs } from 'node:util'
 import { draw, prng } from '@hivemind/base'
 import { FILES } from '../packages/role-nginx/src/nginx/files.ts'
 import { type Route, readRoute } from '../packages/role-nginx/src/routes/route.ts'
 import { instanceAt } from '../packages/role-nginx/src/view.ts'
 import { Nginx } from '../packages/role-nginx/test/nginx.ts'
+import { requireRelease } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { type Quantiles, quantilesOf } from './measure/quantiles.ts'
 import { SlowServer } from './measure/slow-servers.ts'
@@ -43,6 +46,7 @@ const HOST = 'bench.test'
 const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '70' },
+    before: { type: 'string' },
     seed: { type: 'string', default: '1' },
     json: { type: 'boolean', default: false }
   }
@@ -115,12 +119,24 @@ async function run (one: typeof CASES[number]): Promise<Result> {
 }
 
 interface Row extends Result {
+  readonly release?: string
   readonly slots: number
   readonly requests: number
   readonly p50Ratio: number
   readonly p99Ratio: number
   readonly isMet: boolean
 }
+
+/** The rows of an earlier release for the same seed. Its own limits do not count. */
+async function runRelease (release: string): Promise<readonly Row[]> {
+  const words = ['bench/least-wait.ts', '--seconds', values.seconds, '--seed', values.seed, '--json']
+  const { stdout } = spawn(process.execPath, ['--conditions=hivemind-src', ...words], {
+    cwd: requireRelease(release).root, stdio: ['ignore', 'pipe', 'inherit']
+  })
+  return (JSON.parse(await text(stdout)) as readonly Row[]).map(row => ({ ...row, release }))
+}
+
+const earlier = values.before === undefined ? [] : runRelease(values.before)
 const rows: readonly Row[] = await Promise.all(CASES.map(async one => {
   const { leastWait, leastConn } = await run(one)
   const [p50Ratio, p99Ratio] = [leastWait.p50Ms / leastConn.p50Ms, leastWait.p99Ms / leastConn.p99Ms]
@@ -129,11 +145,12 @@ const rows: readonly Row[] = await Promise.all(CASES.map(async one => {
 }))
 if (rows.some(({ isMet }) => !isMet)) process.exitCode = 1
 agent.destroy()
-console.log(values.json ? JSON.stringify(rows) : [
-  '| requests at once | requests | p50 ms | least_conn | ratio | p99 ms | least_conn | ratio |',
-  '|---|---|---|---|---|---|---|---|',
-  ...rows.map(({ slots, requests, leastWait, leastConn, p50Ratio, p99Ratio }) => `| ${[
-    slots, requests, leastWait.p50Ms.toFixed(0), leastConn.p50Ms.toFixed(0), p50Ratio.toFixed(2),
+const shown = [...rows, ...await earlier]
+console.log(values.json ? JSON.stringify(shown) : [
+  '| balancer | requests at once | requests | p50 ms | least_conn | ratio | p99 ms | least_conn | ratio |',
+  '|---|---|---|---|---|---|---|---|---|',
+  ...shown.map(({ release = 'hivemind', slots, requests, leastWait, leastConn, p50Ratio, p99Ratio }) => `| ${[
+    release, slots, requests, leastWait.p50Ms.toFixed(0), leastConn.p50Ms.toFixed(0), p50Ratio.toFixed(2),
     leastWait.p99Ms.toFixed(0), leastConn.p99Ms.toFixed(0), p99Ratio.toFixed(2)
   ].join(' | ')} |`),
   ...CASES.map(({ slots, p99RatioMax }, at) => `limit: with ${slots}, p99 at most ${p99RatioMax} times and median at ` +

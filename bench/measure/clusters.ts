@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PATHS } from '@hivemind/api'
 import { type Agent, Fleet, until } from '../../test/support/fleet.ts'
-import { oldRelease } from '../../test/support/old-release.ts'
+import { type OldRelease, oldRelease } from '../../test/support/old-release.ts'
 import { MONITOR_MODULE } from './event-loop-monitor.ts'
 import type { MemberAddress } from './operations.ts'
 import { enableShippedRoles, stopWithRoles } from './shipped-roles.ts'
@@ -51,8 +51,7 @@ export interface MonitoredOptions {
  */
 export async function startMonitored (options: MonitoredOptions = {}): Promise<Cluster> {
   const { voters = 3, profiles, release, withRoles = false } = options
-  const old = release === undefined ? undefined : oldRelease(release)
-  if (old === null) throw new Error(`the history of this checkout has no commit ${release}`)
+  const old = release === undefined ? undefined : requireRelease(release)
   const monitorDirectory = mkdtempSync(join(tmpdir(), 'monitor-'))
   const fleet = new Fleet({}, () => old === undefined ? {} : { hivemind: old.hivemind })
   const agents = await fleet.voters(voters)
@@ -115,6 +114,22 @@ export async function startInSession (env: NodeJS.ProcessEnv): Promise<Cluster> 
 export async function startHivemind (env: NodeJS.ProcessEnv = {}): Promise<Cluster> {
   const fleet = new Fleet(env)
   return clusterOf(fleet, await fleet.voters(3))
+}
+
+/** Start three voters of an earlier release with its default settings. */
+export async function startRelease (commit: string): Promise<Cluster> {
+  const { hivemind } = requireRelease(commit)
+  const fleet = new Fleet({}, () => ({ hivemind }))
+  const cluster = clusterOf(fleet, await fleet.voters(3))
+  const commands = new Map(cluster.targets.map(({ name }) => [name, commandOf(cluster.pid(name))]))
+  return { ...cluster, name: commit, start: name => fleet.start(name, commands.get(name)) }
+}
+
+/** The release that `--before` names, which is built when it is first used. */
+export function requireRelease (commit: string): OldRelease {
+  const old = oldRelease(commit)
+  if (old === null) throw new Error(`the history of this checkout has no commit ${commit}`)
+  return old
 }
 
 function clusterOf (fleet: Fleet, agents: readonly Agent[]): Cluster {
