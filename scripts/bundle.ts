@@ -91,6 +91,9 @@ async function bundleRoleProcess (): Promise<void> {
   const main = join(packages, '..', 'packages/role/dist/bundled.js')
   const beside = leaveOut(/^(@hivemind\/base|zod)$/, name => `./${basename(name)}.js`)
   await bundle('role', { main, base: '@hivemind/base', zod: 'zod' }, { plugins: [beside] })
+  // A process keeps its source text, with two bytes for each character if one comment has a letter beyond ASCII.
+  const zod = join(packages, 'role', 'bundle', 'zod.js')
+  await build({ entryPoints: [zod], outfile: zod, allowOverwrite: true, minifyWhitespace: true, minifySyntax: true })
 }
 
 /** The SDK and base, which the process has, and the libraries of others. */

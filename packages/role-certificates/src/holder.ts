@@ -1,8 +1,11 @@
 /** What the node does that holds the role: it keeps certificates in line with routes and settings, and orders them. */
+import type { Sleep } from '@hivemind/role'
 import { followAuthority } from './authority-change.ts'
 import { type Certificate, certificateNameFor, replacementNameFor, wasDeclined } from './certificate.ts'
+import type { Config } from './config.ts'
 import { Orders } from './orders.ts'
-import { Renewals } from './renewals.ts'
+import { certificateProblems } from './problems.ts'
+import { type Polls, Renewals } from './renewals.ts'
 import { type CertificatesContext, type Change, change, create, remove } from './store.ts'
 import { isFor, uncovered, unneeded, type View } from './view.ts'
 
@@ -14,6 +17,18 @@ interface Work { readonly signal: AbortSignal, readonly orders: Orders, readonly
 
 export class Holder {
   #work: Work | null = null
+  #savedPolls: Polls = []
+
+  /** It stays awake with a problem, which may get worse with time. The CA has said when it may be asked again. */
+  readonly sleep: Sleep<Config, View> = {
+    until: context => {
+      const { orders, renewals } = this.#workOf(context)
+      const problems = certificateProblems(context.view, context.config.agreed, Date.now())
+      return orders.isBusy || problems.length > 0 ? 0 : renewals.nextPoll(context)
+    },
+    save: () => this.#work?.renewals.polls,
+    restore: polls => { this.#savedPolls = polls as Polls }
+  }
 
   async reconcile (view: View, context: CertificatesContext): Promise<void> {
     const { config, report } = context
@@ -33,7 +48,7 @@ export class Holder {
   /** A node that gets the role again begins anew: another one may have ordered meanwhile. */
   #workOf ({ signal }: CertificatesContext): Work {
     if (this.#work?.signal !== signal) {
-      const renewals = new Renewals()
+      const renewals = new Renewals(this.#savedPolls)
       this.#work = { signal, renewals, orders: new Orders(renewals) }
     }
     return this.#work

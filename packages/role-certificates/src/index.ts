@@ -39,6 +39,7 @@ export const role = defineRole({
   every: { renewals: { ms: 60_000, run: async context => await holder.pollRenewals(context) } },
   problems: ({ view, config }) => certificateProblems(view, config.agreed, Date.now()),
   metrics: ({ view }) => certificateMetrics(view.certificates),
+  sleep: holder.sleep,
   asks,
   commands,
   samples: [{ state: {} }]

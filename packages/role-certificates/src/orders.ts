@@ -50,6 +50,8 @@ export class Orders {
 
   constructor (renewals: Renewals) { this.#renewals = renewals }
 
+  get isBusy (): boolean { return this.#running.size + this.#postponed.size > 0 }
+
   startDue (context: CertificatesContext): void {
     const { certificates, nameServers } = context.view
     const now = Date.now()

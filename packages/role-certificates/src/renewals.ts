@@ -12,19 +12,27 @@ import { type CertificatesContext, change, readOptional, timeText } from './stor
 import { failedPollDelayMs, POLL_MS, pollDelayMs, suggestedTime } from './timing.ts'
 
 interface Poll { readonly at: number, readonly failures: number }
+/** The next poll by fingerprint. */
+export type Polls = ReadonlyArray<readonly [string, Poll]>
 
 export class Renewals {
-  /** The next poll by fingerprint. */
-  #polls = new Map<string, Poll>()
+  #polls: Map<string, Poll>
   #url: { readonly text: string | null, readonly until: number } = { text: null, until: 0 }
+
+  /** @param polls - `polls` of an earlier process */
+  constructor (polls: Polls = []) { this.#polls = new Map(polls) }
+
+  get polls (): Polls { return [...this.#polls] }
+
+  /** When the CA is to be asked next; `Infinity` for never. */
+  nextPoll (context: CertificatesContext): number {
+    return Math.min(...waitingIn(context, Date.now()).map(({ fingerprint }) => this.#polls.get(fingerprint)?.at ?? 0))
+  }
 
   /** Ask about each certificate whose time has come. */
   async poll (context: CertificatesContext): Promise<void> {
-    const { config, view } = context
     const now = Date.now()
-    const waiting = view.certificates.filter(
-      one => config.agreed && isFrom(one, config.directory) && isWaiting(one, now)
-    )
+    const waiting = waitingIn(context, now)
     this.#polls = new Map(
       waiting.map(({ fingerprint }) => [fingerprint, this.#polls.get(fingerprint) ?? { at: now, failures: 0 }])
     )
@@ -69,6 +77,9 @@ export class Renewals {
     return this.#url.text
   }
 }
+
+const waitingIn = ({ config, view }: CertificatesContext, now: number): readonly Certificate[] =>
+  view.certificates.filter(one => config.agreed && isFrom(one, config.directory) && isWaiting(one, now))
 
 /** A renewal that is due, has begun or waits after a failure stays as it is. */
 const isWaiting = (

@@ -2,7 +2,7 @@
  * The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See
  * docs/how-to/applications.md.
  */
-import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
+import { BACKUP_RECORD, DEPLOYER, GUEST_KINDS, JOBS, REPLICA_SECRET_FIELD, ROUTE_GROUPS } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import * as z from 'zod'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
@@ -43,6 +43,10 @@ export const deployerRole = (desk: OrderDesk, rollouts = new Rollouts()) => defi
   every: {
     prune: { ms: 5_000, run: async context => await desk.prune(context) },
     expire: { ms: 5_000, run: async context => await desk.expire(context) }
+  },
+  sleep: {
+    until: ({ view }) => rollouts.isSettled ? desk.idleUntil(view) : 0,
+    ignores: { [ROUTE_GROUPS.name]: ['groups'] } // Only a rollout looks at the counts of requests.
   },
   asks: { ...orderAsks(desk), ...jobAsks(desk), ...queryAsks, ...programAsks, 'app-logs': logsAsk },
   commands: { ...queryCommands, ...programCommands, ...jobCommands }

@@ -132,6 +132,9 @@ export class Harness {
    */
   async run (name: string): Promise<void> { await this.#runner.run(name) }
 
+  /** Until when it would sleep if nothing disturbed it; 0 if it would stay awake. */
+  async sleepsUntil (): Promise<number> { return (await this.#runner.consentToSleep())?.untilMs ?? 0 }
+
   /** The problems that it reports now, worst first; none while it is not held. @throws when one is invalid */
   async problems (): Promise<readonly CheckedProblem[]> { return await this.#runner.problems() ?? [] }
 

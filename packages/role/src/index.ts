@@ -61,6 +61,7 @@ export type { ProcessInput } from './definition/process-template.ts'
 export type { ProcessStatus, ProgramInput } from './definition/program.ts'
 export type { ReleaseReason } from './definition/release.ts'
 export type { ResourceVerdict, ResourceWrite } from './definition/resource-check.ts'
+export type { Sleep } from './definition/sleep.ts'
 export type { SystemPackages } from './definition/system-packages.ts'
 export { type MissingFacts, missing } from './state/missing-facts.ts'
 export {

@@ -105,6 +105,7 @@ class RoleMain {
     const { config, unusable } = chosen
     const needs = begin.proposed === undefined ? undefined : needsOf(role, config)
     if (needs !== undefined && 'code' in needs) return this.#unfit(needs)
+    if (begin.saved !== undefined) role.sleep?.restore?.(begin.saved)
     this.#runner = this.#makeRunner(role, config)
     this.#asks = new AskServer(this.#runner)
     const { manifest, limits } = role
@@ -114,7 +115,8 @@ class RoleMain {
     const reason = unusable === null ? {} : { unusable: { code: unusable.code, message: unusable.message } }
     this.#awaited = role.systemPackages ?? {}
     const needed = {
-      releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages()
+      releaseMs, limits, receives, needs, undeclared: undeclaredIn(role), missingPackages: this.#missingPackages(),
+      sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })
     if (unusable !== null) void waitUntilUsable(role, begin, config).then(() => this.#send({ type: 'usable' }))

@@ -26,6 +26,12 @@ export const LIST_COMMANDS = '.commands'
 /** Requests for its problems and its metrics. The answer is null while it has no view. */
 export const LIST_PROBLEMS = '.problems'
 export const LIST_METRICS = '.metrics'
+/** Request whether the role may sleep (definition/sleep.ts). The answer is its consent, or null. */
+export const OFFER_SLEEP = '.offer-sleep'
+export const sleepConsent = z.object({
+  untilMs: z.number(), problems: z.unknown(), metrics: z.unknown(), saved: z.unknown().optional()
+})
+export type SleepConsent = z.output<typeof sleepConsent>
 
 /** Why a role with these protocol versions cannot work with this agent; null when it can. */
 export const protocolProblem = ({ min, max }: { readonly min: number, readonly max: number }): string | null =>
@@ -96,6 +102,8 @@ export const fromAgent = z.discriminatedUnion('type', [
     type: z.literal('begin'), path: text, self, config,
     /** Absent when only the manifest is needed. */
     cluster: self.nullish(),
+    /** What the role has saved before it slept. */
+    saved: z.unknown().optional(),
     /** These settings are only proposed, and are refused if this node cannot use them. */
     proposed: z.object({
       runsHere: z.boolean(),
@@ -157,6 +165,8 @@ export const fromRole = z.discriminatedUnion('type', [
     releaseMs: index.optional(),
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
+    /** Present if it can sleep. */
+    sleep: z.object({ ignores: z.record(topic, z.array(id).readonly()) }).optional(),
     /** Asks and actions that do not say who may use them. */
     undeclared: z.array(text).optional(),
     /** Memory and priority that its process needs. */

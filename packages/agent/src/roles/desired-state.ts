@@ -20,6 +20,8 @@ export interface RoleSupervisorNeeds extends Pick<LaunchPreparationNeeds, 'locat
   readonly settingsFile: string
   /** File that remembers the memory and priority of its process. */
   readonly limitsFile: string
+  /** How long nothing must disturb a role before it may sleep; by default a minute. */
+  readonly quietMs?: number | undefined
   readonly log: Pick<Logger, 'info' | 'warn'>
   readonly audit: Pick<AuditLog, 'record'>
   readonly request: (request: Request, deadlineMs: number) => Promise<Answer>

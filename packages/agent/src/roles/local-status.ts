@@ -4,6 +4,8 @@ import type { Index } from '@hivemind/base'
 export interface LocalRoleStatus {
   readonly state: 'starting' | 'working' | 'ready' | 'failing' | 'waiting' | 'suspended' | 'stopping' | 'refused'
   readonly pid: number | null
+  /** It has nothing to do, and so no process. Agents up to 0.1.2 do not send this. */
+  readonly asleep?: boolean
   readonly fence: Index | null
   /** Exits in a row, since its process last ran for a minute. */
   readonly crashes: number
@@ -27,7 +29,7 @@ export interface LocalRoleStatus {
   readonly words: readonly string[]
 }
 
-export type Phase = 'off' | 'starting' | 'idle' | 'working' | 'revoking'
+export type Phase = 'off' | 'starting' | 'idle' | 'working' | 'revoking' | 'asleep'
 
 export function stateOf (phase: Phase, isFailing: boolean, isReady: boolean): LocalRoleStatus['state'] {
   switch (phase) {
@@ -35,6 +37,7 @@ export function stateOf (phase: Phase, isFailing: boolean, isReady: boolean): Lo
     case 'starting': return 'starting'
     case 'idle': return 'suspended'
     case 'revoking': return 'stopping'
+    case 'asleep':
     case 'working': return isFailing ? 'failing' : isReady ? 'ready' : 'working'
   }
 }

@@ -45,7 +45,7 @@ export const ROLE_TIMES = {
 } as const
 
 /** Of the heap, the part for new objects. The default of Node needs up to 100 MB more, for little speed. */
-const SEMI_SPACE_MB = 4
+const SEMI_SPACE_MB = 1
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */
 const MESSAGES_PER_SECOND = 2_000

@@ -1,11 +1,13 @@
 /**
  * The role supervisor: while this node holds a role, keeps one process of it running and sends it the applied state;
- * otherwise makes sure that none works.
+ * otherwise makes sure that none works. A role that sleeps has no process until it is needed (role-sleep.ts).
  *
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
 import type { Role, RoleSpec } from '@hivemind/control'
-import { type ActionResult, type AskTerms, bootMs, type FromRole, type ReleaseReason } from '@hivemind/role/protocol'
+import {
+  type ActionResult, type AskTerms, bootMs, type FromRole, LIST_METRICS, LIST_PROBLEMS, OFFER_SLEEP, type ReleaseReason
+} from '@hivemind/role/protocol'
 import { BroadcastDelivery } from './broadcast-delivery.ts'
 import { versionProblem } from './code-version.ts'
 import type { DesiredState, RoleSupervisorNeeds } from './desired-state.ts'
@@ -19,17 +21,22 @@ import { RoleMessages } from './role-messages.ts'
 import { RoleProcess } from './role-process.ts'
 import { RoleProgress } from './role-progress.ts'
 import { RoleRestarts } from './role-restarts.ts'
+import { RoleSleep } from './role-sleep.ts'
 import { RunningActions } from './running-actions.ts'
 import { StateSender } from './state-sender.ts'
 
 const NOT_NEEDED = 'it is no longer needed'
+const OFFER_MS = 5_000
+/** Takes the rows of a role that sleeps. */
+const NO_PROCESS = { keepsUp: true, send (): void {} }
 
 export class RoleSupervisor {
   readonly #needs: RoleSupervisorNeeds
   #desired: DesiredState
   #process: RoleProcess | null = null
   #phase: Phase = 'off'
-  #state = new StateSender()
+  #state = this.#newSender()
+  readonly #sleep: RoleSleep
   #revision = 0
   #lastLines: readonly string[] = []
   #refused = ''
@@ -51,6 +58,7 @@ export class RoleSupervisor {
 
   constructor (needs: RoleSupervisorNeeds, desired: DesiredState) {
     this.#needs = needs
+    this.#sleep = new RoleSleep(needs.quietMs)
     this.#messages = new RoleMessages(needs, this.#calls, this.#actions)
     this.#launch = new LaunchPreparation({
       locate: needs.locate, prepare: needs.prepare,
@@ -68,6 +76,8 @@ export class RoleSupervisor {
     this.#desired = desired
     this.#reconcile()
   }
+
+  #newSender (): StateSender { return new StateSender(rows => this.#sleep.notice(rows)) }
 
   /** Null while it is not ready. */
   get presentSettings (): Role['config'] | null { return this.#progress.ready ? this.settings.used : null }
@@ -95,10 +105,21 @@ export class RoleSupervisor {
   get canAct (): boolean { return this.#phase === 'working' && this.#process?.keepsUp === true }
 
   /** Run an action. @param cancel - aborted when the result is no longer wanted. @returns its result; never rejects */
-  act (...given: Parameters<RunningActions['run']>): Promise<ActionResult> { return this.#actions.run(...given) }
+  act (...given: Parameters<RunningActions['run']>): Promise<ActionResult> {
+    return this.#sleep.during(() => this.#actions.run(...given))
+  }
 
   /** Reconcile again. A role that does not work now reconciles when it starts. */
-  again (): void { if (this.#phase === 'working') this.#process?.send({ type: 'again' }) }
+  again (): void {
+    this.wake()
+    if (this.#phase === 'working') this.#process?.send({ type: 'again' })
+  }
+
+  /** Start the process of a role that sleeps, or keep the role from falling asleep. */
+  wake (): void {
+    this.#sleep.disturb()
+    if (this.#phase === 'asleep') this.#reconcile()
+  }
 
   /** Stop the role and its process. */
   async stop (reason: ReleaseReason): Promise<void> {
@@ -118,6 +139,19 @@ export class RoleSupervisor {
   async ask (
     ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
   ): Promise<unknown> {
+    const send = async (): Promise<unknown> => await this.#call(ask, input, readsOnly, deadlineMs, terms)
+    const isDormant = this.#sleep.isDormant && this.#mayWork()
+    if (ask === LIST_PROBLEMS || ask === LIST_METRICS) return isDormant ? this.#sleep.lastAnswer(ask) : await send()
+    return await this.#sleep.during(async () => {
+      this.wake()
+      if (isDormant) await this.#sleep.awake()
+      return await send()
+    })
+  }
+
+  async #call (
+    ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
+  ): Promise<unknown> {
     const process = this.#process
     const send = process === null || this.#phase !== 'working'
       ? null
@@ -129,8 +163,11 @@ export class RoleSupervisor {
     const { reconciledIndex, report, problem, ready } = this.#progress
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
     const refused = this.#refused || this.#launch.problem
+    // A role that wakes answers requests, so it does not show as one that starts.
+    const phase = !this.#sleep.isDormant ? this.#phase : this.#mayWork() ? 'asleep' : 'idle'
     return {
-      state: refused === '' ? stateOf(this.#phase, problem !== '', ready) : 'refused',
+      state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
+      ...this.#phase === 'asleep' && this.#process === null && { asleep: true },
       pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
       reconciledIndex, report, reconcilingMs, missingPackages,
       revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
@@ -163,9 +200,34 @@ export class RoleSupervisor {
       case 'working':
         if (this.#stopReason !== null) return this.#revoke(this.#stopReason)
         if (isOutdated) return this.#revoke('updating')
-        return this.#mayWork() ? this.#sendUpdates() : this.#revoke('degraded')
+        if (!this.#mayWork()) return this.#revoke('degraded')
+        this.#sendUpdates()
+        return this.#offerSleep()
       case 'revoking': return
+      case 'asleep': return this.#process === null ? this.#wakeIfNeeded() : undefined
     }
+  }
+
+  #offerSleep (): void {
+    if (!this.#sleep.isQuiet || !this.#progress.ready || this.#progress.problem + this.settings.problem !== '') return
+    void this.#sleep.offer(async () => await this.#call(OFFER_SLEEP, null, true, OFFER_MS), () => {
+      this.#phase = 'asleep'
+      this.#process?.kill(NOT_NEEDED)
+    })
+  }
+
+  #wakeIfNeeded (): void {
+    const { role, fence } = this.#desired
+    if (fence !== this.#state.fence || role.revision !== this.#revision) {
+      this.#sleep.end()
+      this.#progress.ready = false
+    } else {
+      this.#state.sendRows(NO_PROCESS, this.#needs.topics, this.#desired)
+      if (!this.#mayWork() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
+    }
+    this.#phase = 'off'
+    this.#state = this.#newSender()
+    this.#reconcile()
   }
 
   #start (): void {
@@ -184,7 +246,8 @@ export class RoleSupervisor {
       exited: reason => { if (this.#process === started) this.#handleExit(reason) }
     })
     this.#process = started
-    started.send({ type: 'begin', path: launch.path, self, cluster, ...this.settings.begin(role) })
+    const { saved } = this.#sleep
+    started.send({ type: 'begin', path: launch.path, self, cluster, saved, ...this.settings.begin(role) })
   }
 
   /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */
@@ -194,6 +257,7 @@ export class RoleSupervisor {
     if (process === null || fence === null) return
     process.renewLease(leaseMs)
     if (!this.#state.sendRows(process, this.#needs.topics, this.#desired)) return
+    if (!this.#state.wasTold(this.#desired)) this.#sleep.disturb()
     if (this.#state.isNew(this.#desired)) {
       if (this.#phase !== 'working' && process.cleansUp)
         this.#needs.begins({ ...role, config: this.settings.used }, fence)
@@ -208,6 +272,7 @@ export class RoleSupervisor {
     const process = this.#process
     if (process === null) return
     this.#phase = 'revoking'
+    this.#sleep.end()
     const { fence } = this.#state
     this.#state.forget()
     this.#progress.ready = false
@@ -216,6 +281,8 @@ export class RoleSupervisor {
   }
 
   #receive (message: FromRole): void {
+    if (this.#phase === 'asleep') return
+    if (this.#sleep.isDormant && (message.type === 'reconciled' || message.type === 'failed')) this.#sleep.end()
     switch (message.type) {
       case 'hello': return this.#greet(message)
       case 'unfit': return this.#refuse(`${message.refusal.code}: ${message.refusal.message}`)
@@ -258,6 +325,7 @@ export class RoleSupervisor {
     if (unusable !== undefined) this.#warn(this.settings.refuse(unusable))
     this.#phase = 'idle'
     this.manifest = descriptionOf(hello)
+    this.#sleep.declare(hello.sleep)
     this.#broadcasts.start(role.id, receives)
     this.#reconcile()
   }
@@ -274,14 +342,17 @@ export class RoleSupervisor {
   #handleExit (reason: string): void {
     const { role } = this.#desired
     const { hasLapsed = false, lastLines = [] } = this.#process ?? {}
-    ;[this.#process, this.#phase, this.#lastLines] = [null, 'off', lastLines]
+    ;[this.#process, this.#lastLines] = [null, lastLines]
     this.#actions.interruptAll(reason)
-    this.#state = new StateSender()
-    this.#progress.ready = false
     this.#calls.failAll(reason)
     this.#broadcasts.stop()
     this.#messages.proposals.sent(Infinity)
     this.#onStopped?.()
+    if (this.#phase === 'asleep') return this.#reconcile()
+    this.#phase = 'off'
+    this.#state = this.#newSender()
+    this.#progress.ready = false
+    this.#sleep.end()
     const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
     if (reason !== NOT_NEEDED || isCrash) this.#restarts.exited(reason, isCrash)
     if (isCrash) return this.#refused === '' ? this.#warn(this.#restarts.schedule()) : undefined

@@ -53,6 +53,7 @@ export interface RolesNeeds
     Pick<MembershipNeeds, 'now'>,
     Pick<AdmissionNeeds, 'reach'>,
     Pick<BackupRequestsNeeds, 'backup'>,
+    Pick<RoleSupervisorNeeds, 'quietMs'>,
     EventHistoryNeeds {
   readonly self: { readonly id: NodeId, readonly name: string }
   readonly dataDirectory: string
@@ -240,9 +241,9 @@ export class Roles {
   #directory (role: string): string { return join(this.#needs.dataDirectory, 'roles', role) }
 
   #supervisorNeeds (role: string) {
-    const { self, log, audit, request, topics, broadcasts } = this.#needs
+    const { self, log, audit, request, topics, broadcasts, quietMs } = this.#needs
     return {
-      self, log, audit, request, topics, broadcasts, answer: this.#requests.answer,
+      self, log, audit, request, topics, broadcasts, quietMs, answer: this.#requests.answer,
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main, directory: this.#directory(role),

@@ -1,16 +1,20 @@
 /** Sends the applied state to one process of a role: the rows that it lacks, then which state they complete. */
 import type { DesiredState } from './desired-state.ts'
 import type { RoleProcess } from './role-process.ts'
-import { StateUpdates, type Topics } from './state-updates.ts'
+import { type Rows, StateUpdates, type Topics } from './state-updates.ts'
 
 type Told = Pick<DesiredState, 'fence' | 'degraded'>
 
 export class StateSender {
   readonly #updates = new StateUpdates()
+  readonly #notice: (rows: Rows) => void
   /** Whether it was sent rows since the last `now`. */
   #sentRows = false
   /** What the last `now` message told it; null while it does not work. */
   #told: Told | null = null
+
+  /** @param notice - sees all rows that have changed */
+  constructor (notice: (rows: Rows) => void) { this.#notice = notice }
 
   /** The fence under which it works. */
   get fence (): Told['fence'] { return this.#told?.fence ?? null }
@@ -22,6 +26,7 @@ export class StateSender {
     while (process.keepsUp) {
       const rows = this.#updates.next(control, topics, role.watches)
       if (rows === null) return true
+      this.#notice(rows)
       process.send(rows)
       this.#sentRows = true
     }
@@ -29,9 +34,10 @@ export class StateSender {
   }
 
   /** Whether it must be told to work on the state. */
-  isNew ({ fence, degraded }: DesiredState): boolean {
-    return this.#sentRows || this.#told?.fence !== fence || this.#told.degraded !== degraded
-  }
+  isNew (desired: DesiredState): boolean { return this.#sentRows || !this.wasTold(desired) }
+
+  /** Whether it knows its fence, and whether there is a quorum. */
+  wasTold ({ fence, degraded }: Told): boolean { return this.#told?.fence === fence && this.#told.degraded === degraded }
 
   /** Tell it that the state is complete. */
   sendNow (process: Pick<RoleProcess, 'send'>, { fence, degraded, control }: DesiredState): void {

@@ -21,6 +21,8 @@ import { Outcomes } from './outcomes.ts'
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {
   readonly canAct: boolean
+  /** A role that sleeps can act once it has woken. */
+  wake? (): void
   act (action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
@@ -110,7 +112,9 @@ export class TaskRunner {
   #mayStart ({ task, attempt, turn }: RunnableTask): boolean {
     const key = keyOf(task.id, attempt)
     if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
-    if (this.#needs.actionRunner(task.role)?.canAct !== true) return false
+    const runner = this.#needs.actionRunner(task.role)
+    runner?.wake?.()
+    if (runner?.canAct !== true) return false
     if (turn) return true
     const since = this.#waitingSince.get(key) ?? performance.now()
     this.#waitingSince.set(key, since)

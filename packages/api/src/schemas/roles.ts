@@ -9,6 +9,7 @@ const words = z.array(z.string())
 export const roleHere = z.object({
   state: z.enum(['starting', 'working', 'ready', 'failing', 'waiting', 'suspended', 'stopping', 'refused']),
   pid: z.int().nullable(),
+  asleep: z.boolean().optional().meta({ description: 'It has nothing to do, and has no process until it has.' }),
   fence: index.nullable(),
   crashes: count.meta({ description: 'Consecutive exits of its process within a minute of their start.' }),
   lastEnd: z.string(),

@@ -41,6 +41,10 @@ export const previewNotes = (app: string, { expiresAt }: Preview, view: RoleStat
 const expiredIn = ({ resources }: RoleState, now: number): Application[] => [...readApplications(resources).values()]
   .filter(({ app: { preview, removing } }) => preview !== undefined && preview.expiresAt <= now && removing !== true)
 
+/** When the next preview expires; `Infinity` if there is none. */
+export const nextExpiry = (view: RoleState): number =>
+  Math.min(...expiredIn(view, Infinity).map(({ app }) => app.preview?.expiresAt ?? Infinity))
+
 /** It must not run beside an order, which may extend a preview. */
 export async function removeExpired (context: Context<unknown, RoleState>, now: number): Promise<void> {
   if (expiredIn(context.view, now).length === 0) return

@@ -26,6 +26,9 @@ export class Pruner {
 
   constructor (now: () => number) { this.#now = now }
 
+  /** Whether garbage waits for the end of its grace period. */
+  get isWaiting (): boolean { return this.#sinceMs.size > 0 }
+
   /** It must not run beside an order. */
   async run (context: PrunerContext): Promise<void> {
     if (Object.values(this.#due(inventoryOf(context.view))).every(rows => rows.length === 0)) return

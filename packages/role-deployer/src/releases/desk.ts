@@ -1,6 +1,6 @@
 /** Takes orders one at a time, and prunes between them: so nothing that an order counts on is removed under it. */
 import type { Context, RoleState } from '@hivemind/role'
-import { removeExpired } from '../previews/lifetime.ts'
+import { nextExpiry, removeExpired } from '../previews/lifetime.ts'
 import { Pruner } from '../pruning/pruner.ts'
 import type { OrderContext } from './order.ts'
 
@@ -30,6 +30,9 @@ export class OrderDesk {
   async expire (context: Context<unknown, RoleState>): Promise<void> {
     await this.#inTurn(async () => await removeExpired(context, this.#now()))
   }
+
+  /** Until when there is nothing to prune and no preview to remove. */
+  idleUntil (view: RoleState): number { return this.#pruner.isWaiting ? 0 : nextExpiry(view) }
 
   async #inTurn<Answer> (work: () => Promise<Answer>): Promise<Answer> {
     const result = this.#last.then(work)

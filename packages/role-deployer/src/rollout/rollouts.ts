@@ -38,6 +38,7 @@ export class Rollouts {
   #timers: Timers | undefined
   #refusals: ReadonlyMap<string, string> = new Map()
   #problems: readonly Problem[] = []
+  #isSettled = false
 
   /** @param clockMs - one that is never set */
   constructor (clockMs = (): number => performance.now(), wallMs = Date.now) {
@@ -46,6 +47,9 @@ export class Rollouts {
   }
 
   get problems (): readonly Problem[] { return this.#problems }
+
+  /** Whether all applications are as they should be, so that a new process would lose nothing. */
+  get isSettled (): boolean { return this.#isSettled }
 
   /** A holder keeps its fence while there is no quorum. Nothing gets on then, so that time must not count. */
   pause (): void { this.#timers = undefined }
@@ -62,7 +66,9 @@ export class Rollouts {
     if (Number.isFinite(timers.waitMs)) again(Date.now() + Math.ceil(timers.waitMs))
     const phases = decisions.flatMap(({ situation: { application, phase } }) => application === undefined ? [] : phase)
     report(`${phases.length} applications, ${phases.filter(phase => phase !== 'done').length} in a rollout`)
-    this.#refusals = await writeAll(decisions.flatMap(({ situation }) => situation.writes), context)
+    const writes = decisions.flatMap(({ situation }) => situation.writes)
+    this.#isSettled = writes.length === 0 && !timers.isTiming && phases.every(phase => phase === 'done')
+    this.#refusals = await writeAll(writes, context)
   }
 }
 

@@ -19,6 +19,9 @@ export class Timers {
   /** Time until one of the answers changes; infinite if none will. */
   get waitMs (): number { return this.#nextMs - this.#nowMs }
 
+  /** Whether any timer runs or has run out. A new process would begin it again. */
+  get isTiming (): boolean { return this.#since.size > 0 }
+
   /** Whether what the key names has been so for a time. Ask only while it is so. */
   hasLasted (key: string, ms: number): boolean {
     const sinceMs = this.#before.get(key) ?? this.#nowMs
@@ -28,9 +31,9 @@ export class Timers {
     return false
   }
 
-  /** Whether a time of the wall clock has come. That clock can be set, so a far time is looked at again and again. */
+  /** Whether a time of the wall clock has come. If that clock is set, `context.again` follows it. */
   hasCome (time: number, now: number): boolean {
-    if (now < time) this.#nextMs = Math.min(this.#nextMs, this.#nowMs + Math.min(time - now, LIMITS_MS.wallClock))
+    if (now < time) this.#nextMs = Math.min(this.#nextMs, this.#nowMs + time - now)
     return now >= time
   }
 }
@@ -46,8 +49,6 @@ export const LIMITS_MS = {
   /** A run waits for a node, its images and its dependencies; and a time of a schedule for the run before it. */
   waitingRun: 900_000,
   overlap: 20_000,
-  /** Between two looks at the wall clock. */
-  wallClock: 30_000,
   /** A replica needs a node, and a service its replicas. */
   placing: 30_000,
   /** Its node fetches its images. */

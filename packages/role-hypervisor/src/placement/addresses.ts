@@ -25,13 +25,20 @@ export interface Assignment {
   readonly removed: readonly NodeAddress[]
 }
 
+export type LastAddresses = ReadonlyArray<readonly [network: string, address: number]>
+
 type AddressView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' | 'nodeAddresses'>
 
 const NOTHING: Assignment = { cards: new Map(), added: [], removed: [] }
 
 export class AddressAssigner {
   /** Number of the address that was given last, by the id of the network. */
-  readonly #last = new Map<string, number>()
+  readonly #last: Map<string, number>
+
+  /** @param last - `last` of an earlier process */
+  constructor (last: LastAddresses = []) { this.#last = new Map(last) }
+
+  get last (): LastAddresses { return [...this.#last] }
 
   assign (view: AddressView): Assignment {
     const incomplete = [...view.vms.values()].filter(vm => vm.networks.some(isIncomplete))

@@ -95,6 +95,7 @@ export const role = defineRole({
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, Date.now())),
   problems: context => [...placementProblems(context.view, Date.now()), ...placement.fencing.problems(context)],
   every: { fences: { ms: 10_000, run: async context => await placement.fencing.check(context) } },
+  sleep: placement.sleep,
   actions,
   asks: {
     ...programAsks, ...hypervisorAsks,

@@ -1,14 +1,16 @@
 /** Writes what `revise.ts` decides. */
 
-import type { Context, ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
+import type { Context, ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
 import { isStandby, type Vm } from '../shared/vm.ts'
-import { AddressAssigner, type Assignment, type Card } from './addresses.ts'
+import { AddressAssigner, type Assignment, type Card, type LastAddresses } from './addresses.ts'
 import { adoptions } from './adoption.ts'
 import type { Config } from './config.ts'
 import { FailedMoves } from './failed-moves.ts'
 import { Fencing } from './fencing/fencing.ts'
+import { guardedHosts } from './fencing/policy.ts'
+import { guestState } from './guest-state.ts'
 import { groundsOf } from './orders/causes.ts'
 import { awaitsSwitch, setsIn } from './replacements/sets.ts'
 import { stepReplacements } from './replacements/step.ts'
@@ -32,11 +34,17 @@ const TAKEN_RETRY_MS = 1_000
 const SWITCH_LOOK_MS = 1_000
 
 export class Placement {
-  readonly #addresses = new AddressAssigner()
+  #addresses = new AddressAssigner()
   readonly #standbys = new StandbyUpkeep()
   readonly fencing = new Fencing()
   readonly #failedMoves = new FailedMoves()
   readonly #transferSecret = new TransferSecret()
+
+  readonly sleep: Sleep<Config, PlacementView> = {
+    until: context => watchesTheClock(context) ? 0 : Infinity,
+    save: () => this.#addresses.last,
+    restore: last => { this.#addresses = new AddressAssigner(last as LastAddresses) }
+  }
 
   async reconcile (view: PlacementView, context: PlacementContext): Promise<void> {
     this.#transferSecret.ensure(context)
@@ -68,6 +76,13 @@ export class Placement {
     await write(decisions, context)
     context.report(`${view.vms.size} guests on ${view.hosts.size} nodes${problem}`)
   }
+}
+
+/** Orders, failed moves and restores have time limits, standbys have an age, and power switches are checked. */
+function watchesTheClock ({ view, config }: PlacementContext): boolean {
+  const isTimed = (vm: Vm): boolean => !guestState(vm, view).isSettled || vm.problem !== '' ||
+    vm.replaces !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
+  return view.fences.length > 0 || guardedHosts(view, config.fence).length > 0 || [...view.vms.values()].some(isTimed)
 }
 
 async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext): Promise<void> {

@@ -21,6 +21,7 @@ import { type Program, type ProgramInput, separatePrograms } from './program.ts'
 import { type PublishedTopics, topicsOf } from './published-topics.ts'
 import { type Release, type ReleaseReason, releaseOf } from './release.ts'
 import type { ResourceVerdict, ResourceWrite } from './resource-check.ts'
+import { type Sleep, sleepOf } from './sleep.ts'
 import type { SystemPackages } from './system-packages.ts'
 import { type Interval, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 
@@ -98,6 +99,8 @@ export interface RoleDefinition<
   readonly memoryMiB?: number
   /** How far its CPU priority is below that of the agent: a nice value from 0 to 19, 5 by default. */
   readonly nice?: number
+  /** Lets it give up its process while it has nothing to do. */
+  readonly sleep?: Sleep<z.output<Schema>, NoInfer<View>>
   /** Readiness check, run after each `reconcile`. By default a role is ready after the first success. */
   readonly ready?: (context: Context<z.output<Schema>, NoInfer<View>>) => Promise<boolean> | boolean
   /** Health check, run every ten seconds. @returns a problem, or null */
@@ -181,6 +184,8 @@ export interface Role {
   readonly limits?: ProcessLimits
   /** Absent for roles that do nothing at times, and those of earlier versions of this package. */
   readonly timedWork?: readonly TimedWork[]
+  /** Absent for roles that keep their process. */
+  readonly sleep?: Sleep
   readonly asks: Readonly<Record<string, Ask>>
   /** Topics on which it sends broadcasts. Absent in roles of earlier releases. */
   readonly broadcasts?: readonly string[]
@@ -215,7 +220,7 @@ export function defineRole<
     config: schema, checkConfig, checkResource, initialConfig, select, track, reconcile, ready, health, asks = {},
     commands = {}, samples = [{ state: {} }], actions, processes = {}, kinds = {}, release, releaseMs, every = {},
     schedules = {}, memoryMiB, nice, publishes, broadcasts = [], receives = {}, systemPackages = {}, problems,
-    metrics, ports, ...rest
+    metrics, ports, sleep, ...rest
   } = { track: undefined, ...definition }
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
@@ -241,7 +246,7 @@ export function defineRole<
     ready: async context => ready === undefined || await ready(context as Given),
     health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs), timedWork: timedWorkOf(every, schedules), limits: limitsOf({ memoryMiB, nice }),
-    ...programs,
+    ...programs, ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health }),
     act: async (name, input, context) => await runAction(actionsByName.get(name), name, input, context)
   }
 }

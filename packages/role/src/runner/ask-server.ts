@@ -11,6 +11,7 @@ import {
   LIST_METRICS,
   LIST_PROBLEMS,
   NEXT_VALUES,
+  OFFER_SLEEP,
   ROLE_LINE_MAX
 } from '../protocol.ts'
 import { afterChanges, askError, isInterruption } from './ask-checks.ts'
@@ -63,6 +64,7 @@ export class AskServer {
       case LIST_COMMANDS: return this.#runner.commands
       case LIST_PROBLEMS: return await this.#runner.problems()
       case LIST_METRICS: return await this.#runner.metrics()
+      case OFFER_SLEEP: return await this.#runner.consentToSleep()
       case CHECK_RESOURCE: {
         await new Promise(resolve => setImmediate(resolve)) // The role works on the state that came before.
         const { write, ...resource } = checkedResource.parse(input)

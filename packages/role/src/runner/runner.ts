@@ -4,7 +4,7 @@
  *
  * The role process and the test harness use the same runner.
  */
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setTimeout as pause } from 'node:timers/promises'
 import { backoffMs } from '@hivemind/base'
 import { type Call, type Context, makeContext, roleError } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
@@ -12,6 +12,7 @@ import { type RoleMetrics, readMetrics } from '../definition/metrics.ts'
 import { type CheckedProblem, readProblems } from '../definition/problems.ts'
 import type { ReleaseReason } from '../definition/release.ts'
 import type { ResourceVerdict, ResourceWrite } from '../definition/resource-check.ts'
+import type { SleepConsent } from '../protocol.ts'
 import { locatedMessage, sourceLocation } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
@@ -148,7 +149,7 @@ export class Runner {
     const { self, config } = this.#needs
     if (checkResource === undefined) return false
     while (this.#reconciled === null && this.#reconciling !== null && performance.now() < this.#startingUntil)
-      await sleep(POLL_MS)
+      await pause(POLL_MS)
     const view = this.#input === null ? { value: this.#tracker.view({ self, degraded: false }) } : this.#reconciled
     return view === null ? null : checkResource(resource, view.value, config, write)
   }
@@ -268,6 +269,17 @@ export class Runner {
   /** As `problems`. */
   async metrics (): Promise<RoleMetrics | null> {
     return await this.#collect(async context => readMetrics(await this.#role.metrics?.(context) ?? []))
+  }
+
+  /** @returns null while it has work in progress, or if it never sleeps */
+  async consentToSleep (): Promise<SleepConsent | null> {
+    const [problems, metrics] = [await this.problems(), await this.metrics()]
+    const { sleep } = this.#role
+    const isSettled = this.#reconciling === null && this.#timer === null && this.#reconciled === this.#view
+    if (sleep === undefined || this.#input === null || !isSettled || this.#timetable.isRunning) return null
+    const ownMs = sleep.until(this.#context(this.#input, this.signal))
+    const untilMs = Math.min(ownMs, this.#alarm.atMs, Number.MAX_SAFE_INTEGER) // JSON has no infinity.
+    return untilMs > Date.now() ? { untilMs, problems, metrics, saved: sleep.save?.() } : null
   }
 
   async #collect<Result> (collect: (context: Context<never, never>) => Promise<Result>): Promise<Result | null> {

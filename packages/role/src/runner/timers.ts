@@ -11,6 +11,9 @@ export class Alarm {
 
   constructor (ring: () => void) { this.#ring = ring }
 
+  /** When it rings; `Infinity` if it is not set. */
+  get atMs (): number { return this.#atMs }
+
   /** Ring at that time, or earlier if that was asked for. */
   set (atMs: number): void {
     if (atMs >= this.#atMs) return

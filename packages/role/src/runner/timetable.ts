@@ -18,6 +18,7 @@ export class Timetable {
   readonly #work: readonly TimedWork[]
   readonly #needs: Pick<RunnerNeeds, 'emit' | 'lastRuns'>
   #ended = Promise.resolve()
+  #timers: readonly Timer[] = []
 
   constructor (work: readonly TimedWork[], needs: Pick<RunnerNeeds, 'emit' | 'lastRuns'>) {
     this.#work = work
@@ -34,9 +35,12 @@ export class Timetable {
     if (lastRuns === undefined) return
     const needs = { context, signal, lastRuns, emit }
     this.#ended = this.#ended.then(async () => {
-      await Promise.all(this.#work.map(async work => await new Timer(work, needs).run()))
+      this.#timers = this.#work.map(work => new Timer(work, needs))
+      await Promise.all(this.#timers.map(async timer => await timer.run()))
     })
   }
+
+  get isRunning (): boolean { return this.#timers.some(timer => timer.isRunning) }
 
   /** Resolves when the signals are aborted and all runs have ended. Never rejects. */
   get ended (): Promise<void> { return this.#ended }
@@ -61,6 +65,7 @@ class Timer {
   readonly #work: TimedWork
   readonly #needs: TimerNeeds
   #problem: string | null | undefined
+  isRunning = false
 
   constructor (work: TimedWork, needs: TimerNeeds) {
     this.#work = work
@@ -103,7 +108,11 @@ class Timer {
     }
   }
 
-  async #runOnce (): Promise<void> { await this.#attempt(async () => await this.#work.run(this.#needs.context())) }
+  async #runOnce (): Promise<void> {
+    this.isRunning = true
+    await this.#attempt(async () => await this.#work.run(this.#needs.context()))
+    this.isRunning = false
+  }
 
   /** @returns whether it succeeded, or nobody wants to know */
   async #attempt (run: () => Promise<void>): Promise<boolean> {

@@ -91,7 +91,8 @@ function hereRows (here: RoleHere | null, on = 'here'): ReadonlyArray<readonly [
   if (here === null) return [[on, 'not running on this node']]
   const { pid, rssBytes, fence, crashes, lastEnd, againMs, problem, report, words, reconciledIndex } = here
   const held = fence === null ? '' : `, fence ${fence}`
-  const process = pid === null ? '' : `, pid ${pid}, ${formatSize(rssBytes)}${held}`
+  const process = here.asleep === true ? `, asleep until it is needed${held}`
+    : pid === null ? '' : `, pid ${pid}, ${formatSize(rssBytes)}${held}`
   return [
     [on, `${hereText(here).text}${process}`],
     ['reconciled', reconciledIndex === 0 ? '-' : `index ${reconciledIndex}`],
