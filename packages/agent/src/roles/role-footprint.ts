@@ -92,7 +92,7 @@ export class RoleFootprint {
     const hasLease = leaseMs < Infinity
     if (hasLease && leaseMs > 0) this.#leaseEnds.set(id, leaseMs)
     // Programs of a role with a lease end with its process, whose watchdog would stop them if this agent froze.
-    if (!supervisor.isActive && (hasLease || (degraded && role.degraded === 'stop')))
+    if (!supervisor.isActive && !supervisor.isAsleep && (hasLease || (degraded && role.degraded === 'stop')))
       void this.#programs.release(id, 'degraded', this.#leftMs(id))
     if (supervisor.presentSettings === null || supervisor.revision !== revision) return
     // The role is ready, so what only the version before it needed can go.

@@ -33,6 +33,8 @@ export interface RoleLeasesNeeds {
   readonly releasedFence: (member: NodeId, role: string) => number
   /** The fence under which this node worked when its agent last ran; 0 for none. */
   readonly lastFence: (role: string) => number
+  /** A role that sleeps does no work, so it needs no lease. Without renewals, an idle leader sends fewer heartbeats. */
+  readonly isAsleep?: (role: string) => boolean
   /** When this agent started. */
   readonly startedMs: number
   readonly changed: () => void
@@ -89,8 +91,9 @@ export class RoleLeases {
     }
     this.#endedIndex = Math.max(this.#endedIndex, endedGrants().at(-1)?.endedIndex ?? 0)
     for (const role of this.#predecessors.keys()) this.#dropReleased(role)
-    for (const [role] of this.#held()) this.#shortenWaits(role)
-    if (!this.#renewing && this.#needs.now() >= this.#nextRenewalMs && this.#held().length > 0) void this.#renew()
+    const awake = this.#held().filter(([role]) => this.#needs.isAsleep?.(role) !== true)
+    for (const [role] of awake) this.#shortenWaits(role)
+    if (!this.#renewing && awake.length > 0 && this.#needs.now() >= this.#nextRenewalMs) void this.#renew()
   }
 
   #waitFor (role: string, member: NodeId | null, fence: number, endedMs = this.#needs.now()): void {

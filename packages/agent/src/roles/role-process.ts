@@ -7,6 +7,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
 import type { Duplex, Readable, Writable } from 'node:stream'
+import { MALLOC_SETTINGS } from '@hivemind/base'
 import {
   bootMs, DEFAULT_LIMITS, type FromAgent, type FromRole, NdjsonStream, type ProcessLimits, type ReleaseReason,
   ROLE_LINE_MAX, readFromRole
@@ -95,6 +96,7 @@ export class RoleProcess {
         HIVEMIND_ROLE: role,
         PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
         HOME: directory,
+        ...MALLOC_SETTINGS,
         // Of the agent's environment, a role gets only which certificate authorities to trust, and Node's cache.
         NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
         NODE_USE_SYSTEM_CA: process.env['NODE_USE_SYSTEM_CA'],

@@ -101,6 +101,8 @@ export class RoleSupervisor {
   /** Whether its process works or cleans up. */
   get isActive (): boolean { return this.#phase === 'working' || this.#phase === 'revoking' }
 
+  get isAsleep (): boolean { return this.#phase === 'asleep' && this.#process === null }
+
   /** Whether it can run an action now. */
   get canAct (): boolean { return this.#phase === 'working' && this.#process?.keepsUp === true }
 
@@ -140,7 +142,7 @@ export class RoleSupervisor {
     ask: string, input: unknown, readsOnly: boolean, deadlineMs: number, terms: Partial<AskTerms> = {}
   ): Promise<unknown> {
     const send = async (): Promise<unknown> => await this.#call(ask, input, readsOnly, deadlineMs, terms)
-    const isDormant = this.#sleep.isDormant && this.#mayWork()
+    const isDormant = this.#sleep.isDormant && this.#mayRun()
     if (ask === LIST_PROBLEMS || ask === LIST_METRICS) return isDormant ? this.#sleep.lastAnswer(ask) : await send()
     return await this.#sleep.during(async () => {
       this.wake()
@@ -164,10 +166,10 @@ export class RoleSupervisor {
     const { lastLines = [], reconcilingMs = 0, missingPackages = [] } = this.#process ?? {}
     const refused = this.#refused || this.#launch.problem
     // A role that wakes answers requests, so it does not show as one that starts.
-    const phase = !this.#sleep.isDormant ? this.#phase : this.#mayWork() ? 'asleep' : 'idle'
+    const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
     return {
       state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
-      ...this.#phase === 'asleep' && this.#process === null && { asleep: true },
+      ...this.isAsleep && { asleep: true },
       pid: this.#process?.pid ?? null, fence: this.#desired.fence, ...this.#restarts.status,
       reconciledIndex, report, reconcilingMs, missingPackages,
       revision: refused === '' && this.#process !== null ? this.#revision : this.#desired.role.revision,
@@ -183,12 +185,16 @@ export class RoleSupervisor {
   }
 
   /** Whether it may work now. While the lease of another node lasts, the process only loads its code. */
-  #mayWork (): boolean { return this.#mayRun() && this.#desired.leaseMs > bootMs() }
+  #mayWork (): boolean {
+    const { leaseMs } = this.#desired
+    return this.#mayRun() && (leaseMs === Infinity || leaseMs > bootMs()) // Reading that clock takes system calls.
+  }
 
   #reconcile (): void {
     const { role, fence } = this.#desired
     const isOutdated = this.#process !== null && this.#revision !== role.revision
     const isUnwanted = fence === null || isOutdated
+    if (this.#sleep.isDormant && this.#phase !== 'asleep' && !this.#mayRun()) this.#abandonSleep()
     switch (this.#phase) {
       case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
       case 'starting': return isUnwanted ? this.#process?.kill(NOT_NEEDED) : undefined
@@ -219,15 +225,20 @@ export class RoleSupervisor {
   #wakeIfNeeded (): void {
     const { role, fence } = this.#desired
     if (fence !== this.#state.fence || role.revision !== this.#revision) {
-      this.#sleep.end()
-      this.#progress.ready = false
+      this.#abandonSleep()
     } else {
       this.#state.sendRows(NO_PROCESS, this.#needs.topics, this.#desired)
-      if (!this.#mayWork() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
+      if (!this.#mayRun() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
     }
     this.#phase = 'off'
     this.#state = this.#newSender()
     this.#reconcile()
+  }
+
+  /** The role cannot go on where it fell asleep, so requests stop waiting for it, and it shows as one that starts. */
+  #abandonSleep (): void {
+    this.#sleep.end()
+    this.#progress.ready = false
   }
 
   #start (): void {

@@ -120,7 +120,7 @@ export class Roles {
       self: self.id, control, endedGrants: needs.endedGrants, catchUp: needs.catchUp, silentMs: needs.silentMs,
       now: bootMs, startedMs: bootMs() - process.uptime() * 1_000, lastFence: role => this.#held.fenceOf(role),
       releasedFence: (member, role) => releasedFence(needs.hostFacts(member), role),
-      changed: () => this.reconcile()
+      isAsleep: role => this.#supervisors.get(role)?.isAsleep === true, changed: () => this.reconcile()
     })
     const reads = { resource: resourceRequests(needs), ...eventRequests(needs), ...nodeRequests(needs) }
     this.#standby = new StandbyProcesses({
@@ -155,7 +155,7 @@ export class Roles {
       if (fence === null) continue
       const desired = { role, fence, leaseMs: this.#leases.untilMs(role), degraded, control }
       const supervisor = this.#supervisors.get(role.id)
-      if (supervisor !== undefined && needsLease(role) && desired.leaseMs > bootMs())
+      if (supervisor?.isAsleep === false && needsLease(role) && desired.leaseMs > bootMs())
         this.#held.record(role.id, fence, supervisor.pid)
       if (this.#secrets.takeChanged(role.id)) supervisor?.again()
       if (supervisor !== undefined) {

@@ -3,7 +3,7 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { ErrorDetails } from '@hivemind/base'
+import { type ErrorDetails, MALLOC_SETTINGS } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 import { type AgentSettings, isAgentOf, lastError, waitingPid, writeSettings } from './data-directory.ts'
 import { hasService, startService } from './service.ts'
@@ -99,7 +99,7 @@ exit $code`
 /** Node saves compiled code in the data directory: the next start then takes a quarter less processor time. */
 export function agentEnvironment (dataDir: string): NodeJS.ProcessEnv {
   const { HIVEMIND_ADDR: _addr, HIVEMIND_DATA_DIR: _dir, ...env } = process.env
-  return { NODE_COMPILE_CACHE: join(dataDir, 'compile-cache'), ...env }
+  return { NODE_COMPILE_CACHE: join(dataDir, 'compile-cache'), ...MALLOC_SETTINGS, ...env }
 }
 
 /** Watch a process that is not a child of this one. Its exit code is unknown. */
