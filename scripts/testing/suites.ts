@@ -50,7 +50,8 @@ const COMPUTING: readonly string[] = [
 /** They start many real processes or connections, and wait for their timers. */
 const WAITING: readonly string[] = [
   ...inPackage('agent', `roles/roles roles/programs roles/role-sdk roles/writes roles/cleanup roles/account
-    roles/last-good-settings roles/process-limits processes/processes replication/log-client http/exactly-once`),
+    roles/last-good-settings roles/process-limits roles/role-sleep
+    processes/processes replication/log-client http/exactly-once`),
   ...inPackage('net', 'contract-noise contract-tls admission-gate keepalive redundant-connections bulk-connections'),
   ...inPackage('role', 'scaffold lease'),
   ...inPackage('role-dns', 'name-server'),

@@ -29,6 +29,31 @@ async function start (...resources: RoleState['resources']) {
   return cluster
 }
 
+// The two tests of sleep come first, because all harnesses share the memory of the role.
+t.test('the role stays awake during an order', async t => {
+  const refuse = onRequest
+  const asked = new Promise<Socket>(resolve => { onRequest = resolve })
+  const cluster = await start(route)
+  const socket = await asked
+  await cluster.settled()
+  t.equal(await cluster.sleepsUntil(), 0)
+  onRequest = refuse
+  await cluster.stop()
+  socket.destroy()
+})
+
+t.test('the role sleeps until the next renewal at most, and remembers when it may ask the CA again', async t => {
+  const [issuedAt, nextAt = '', expiresAt] = [-1_000, 0.5, 1_000]
+    .map(hours => new Date(Date.now() + hours * 3_600_000).toISOString())
+  const issued = { ...NEW, names: ['shop.test'], fingerprint: 'f', directory, issuedAt, nextAt, expiresAt }
+  const resources = [route, resource('certificate', 'shop.test', issued)]
+  t.equal(await (await start(...resources)).sleepsUntil(), 0, 'it has not asked the CA yet')
+  const polls = [['f', { at: Date.now() + 86_400_000, failures: 0 }]]
+  role.sleep?.restore?.(polls)
+  t.equal(await (await start(...resources)).sleepsUntil(), Date.parse(nextAt))
+  t.same(role.sleep?.save?.(), polls)
+})
+
 t.test('a certificate is ordered in time for a host whose imported one was not replaced', async t => {
   const [issuedAt, expiresAt] = [-80, 10].map(days => new Date(Date.now() + days * 86_400_000).toISOString())
   const imported = { ...NEW, names: ['shop.test'], source: 'imported', fingerprint: 'f', issuedAt, expiresAt }

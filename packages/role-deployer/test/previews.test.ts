@@ -1,5 +1,6 @@
 /** Goal: a preview ends at its time, and takes along the volumes that it has created and no others. */
 import t from 'tap'
+import { nextExpiry } from '../src/previews/lifetime.ts'
 import { ADMIN, Deployer } from './deployer.ts'
 import { Model } from './rollout/model.ts'
 
@@ -21,6 +22,7 @@ t.test('each apply starts the time again, and the preview is removed when it is 
   await wait(59 * MINUTE_MS)
   await deployer.plan(FILE)
   t.match(await deployer.show(), { state: 'rolling', expiresAt: new Date(deployer.nowMs + MINUTE_MS).toISOString() })
+  t.equal(nextExpiry(deployer.role), deployer.nowMs + MINUTE_MS, 'a sleeping deployer wakes for it')
   await wait(MINUTE_MS)
   t.equal(deployer.app().removing, true)
   await t.rejects(deployer.apply(FILE, HOUR), /is being removed/)

@@ -65,6 +65,22 @@ async function running (t: Test, offerOfC: object = {}): Promise<StandbyCluster>
   return cluster
 }
 
+t.test('placement sleeps only while all guests are as ordered and no standby ages', async t => {
+  const sleeps = async ({ role }: Cluster): Promise<boolean> => {
+    await role.settled()
+    return await role.sleepsUntil() > 0
+  }
+  t.notOk(await sleeps(await running(t)))
+  const plain = new StandbyCluster()
+  t.teardown(async () => await plain.role.stop())
+  await plain.role.ask('volume-define', { name: 'data' })
+  await plain.run('define', { name: 'db', driver: 'container', volume: ['data:/data'], hint: 'b' })
+  await plain.run('start', { names: ['db'] })
+  t.ok(await sleeps(plain))
+  plain.set('b', { reachable: false })
+  t.notOk(await sleeps(plain))
+})
+
 t.test('standbys go to another zone, unless only a node of the same zone has room for the container', async t => {
   const cluster = await running(t)
   const standby = { node: 'c', receivedAt: cluster.receivedAt, everySeconds: 3_600, isBehind: false }

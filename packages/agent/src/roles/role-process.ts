@@ -2,7 +2,7 @@
  * One process of a role: starts it, exchanges messages with it, checks that it responds, and ends it.
  *
  * A role process that breaks the protocol, floods the agent, uses too much memory or stops responding is killed. Its
- * environment holds only its name, its home and a plain PATH.
+ * environment holds little more than its name, its home and a plain PATH.
  */
 import type { ChildProcess } from 'node:child_process'
 import { mkdirSync, readFileSync } from 'node:fs'
@@ -45,7 +45,7 @@ export const ROLE_TIMES = {
   revokeMs: 2_000
 } as const
 
-/** Of the heap, the part for new objects. The default of Node needs up to 100 MB more, for little speed. */
+/** Of the heap, the part for new objects. Each megabyte of it costs two to three in every role, for little speed. */
 const SEMI_SPACE_MB = 1
 const MIB = 1024 * 1024
 /** A role that sends more messages than this in a second is flooding the agent, unless it waits for their answers. */

@@ -17,7 +17,7 @@ const QUIET_MS = 60_000
 const SLEEP_MS_MAX = 3_600_000
 /** The process starts so long before the time that the role has named. */
 const LEAD_MS = 5_000
-/** Requests wait so long for a role that wakes. It takes under a second, unless the node is overloaded. */
+/** Requests wait at least so long for a role that wakes. It takes under a second, unless the node is overloaded. */
 const WAKE_MS = 20_000
 
 type Declaration = (FromRole & { readonly type: 'hello' })['sleep']
@@ -117,8 +117,8 @@ export class RoleSleep {
   }
 
   /** Resolves when the role is no longer dormant, or takes too long to wake. */
-  async awake (): Promise<void> {
-    await Promise.race([this.#sleep?.ended.promise, pause(WAKE_MS, null, { ref: false })])
+  async awake (deadlineMs: number): Promise<void> {
+    await Promise.race([this.#sleep?.ended.promise, pause(Math.max(WAKE_MS, deadlineMs), null, { ref: false })])
   }
 
   /** The role has woken, or will not come back as it was. An answer that is on its way no longer counts. */

@@ -38,11 +38,13 @@ export const previewNotes = (app: string, { expiresAt }: Preview, view: RoleStat
     volumesAtRemoval(app, new Cluster(view)).kept)
 ]
 
-const expiredIn = ({ resources }: RoleState, now: number): Application[] => [...readApplications(resources).values()]
+type Rows = Pick<RoleState, 'resources'>
+
+const expiredIn = ({ resources }: Rows, now: number): Application[] => [...readApplications(resources).values()]
   .filter(({ app: { preview, removing } }) => preview !== undefined && preview.expiresAt <= now && removing !== true)
 
 /** When the next preview expires; `Infinity` if there is none. */
-export const nextExpiry = (view: RoleState): number =>
+export const nextExpiry = (view: Rows): number =>
   Math.min(...expiredIn(view, Infinity).map(({ app }) => app.preview?.expiresAt ?? Infinity))
 
 /** It must not run beside an order, which may extend a preview. */

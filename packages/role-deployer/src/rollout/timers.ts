@@ -9,6 +9,7 @@ export class Timers {
   readonly #before: ReadonlyMap<string, number>
   readonly #since = new Map<string, number>()
   #nextMs = Number.POSITIVE_INFINITY
+  #isTiming = false
 
   /** @param before - those of the last step */
   constructor (nowMs: number, before?: Timers) {
@@ -20,12 +21,13 @@ export class Timers {
   get waitMs (): number { return this.#nextMs - this.#nowMs }
 
   /** Whether any timer runs or has run out. A new process would begin it again. */
-  get isTiming (): boolean { return this.#since.size > 0 }
+  get isTiming (): boolean { return this.#isTiming }
 
   /** Whether what the key names has been so for a time. Ask only while it is so. */
   hasLasted (key: string, ms: number): boolean {
     const sinceMs = this.#before.get(key) ?? this.#nowMs
     this.#since.set(key, sinceMs)
+    this.#isTiming ||= ms > 0
     if (this.#nowMs >= sinceMs + ms) return true
     this.#nextMs = Math.min(this.#nextMs, sinceMs + ms)
     return false

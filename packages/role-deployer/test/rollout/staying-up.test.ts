@@ -3,7 +3,7 @@ import t from 'tap'
 import { progressOf, TAGS } from '../../src/rollout/index.ts'
 import { Model } from './model.ts'
 import type { Draft } from './model-client.ts'
-import { FIRST, ROUTE, rollOut, serving, startsOf, version } from './shop.ts'
+import { FIRST, ROUTE, rollOut, serving, shop, startsOf, version } from './shop.ts'
 
 const DISK = { volumes: [{ name: 'data', path: '/data' }] }
 
@@ -26,6 +26,19 @@ t.test('a service whose volume is on a lost node waits for it, and is a problem'
   t.same(model.replicas.filter(({ tags }) => tags[TAGS.service] === 'db').map(({ name }) => name), ['shop.db.1.1'])
   t.match(model.problems,
     [{ type: 'replicas-missing', object: 'app/shop/db', severity: 'critical', remedy: /volumes are on a/ }])
+})
+
+t.test('the deployer may sleep while all is well, but not in a rollout or while a replica is missing', async t => {
+  const model = await serving()
+  t.ok(model.isSettled)
+  model.client.apply(shop({ web: version(2) }))
+  await model.reach('watching')
+  t.notOk(model.isSettled)
+  await model.until(() => model.isSettled)
+  t.equal(model.client.app.rollout?.phase, 'done')
+  model.node('a').cutPower(model.now)
+  await model.wait(600_000)
+  t.notOk(model.isSettled)
 })
 
 t.test('an update of a service with a volume fails if its node is lost between the two revisions', async t => {
