@@ -14,11 +14,12 @@ export const firstWordOf = (name: string): string => name.split(' ')[0] ?? ''
 
 const ofRoles = SHIPPED_ROLES.flatMap(({ name: role, commands }) =>
   commands.map((command): Entry => [commandName(role, command), async () => commandOf(role, command)]))
-const ENTRIES: readonly Entry[] =
-  [...Object.entries(commands), ...ofRoles].sort(([one], [other]) => byUse(one, other))
+const ENTRIES: readonly Entry[] = [...Object.entries(commands), ...ofRoles]
+
+const sorted = (entries: readonly Entry[]): Entry[] => entries.toSorted(([one], [other]) => byUse(one, other))
 
 const load = async (entries: readonly Entry[]): Promise<AnyCommand[]> =>
-  await Promise.all(entries.map(async ([, one]) => await one()))
+  await Promise.all(sorted(entries).map(async ([, one]) => await one()))
 
 /** Every command, in the order of the help. */
 export const loadAll = async (): Promise<AnyCommand[]> => await load(ENTRIES)
@@ -32,7 +33,11 @@ export const isListed = (command: AnyCommand): boolean => successorOf(command) =
 export const commandsUnder = async (word: string): Promise<AnyCommand[]> =>
   await load(ENTRIES.filter(([name]) => firstWordOf(name) === word))
 
-export const commandNames = (): string[] => ENTRIES.map(([name]) => name)
+/** Loads the first of these commands that exists, and no other. */
+export const firstCommandOf = async (names: readonly string[]): Promise<AnyCommand | undefined> =>
+  await names.flatMap(wanted => ENTRIES.filter(([name]) => name === wanted))[0]?.[1]()
+
+export const commandNames = (): string[] => sorted(ENTRIES).map(([name]) => name)
 export const firstWords = (): string[] => [...new Set(commandNames().map(firstWordOf))]
 
 /** What the commands under a word are for. */

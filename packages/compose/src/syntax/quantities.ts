@@ -4,7 +4,8 @@
 
 const SECONDS: Readonly<Record<string, number>> =
   { ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3_600, d: 86_400, w: 604_800 }
-const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)/gy
+/** With a single character beyond ASCII in its bundle, every command would start later. */
+const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|ms|s|m|h|d|w)/gy
 const LENGTH_MAX = 64
 
 /** @throws {SyntaxError} */

@@ -7,7 +7,7 @@ import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import { readContexts } from '../../agent/contexts.ts'
 import type { Environment } from '../../agent/discovery.ts'
 import { errorOf } from '../../errors.ts'
-import { commandsUnder, firstWords } from '../catalogue.ts'
+import { commandsUnder, firstCommandOf, firstWords } from '../catalogue.ts'
 import type { AnyCommand } from '../command.ts'
 import { commandWords, type Found, VERBS } from '../command-lookup.ts'
 import type { CommandIo } from '../context.ts'
@@ -30,8 +30,7 @@ export async function findRoleCommand (
   const [first = { word: '', at: 0 }, second] = commandWords(argv)
   const isOurs = first.word.startsWith(OURS)
   const word = isOurs ? first.word.slice(OURS.length) : first.word
-  const ours = await commandsUnder(word)
-  const shipped = matchIn(ours, word, second?.word)
+  const shipped = word.includes(' ') ? undefined : await firstCommandOf(namesFor(word, second?.word))
   const known = await withEnabledRoles(location, io, async (enabled, client) => {
     const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
     // The commands of a team have two words, so none can be meant by one of ours that is a single word.
@@ -50,6 +49,7 @@ export async function findRoleCommand (
   const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
   if (command !== undefined) return { type: 'command', command, rest }
   const isTaken = ({ name }: AnyCommand): boolean => theirs.some(one => one.name === name)
+  const ours = await commandsUnder(word)
   const commands = [...theirs, ...ours.map(one => isTaken(one) ? { ...one, name: OURS + one.name } : one)]
   if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
   throw unknownCommand(first.word, second?.word ?? '', commands)
@@ -65,9 +65,11 @@ function unknownCommand (word: string, verb: string, under: readonly AnyCommand[
       )
 }
 
+/** The commands that two words may mean, the best first. */
+const namesFor = (word: string, verb = ''): string[] => [`${word} ${verb}`, `${word} ${VERBS[verb]}`, word]
+
 const matchIn = (commands: readonly AnyCommand[], word: string, verb = ''): AnyCommand | undefined =>
-  [`${word} ${verb}`, `${word} ${VERBS[verb]}`, word]
-    .flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
+  namesFor(word, verb).flatMap(wanted => commands.filter(({ name }) => name === wanted))[0]
 
 /** Why a team may have a command of this name that nobody can find now; undefined if none can. */
 function doubtAbout (
