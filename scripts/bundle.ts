@@ -6,6 +6,7 @@
  * A role process starts in half the time.
  */
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { builtinModules } from 'node:module'
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 
@@ -26,8 +27,9 @@ const builtinSource = (name: string): string => [
 const lazyBuiltins: Plugin = {
   name: 'lazy-builtins',
   setup (bundler): void {
-    bundler.onResolve({ filter: /^node:/ }, ({ path, kind }) =>
-      kind === 'import-statement' ? { path, namespace: 'builtin' } : undefined)
+    // Some libraries leave out the prefix.
+    bundler.onResolve({ filter: new RegExp(`^node:|^(${builtinModules.join('|')})$`) }, ({ path, kind }) =>
+      kind === 'import-statement' ? { path: path.replace(/^(node:)?/, 'node:'), namespace: 'builtin' } : undefined)
     bundler.onLoad({ filter: /^node:/, namespace: 'builtin' }, ({ path }) => ({ contents: builtinSource(path) }))
   }
 }
