@@ -4,7 +4,7 @@
  *
  * A login has the same form and begins with `hml_`. A person uses it once, to get the token of that name.
  */
-import { randomBytes } from 'node:crypto'
+import { randomBytes } from './crypto.ts'
 import { proofHash, tokenProof } from './token.ts'
 
 const TOKEN = /^hm([al])_([a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?)_([A-Za-z0-9_-]{43})$/

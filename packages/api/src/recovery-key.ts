@@ -1,5 +1,5 @@
 /** Recovery keys: a key of secrets as text that people keep, `hmr_` and base64url of a checksum and the key. */
-import { hash, randomBytes } from 'node:crypto'
+import { randomBytes, sha256 } from './crypto.ts'
 
 const PREFIX = 'hmr_'
 const KEY_BYTES = 32
@@ -25,4 +25,4 @@ export function parseRecoveryKey (text: string): Buffer | string {
   return checksum(key).equals(bytes.subarray(0, CHECKSUM_BYTES)) ? key : 'its checksum is wrong'
 }
 
-const checksum = (key: Uint8Array): Buffer => hash('sha256', key, 'buffer').subarray(0, CHECKSUM_BYTES)
+const checksum = (key: Uint8Array): Buffer => sha256(key).subarray(0, CHECKSUM_BYTES)

@@ -4,8 +4,8 @@
  * A token identifies the cluster to the joining node and authorises the node to join. It is shown only once; the
  * cluster stores a hash of its secret.
  */
-import { createHash } from 'node:crypto'
 import { HivemindError, type Tags, tagProblem } from '@hivemind/base'
+import { sha256 } from './crypto.ts'
 import { errorOf } from './errors.ts'
 
 export interface JoinTokenText {
@@ -34,7 +34,7 @@ export const tokenProof = (secret: string): string => sha256OfHex(secret)
 /** The hash of a proof, which the cluster stores. A reader of the log or a backup cannot derive a proof from it. */
 export const proofHash = (proof: string): string => sha256OfHex(proof)
 
-const sha256OfHex = (hex: string): string => createHash('sha256').update(Buffer.from(hex, 'hex')).digest('hex')
+const sha256OfHex = (hex: string): string => sha256(Buffer.from(hex, 'hex')).toString('hex')
 
 export function encodeJoinToken (token: JoinTokenText): string {
   const { cluster, id, secret, voters, expiresAt, tags } = token
@@ -96,7 +96,7 @@ function fields (json: string): JoinTokenText {
 const areTags = (value: unknown): boolean => typeof value === 'object' && value !== null &&
   Object.entries(value).every(([key, text]) => typeof text === 'string' && tagProblem(key, text) === null)
 
-const checksum = (words: Uint8Array): Buffer => createHash('sha256').update(words).digest().subarray(0, CHECKSUM_BYTES)
+const checksum = (words: Uint8Array): Buffer => sha256(words).subarray(0, CHECKSUM_BYTES)
 
 const malformed = (why: string, cause?: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_JOIN_TOKEN_MALFORMED', `invalid join token: ${why}`), { cause })

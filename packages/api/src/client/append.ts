@@ -3,6 +3,7 @@
  * session and sequence numbers until its deadline. Source: Raft thesis 6.3.
  */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { randomBytes } from '../crypto.ts'
 import { errorOf } from '../errors.ts'
 import { eventJson } from '../event.ts'
 import { API_LIMITS, API_TIMES, DEADLINE_HEADER } from '../limits.ts'
@@ -50,8 +51,7 @@ type Run = readonly [PendingEvent, ...PendingEvent[]]
 export class Appender {
   readonly #transport: Transport
   readonly #closing: AbortSignal
-  /** Loaded on first use: most programs only read, and node:crypto takes 8 ms to load. */
-  readonly #session = process.getBuiltinModule('node:crypto').randomBytes(16).toString('hex')
+  readonly #session = randomBytes(16).toString('hex')
   #sequence = 0
   #queue: PendingEvent[] = []
   #scheduled = false
