@@ -17,7 +17,7 @@ const QUIET_MS = 60_000
 const SLEEP_MS_MAX = 3_600_000
 /** The process starts so long before the time that the role has named. */
 const LEAD_MS = 5_000
-/** Requests wait at least so long for a role that wakes. It takes under a second, unless the node is overloaded. */
+/** Waking takes under a second, unless the node is overloaded. */
 const WAKE_MS = 20_000
 
 type Declaration = (FromRole & { readonly type: 'hello' })['sleep']
@@ -116,9 +116,13 @@ export class RoleSleep {
     fallAsleep()
   }
 
-  /** Resolves when the role is no longer dormant, or takes too long to wake. */
-  async awake (deadlineMs: number): Promise<void> {
-    await Promise.race([this.#sleep?.ended.promise, pause(Math.max(WAKE_MS, deadlineMs), null, { ref: false })])
+  /**
+   * Resolves when the role is no longer dormant, or takes too long to wake. A request that changes something waits only
+   * as long as its caller. Others wait longer, so that a slow start lets no resource be written unchecked.
+   */
+  async awake (deadlineMs: number, readsOnly: boolean): Promise<void> {
+    const ms = readsOnly ? Math.max(WAKE_MS, deadlineMs) : deadlineMs
+    await Promise.race([this.#sleep?.ended.promise, pause(ms, null, { ref: false })])
   }
 
   /** The role has woken, or will not come back as it was. An answer that is on its way no longer counts. */

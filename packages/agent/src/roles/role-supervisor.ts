@@ -146,7 +146,7 @@ export class RoleSupervisor {
     if (ask === LIST_PROBLEMS || ask === LIST_METRICS) return isDormant ? this.#sleep.lastAnswer(ask) : await send()
     return await this.#sleep.during(async () => {
       this.wake()
-      if (isDormant) await this.#sleep.awake(deadlineMs)
+      if (isDormant) await this.#sleep.awake(deadlineMs, readsOnly)
       return await send()
     })
   }
