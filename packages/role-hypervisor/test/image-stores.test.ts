@@ -51,6 +51,19 @@ void t.test('guests that need an image at the same time fetch it once', async t 
   t.ok(readFileSync(files[0]?.path ?? '').equals(archive))
 })
 
+void t.test('the copies of removed images do not crowd out those in the log, or the newest', async t => {
+  const hashOf = (nth: number): string => String(nth).padStart(64, '0')
+  const { store } = new StoreNode('busy', directory, [{ sha256: hashOf(5) } as Image])
+  mkdirSync(join(directory, 'busy/images'))
+  for (let nth = 1; nth <= 10; nth++) {
+    const path = join(directory, 'busy/images', hashOf(nth))
+    writeFileSync(path, '')
+    utimesSync(path, nth, nth)
+  }
+  t.same(store.announced(3), [5, 9, 10].map(hashOf))
+  t.equal(store.announced(10).length, 10)
+})
+
 void t.test('a raw disk is converted, also a compressed one, and the file of the user stays', {
   skip: lacksForGuests()
 }, async t => {

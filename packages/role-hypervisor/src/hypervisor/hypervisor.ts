@@ -52,6 +52,8 @@ const RETRY_MS = 1_000
 const CATCH_UP_MS = 30_000
 /** A fact is short, and nodes that have an image are only preferred. */
 const OFFERED_IMAGES_MAX = 80
+/** More than the log can have, and few enough to leave a third of their topic for moves. */
+const SHARED_IMAGES_MAX = 320
 
 const runsReplicas = ({ here }: View): boolean =>
   [...here.values()].some(({ definition }) => 'replica' in definition && definition['wanted'] === 'running')
@@ -235,7 +237,7 @@ export class Hypervisor {
       },
       ports: this.#networks.ports, adopts: config.unknownGuests === 'adopt', runc: this.#runc.fact,
       keepRemovedDays: config.keepRemovedDays, keptDisks: this.#keptCount, runsReplicas: this.#runsReplicas,
-      images: this.images.hashes.slice(0, OFFERED_IMAGES_MAX), receipts: [...this.images.receipts]
+      images: [...this.images.announced(OFFERED_IMAGES_MAX)], receipts: [...this.images.receipts]
     }
     publish(HYPERVISORS, { node: offer })
   }
@@ -351,7 +353,7 @@ export class Hypervisor {
       const { publish, observe, log, self } = this.#now
       try {
         publish(MOVES, {
-          [PORT_FACT]: this.#transfer.port, ...hashFacts('images', this.images.hashes),
+          [PORT_FACT]: this.#transfer.port, ...hashFacts('images', this.images.announced(SHARED_IMAGES_MAX)),
           ...hashFacts('tickets', this.#receiver?.ticketHashes ?? []),
           ...this.#guests.moves(this.lookup.snapshotting), ...this.#copies.facts()
         })

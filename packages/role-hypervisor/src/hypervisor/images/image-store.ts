@@ -14,7 +14,7 @@ import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import { checkSpace, keepFile } from './copy-file.ts'
 import { examine } from './examine.ts'
 import { type ImageFacts, type Imported, type ImportRequest, importImage } from './import-image.ts'
-import { type ImageNode, imagesToFetch, unusedImages } from './keep.ts'
+import { type ImageNode, type ImagesHere, imagesToAnnounce, imagesToFetch, unusedImages } from './keep.ts'
 import { unpackKernel } from './kernel-image.ts'
 import type { LayerTools } from './layers/assemble.ts'
 import { LayerStore, manifestIn } from './layers/layer-store.ts'
@@ -74,6 +74,11 @@ export class ImageStore implements Images {
   get hashes (): readonly string[] {
     this.#hashes ??= readdirSync(this.#directory).filter(name => HASH.test(name))
     return this.#hashes
+  }
+
+  /** The most useful of `hashes`, for a fact that has room for only so many. */
+  announced (countMax: number): readonly string[] {
+    return this.hashes.length <= countMax ? this.hashes : imagesToAnnounce(this.#survey(), countMax)
   }
 
   get receipts (): readonly string[] { return this.#receipts }
@@ -136,12 +141,8 @@ export class ImageStore implements Images {
 
   /** Fetch what too few nodes have, and delete what nobody needs. */
   async tend (signal: AbortSignal): Promise<void> {
-    const { self, others, images, disks, log } = this.#node
-    const directory = this.#directory
-    const here = {
-      self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: Date.now(),
-      present: new Map(this.hashes.map(sha256 => [sha256, statSync(join(directory, sha256)).mtimeMs]))
-    }
+    const { disks, log } = this.#node
+    const [directory, here] = [this.#directory, this.#survey()]
     const unused = unusedImages(here)
     const used = unused.length === 0 ? new Set() : usedImages(disks(), unused)
     for (const sha256 of unused) {
@@ -171,6 +172,17 @@ export class ImageStore implements Images {
     const path = this.#node.directory()
     mkdirSync(path, { recursive: true, mode: 0o700 })
     return path
+  }
+
+  #survey (): ImagesHere {
+    const { self, others, images } = this.#node
+    const directory = this.#directory
+    // Somebody may have deleted a file to make room.
+    const neededMs = (name: string): number => statSync(join(directory, name), { throwIfNoEntry: false })?.mtimeMs ?? 0
+    return {
+      self: self(), others: others(), wanted: new Set(images().map(({ sha256 }) => sha256)), nowMs: Date.now(),
+      present: new Map(this.hashes.map(sha256 => [sha256, neededMs(sha256)]))
+    }
   }
 
   async #keepLayers (): Promise<void> {

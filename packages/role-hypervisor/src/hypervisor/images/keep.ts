@@ -43,6 +43,15 @@ export const unusedImages = ({ self, others, wanted, present, nowMs }: ImagesHer
   })
 
 /**
+ * The copies that a node tells others about, if it cannot name all. Those of removed releases pile up for a day, and
+ * must not crowd out the images in the log. The result is sorted, so that the mere use of an image changes no fact.
+ */
+export const imagesToAnnounce = ({ wanted, present }: ImagesHere, countMax: number): readonly string[] =>
+  [...present]
+    .sort(([one, oneMs], [other, otherMs]) => Number(wanted.has(other)) - Number(wanted.has(one)) || otherMs - oneMs)
+    .slice(0, countMax).map(([sha256]) => sha256).sort()
+
+/**
  * Images that too few nodes have, and that this one fetches.
  *
  * @param lacking - since when there were too few of each, in milliseconds since 1970; changed by this function
