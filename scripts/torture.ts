@@ -18,6 +18,8 @@ import { INCIDENT_NAMES, tortureIncidents } from './torture/incidents/run.ts'
 import { killCycles } from './torture/kill.ts'
 import { torture } from './torture/run.ts'
 import { prepareSetupTorture, tortureSetup } from './torture/setup/run.ts'
+import { AGENTS, tortureSize } from './torture/size/run.ts'
+import { soak } from './torture/soak/run.ts'
 import { tortureTasks } from './torture/tasks.ts'
 import { tortureTraffic } from './torture/traffic.ts'
 import { upgradeCluster } from './torture/upgrade.ts'
@@ -34,6 +36,8 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
        npm run torture -- --incidents LIST
        npm run torture -- --backups N [--seed N]
        npm run torture -- --standbys N [--seed N]
+       npm run torture -- --soak [--minutes N] [--cycles N]
+       npm run torture -- --agents N [--upgrade COMMIT]
   --minutes N   run cycles of the selected faults in turn for N minutes (default 10)
   --faults LIST faults to inject: ${NAMES} (default: all; most need root)
   --cycles N    cycles of each fault. Without --minutes and --faults: kill the leader N times during appends
@@ -57,6 +61,10 @@ ${INCIDENT_NAMES.join(', ').replace(/(.{1,96})(?: |$)/g, `${' '.repeat(16)}$1\n`
   --reboots     instead: drain, reboot and take back three nodes in turn, under load
   --backups N   instead: a fault during each of N backups and restores of a database; 30 try all of them
   --standbys N  instead: a kill during each of N transfers and promotions of a database; 28 try all of them
+  --soak        instead: rounds of deployments, backups and jobs under traffic; what the nodes hold must level off.
+                It lasts for --minutes (default 60), with --cycles rounds (default: 24 an hour)
+  --agents N    instead: ${AGENTS.min} to ${AGENTS.max} agents join, lose their leader and are partitioned.
+                With --upgrade, nine tenths of them begin with that release
 examples:
   npm run torture -- --cycles 50
   npm run torture -- --minutes 10 --faults power,cuts
@@ -92,6 +100,8 @@ const { values } = parseArgs({
     reboots: { type: 'boolean' },
     backups: { type: 'string' },
     standbys: { type: 'string' },
+    soak: { type: 'boolean' },
+    agents: { type: 'string' },
     help: { type: 'boolean' }
   }
 })
@@ -124,6 +134,14 @@ const incidentsIn = (list: string): readonly string[] =>
   list === 'all' ? INCIDENT_NAMES : list.split(',').map(name => INCIDENT_NAMES.includes(name) ? name : misused())
 
 async function broken (): Promise<number> {
+  if (values.soak === true) {
+    const minutes = whole(values.minutes, 60)
+    return await soak(say, { minutes, rounds: whole(values.cycles, Math.ceil(minutes * 24 / 60)) })
+  }
+  if (values.agents !== undefined) {
+    const size = whole(values.agents, AGENTS.min)
+    return size < AGENTS.min || size > AGENTS.max ? misused() : await tortureSize(say, size, values.upgrade)
+  }
   if (values.incidents !== undefined) return await tortureIncidents(say, incidentsIn(values.incidents))
   if (values.setup !== undefined) return await tortureSetup(say, values.setup)
   if (values.upgrade !== undefined) return await upgradeCluster(say, values.upgrade)
@@ -151,7 +169,8 @@ if (values.help === true) {
   say(USAGE)
 } else {
   if (values.setup !== undefined) prepareSetupTorture()
-  if (isForApplications || (values.backups ?? values.standbys ?? values.incidents) !== undefined) enterOwnNetwork()
+  if (isForApplications || (values.backups ?? values.standbys ?? values.incidents ?? values.soak) !== undefined)
+    enterOwnNetwork()
   buildPackages(join(import.meta.dirname, '..'))
   process.exitCode = await broken() === 0 ? 0 : 1
 }
