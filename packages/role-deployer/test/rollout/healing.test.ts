@@ -49,6 +49,14 @@ t.test('a replica that keeps hanging waits longer each time, is a problem, and i
   t.same([model.running, model.problems], [['shop.web.1 on b'], []])
 })
 
+t.test('no successor is put on a node on which another replica is incurable', async t => {
+  const model = await serving({ web: { ...WEB, replicas: 2 } })
+  const successors = (): string[] => model.events.filter(event => /^start shop.web.1.[3-9]/.test(event))
+  failChecks(model, true)
+  await model.until(() => successors().length === 2, 600_000)
+  t.equal(model.running.filter(text => text.endsWith(' on c')).length, 2)
+})
+
 t.test('a service whose last replica fails its health check is a problem at once', async t => {
   const model = await serving({ db: DB })
   failChecks(model, true)

@@ -77,8 +77,9 @@ export function maintain (version: Version, all: readonly Replica[], isStarted: 
   ]
   const lack = lacking.length === 0 ? '' : lackOf(version, at)
   const [names, replaced] = [freeNames(version, own), [...unfit]]
+  const incurable = [...unfit.keys()].filter(replica => isIncurable(replica, version, at))
   for (const [index, machine] of (lack === '' ? lacking : []).entries()) {
-    const hint = hintFor(replaced[index]?.[0], version, fit, at)
+    const hint = hintFor(replaced[index]?.[0], incurable, version, fit, at)
     create(
       version,
       { name: names.next().value, isStarted, machine, hint, ...reasonOf(at, machine, replaced[index]) },
@@ -120,16 +121,20 @@ function maintainGlobal (
   return { version, wanted: Math.max(1, nodes.length), members, leaving, lack }
 }
 
-/** The node for a successor, where `placement` would not know that the old node is no good. */
+/**
+ * The node for a successor, where `placement` would not know that the old node is no good. Nothing records which unfit
+ * replicas have a successor already, so `old` is a guess, and the nodes of all incurable ones are avoided.
+ */
 function hintFor (
   old: Replica | undefined,
+  incurable: readonly Replica[],
   version: Version,
   fit: readonly Replica[],
   at: Situation
 ): string | undefined {
-  if (old === undefined) return undefined
-  if (!isIncurable(old, version, at)) return old.row.tags[TAGS.movesTo]
-  return homesOf(version, fit, at).find(({ id }) => id !== old.row.parent)?.id
+  if (old === undefined || incurable.length === 0) return old?.row.tags[TAGS.movesTo]
+  const homes = homesOf(version, fit, at).map(({ id }) => id).filter(id => id !== old.row.parent)
+  return homes.find(id => incurable.every(({ row }) => row.parent !== id)) ?? homes[0]
 }
 
 function reasonOf (
