@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { readRun } from '../src/hypervisor/drivers/container/run-record.ts'
+import { CheckShell } from '../src/hypervisor/drivers/container/running/check-shell.ts'
 import { execute } from '../src/hypervisor/drivers/container/running/exec.ts'
 import { outputFiles } from '../src/hypervisor/drivers/container/running/output.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
@@ -131,6 +132,59 @@ t.test('the health check of the image says whether a container works, and a gues
   const slow = await started('slow', { healthCheck: { command: [BUSYBOX, 'sleep', '888'], timeoutSeconds: 1 } })
   await healthIs(slow, 'unhealthy')
   t.match(await container.status(slow), { problem: /did not end in 1 s/ })
+})
+
+/** Each check notes its parent, which is 0 for runc, and what confines it. Then it runs `/dev/shm/next`. */
+const NOTING_CHECK = `cd /dev/shm; echo $PPID $(
+  grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|Seccomp|SigIgn)' /proc/self/status; ls /proc/self/fd; ulimit -n
+  cat /proc/self/cgroup /proc/self/oom_score_adj; for name in /proc/self/ns/*; do readlink $name; done; echo "$GREETING"
+) >> checks; eval "$(cat next)"`
+
+const noting = async (id: string, more: object = {}): Promise<Guest> =>
+  await started(id, { runAs: 'www', healthCheck: { command: [BUSYBOX, 'sh', '-c', NOTING_CHECK], retries: 2 }, ...more })
+
+/** Waits until there are so many. */
+async function checksOf (guest: Guest, count: number): Promise<ReadonlyArray<readonly string[]>> {
+  const path = `/proc/${readRun(guest)?.pid}/root/dev/shm/checks`
+  const read = (): string[] => existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : []
+  await until(async () => (await container.status(guest)).process === 'running' && read().length >= count)
+  return read().map(line => line.split(' '))
+}
+
+t.test('a shell starts the routine checks, confined as by runc, and runc has the last word', async t => {
+  const guest = await noting('routine')
+  const [first = [], second = [], third = []] = await checksOf(guest, 3)
+  t.same([first[0], second[0] === '0', third[0]], ['0', false, second[0]])
+  t.same(second.slice(1), first.slice(1))
+  await shell(guest, 'echo "echo broken; exit 3" > /dev/shm/next')
+  await until(async () => (await container.status(guest)).program?.health === 'unhealthy')
+  t.equal(readFileSync(outputFiles(guest).failedCheck ?? '', 'utf8'), 'broken\n')
+  await container.stop(guest)
+})
+
+for (const [id, what, line] of [
+  ['bare', 'is missing', 'rm /bin/sh'],
+  ['killed', 'is killed', `echo '[ $PPID = 0 ] || kill -9 $PPID' > /dev/shm/next`],
+  ['flooding', 'answers with a flood', `echo '[ $PPID = 0 ] || yes 0 > /proc/$PPID/fd/1' > /dev/shm/next`]
+] as const) {
+  t.test(`runc starts the checks of a container whose shell ${what}`, async t => {
+    const guest = await noting(id, { runAs: '0' })
+    await shell(guest, line)
+    t.equal((await checksOf(guest, 3))[2]?.[0], '0')
+    t.match(await container.status(guest), { program: { health: 'healthy' } })
+    await container.stop(guest)
+  })
+}
+
+t.test('a check that hangs in the shell is ended with it', async t => {
+  const guest = await started('hanging', {})
+  const checks = await CheckShell.start(guest)
+  const hanging = checks.run([BUSYBOX, 'sleep', '999'])
+  const isThere = async (): Promise<boolean> => (await shell(guest, 'ps | grep "sleep 99[9]"')).code === 0
+  await until(isThere)
+  checks.kill()
+  t.equal(await hanging, null)
+  await until(async () => !await isThere())
 })
 
 t.test('of a health check that prints without end, only the beginning is kept', async t => {

@@ -88,7 +88,8 @@ function hangUp (child: ChildProcess, findRunc: () => readonly number[]): void {
   }, HANG_UP_MS).unref()
 }
 
-function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
+/** What runc is told about the program. */
+export function processOf (place: Place, { command, user, terminal }: ProgramRequest): string {
   const { process: first } = JSON.parse(readFileSync(join(bundleOf(place), 'config.json'), 'utf8')) as {
     readonly process: {
       readonly env: readonly string[]

@@ -66,6 +66,10 @@ export interface Health {
 
 export const STARTING: Health = { state: 'starting', failure: '', failures: 0, countedMs: 0, checkedMs: 0, nextMs: 0 }
 
+/** Whether the next check leaves it healthy whatever its result is, so that nobody waits for it or needs its output. */
+export const isRoutine = ({ state, failures }: Health, { retries }: Check): boolean =>
+  state === 'healthy' && failures === 0 && retries > 1
+
 /** @returns when to look again, if it is too early for a check; otherwise null */
 export function postponed (health: Health, { intervalMs }: Check, atMs: number, stage: Stage): Health | null {
   const dueMs = health.checkedMs + intervalMs

@@ -1,11 +1,15 @@
-/** Runs the health checks of the containers of this node. */
+/**
+ * Runs the health checks of the containers of this node. A `CheckShell` starts the routine ones. runc starts each one
+ * that can change the state of a container, so no container becomes healthy or unhealthy by the word of its shell.
+ */
 import type { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { replaceFileSync } from '@hivemind/system'
 import type { GuestPlace, Process } from '../../driver.ts'
 import { type RunRecord, readRun, writeRun } from '../run-record.ts'
+import { CheckShell } from './check-shell.ts'
 import { execute } from './exec.ts'
-import { afterCheck, type Check, type Health, postponed, STARTING, type Stage } from './health-rules.ts'
+import { afterCheck, type Check, type Health, isRoutine, postponed, STARTING, type Stage } from './health-rules.ts'
 import { failedCheckOf } from './output.ts'
 import { stageOf } from './stage.ts'
 
@@ -24,7 +28,13 @@ interface Watched {
   health: Health
   wasHealthy: boolean
   isChecking: boolean
+  readonly check: Check
+  /** `unfit` once a new shell has failed its first check: the image may have none, or the check may not work in it. */
+  shell: CheckShell | 'none' | 'unfit'
 }
+
+/** `failure` is empty if it has passed. Viewers read that, so it has nothing of the output, which may be secret. */
+interface Result { readonly failure: string, readonly output: string }
 
 export class HealthChecks {
   readonly #watched = new Map<string, Watched>()
@@ -35,35 +45,43 @@ export class HealthChecks {
     if (check === undefined) return {}
     let watched = this.#watched.get(place.directory)
     if (watched?.startedAt !== startedAt) {
+      this.forget(place)
       const zeroMs = performance.now() - Math.max(0, Date.now() - startedAt)
       watched = {
         startedAt,
         zeroMs,
         health: { ...STARTING, state: noted ?? 'starting' },
         wasHealthy,
-        isChecking: false
+        isChecking: false,
+        check,
+        shell: 'none'
       }
       this.#watched.set(place.directory, watched)
     }
     const { zeroMs, isChecking, health: { state, failure, nextMs } } = watched
-    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, check, watched)
+    if (!isChecking && !isAsked && performance.now() - zeroMs >= nextMs) void this.#check(place, run, watched)
     const problem = `its health check fails${failure && `: ${failure}`}`
     const program = { health: state, ...watched.wasHealthy && { wasHealthy: true } }
     return { program, ...state === 'unhealthy' && { problem } }
   }
 
-  /** Time until a check is due, or may have ended; undefined without checks. */
+  /** Time until a check is due, or may have ended; undefined if there is no hurry. */
   nextLookMs ({ directory }: Place): number | undefined {
     const watched = this.#watched.get(directory)
-    if (watched === undefined) return undefined
+    if (watched === undefined || (watched.isChecking && isRoutine(watched.health, watched.check))) return undefined
     const dueMs = watched.zeroMs + watched.health.nextMs - performance.now()
-    return watched.isChecking || dueMs <= 0 ? CHECKING_MS : dueMs
+    return watched.isChecking || dueMs <= 0 ? CHECKING_MS : Math.ceil(dueMs) + 1 // Timers may fire a little early.
   }
 
   /** It does not run any more. */
-  forget ({ directory }: Place): void { this.#watched.delete(directory) }
+  forget ({ directory }: Place): void {
+    const shell = this.#watched.get(directory)?.shell
+    if (shell instanceof CheckShell) shell.close()
+    this.#watched.delete(directory)
+  }
 
-  async #check (place: Place, { pid, ports }: RunRecord, check: Check, watched: Watched): Promise<void> {
+  async #check (place: Place, { pid, ports }: RunRecord, watched: Watched): Promise<void> {
+    const { check } = watched
     const findStage = (): Stage =>
       ports === undefined || watched.health.state === 'healthy' ? 'serving' : stageOf(pid, ports)
     const stage = findStage()
@@ -73,7 +91,7 @@ export class HealthChecks {
       return
     }
     watched.isChecking = true
-    const { failure, output } = await runCheck(place, check)
+    const { failure, output } = await runCheck(place, watched)
       .catch((error: Error) => ({ failure: error.message, output: '' }))
     // A temporary server may have begun or ended during the check.
     const isInitializing = failure === '' && [stage, findStage()].includes('initializing')
@@ -99,18 +117,42 @@ async function beginningOf (stream: Readable): Promise<string> {
   return kept.toString('utf8', 0, OUTPUT_BYTES_MAX).trimEnd()
 }
 
-/** `failure` is empty if it has passed. Viewers read that, so it has nothing of the output, which may be secret. */
-async function runCheck (place: Place, { command, timeoutMs }: Check): Promise<{ failure: string, output: string }> {
-  const program = execute(place, { command })
+async function runCheck (place: Place, watched: Watched): Promise<Result> {
+  const failure = isRoutine(watched.health, watched.check) ? await runInShell(place, watched) : null
+  return failure === null ? await runWithRunc(place, watched.check) : { failure, output: '' }
+}
+
+/** @returns why it has failed; empty if it has passed; null if the shell has no answer */
+async function runInShell (place: Place, watched: Watched): Promise<string | null> {
+  const isNew = watched.shell === 'none'
+  if (isNew) watched.shell = await CheckShell.start(place).catch(() => 'unfit' as const)
+  const { shell, check } = watched
+  if (!(shell instanceof CheckShell)) return null
+  const { result: code, lateness } = await inTime(shell.run(check.command), check, shell)
+  if (code === 0) return ''
+  shell.close()
+  watched.shell = isNew ? 'unfit' : 'none'
+  return lateness || (code === null ? null : failureOf(code))
+}
+
+async function runWithRunc (place: Place, check: Check): Promise<Result> {
+  const program = execute(place, { command: check.command })
   program.stdin.end()
-  let isLate = false
+  const ended = Promise.all([program.exit, beginningOf(program.stdout), beginningOf(program.stderr)])
+  const { result: [code, ...texts], lateness } = await inTime(ended, check, program)
+  return { failure: lateness || failureOf(code), output: texts.filter(Boolean).map(text => `${text}\n`).join('') }
+}
+
+const failureOf = (code: number): string => code === 0 ? '' : `it has ended with exit code ${code}`
+
+/** Kills the program when the check's time is over. `lateness` then says so, and is otherwise empty. */
+async function inTime<Value> (ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
+  let lateness = ''
   const timer = setTimeout(() => {
-    isLate = true
+    lateness = `it did not end in ${timeoutMs / 1_000} s`
     program.kill()
   }, timeoutMs).unref()
-  const [code, ...texts] = await Promise.all([program.exit, beginningOf(program.stdout), beginningOf(program.stderr)])
+  const result = await ended
   clearTimeout(timer)
-  const output = texts.filter(Boolean).map(text => `${text}\n`).join('')
-  if (isLate) return { failure: `it did not end in ${timeoutMs / 1_000} s`, output }
-  return { failure: code === 0 ? '' : `it has ended with exit code ${code}`, output }
+  return { result, lateness }
 }
