@@ -6,7 +6,7 @@
  * that is added on the way to 100 may cost 1.25 times the CPU time of one on the way to 30, which allows for noise.
  *
  * Needs root and iptables. `--only hivemind|swarm`, `--replicas 3|30|100` (the most), `--processes` (a table by process;
- * needs perf), `--json`. `--settle 30` and `--seconds 30` are the times before and of each idle measurement.
+ * needs perf), `--json`. `--settle 70` and `--seconds 30` are the times before and of each idle measurement.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -38,7 +38,7 @@ const { values } = parseArgs({
   options: {
     only: { type: 'string' },
     replicas: { type: 'string', default: '100' },
-    settle: { type: 'string', default: '30' },
+    settle: { type: 'string', default: '70' },
     seconds: { type: 'string', default: '30' },
     processes: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false }

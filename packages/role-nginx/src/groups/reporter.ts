@@ -15,6 +15,8 @@ import type { InstanceState } from './instance-states.ts'
 const SETTLE_MS = 200
 /** How often figures are published while nobody compares them. */
 const CALM_MS = 10_000
+/** How often nginx is asked while it has no requests, and nothing happens at its routes. */
+const IDLE_MS = 3_000
 /** What the topic takes, less what the agent adds. */
 const [BYTES_MAX, FACTS_MAX] = [ROUTE_GROUPS.kiB * 800, ROUTE_GROUPS.kiB * 7]
 const TEXT_MAX = 300
@@ -39,12 +41,19 @@ export class GroupReporter {
   #unconnected: ReadonlySet<string> = new Set()
   #calmUntilMs = 0
   #published = '{}'
+  /** The routes of the last report, if nothing happened at them. */
+  #idle: { readonly text: string, readonly untilMs: number } | null = null
 
   /** Nothing is known while nginx does not answer. */
-  withdraw (context: Pick<ProxyContext, 'publish'>): void { this.#publish(context, {}) }
+  withdraw (context: Pick<ProxyContext, 'publish'>): void {
+    this.#idle = null
+    this.#publish(context, {})
+  }
 
   /** @param routes - as nginx has them already, so that open requests are counted after the last one has begun */
   async report (context: Pick<ProxyContext, 'publish'>, routes: readonly GroupedRoute[]): Promise<void> {
+    const text = JSON.stringify(routes.map(({ route, ...rest }) => [route?.groups, rest]))
+    if (text === this.#idle?.text && performance.now() < this.#idle.untilMs) return
     const settled = new Map(this.#settled.map(({ id, version }) => [id, version]))
     if (routes.some(({ id, version }) => settled.get(id) !== version)) {
       this.#unconnected = new Set()
@@ -57,6 +66,8 @@ export class GroupReporter {
     const answer = await askNginx('PUT', '/groups', JSON.stringify(asked.map(one => one.instance.id))).catch(() => null)
     if (answer?.status !== 200) return this.withdraw(context)
     const { counts, open } = JSON.parse(answer.text) as Taken
+    const isIdle = asked.length === 0 && Object.keys(counts).length === 0
+    this.#idle = isIdle ? { text, untilMs: performance.now() + IDLE_MS } : null
     const keys = routes.flatMap(({ route }) => route?.groups?.map(({ name }) => `${route.name}|${name}`) ?? [])
     this.#windows.add(keys, counts, performance.now())
     const overTcp = idle(routes.filter(({ route }) => route !== null && isStream(route) && !isUdp(route)))

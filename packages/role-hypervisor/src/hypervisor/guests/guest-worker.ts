@@ -32,6 +32,9 @@ const NO_DISKS = 'its disks are not on this node. Look for them with hivemind vm
 
 const NO_PROCESS: Process = { process: 'none', run: 0, ended: 0, move: 0 }
 
+/** Guests that just run are all looked at in the same moment, so that this process wakes once for them. */
+const nextRoundMs = (): number => POLL_MS + SOON_MS - Math.round(performance.now() + SOON_MS) % POLL_MS
+
 export class GuestWorker {
   readonly id: string
   readonly keeper: Keeper
@@ -149,7 +152,8 @@ export class GuestWorker {
     const incidents = noticeIncidents(place)
     const job = endedJob(place.vm, this.#actions.file, found)
     const process = job ?? found
-    this.#nextLookMs = Math.max(SOON_MS, Math.min(POLL_MS, driver.nextLookMs?.(place) ?? POLL_MS))
+    const pollMs = process.process === 'running' && process.program?.young !== true ? nextRoundMs() : POLL_MS
+    this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
     this.#program = { ...process.program, ...incidents }
     this.#pause = process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now())
     const { install = 0, origin = 0, copy = '', asked = 0, ports = {} } = record ?? {}

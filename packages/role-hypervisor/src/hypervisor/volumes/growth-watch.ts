@@ -16,10 +16,14 @@ import type { NodeServices } from '../guests/services.ts'
 import { growthProblem } from '../problems.ts'
 import { ROOT_FILE, rootOf, volumePointOf } from './container-mounts.ts'
 import { canGrowMounted, deviceOf, fillAt, growFileSystem, growsInUse, inTurn, isBtrfsAt } from './file-system.ts'
-import { isDue, planGrowth, reserveGrowth, URGENT_PERCENT } from './growth.ts'
+import { isDue, marginMiB, planGrowth, reserveGrowth, URGENT_PERCENT } from './growth.ts'
 
-/** A look costs one or two system calls for each file system. */
+/** How soon it is noticed that a file system is due. One that is far from that is looked at less often. */
 const LOOK_MS = 100
+/** Short, because the path of a file system that is being mounted still leads to the disk of the node. */
+const CALM_MS_MAX = 400
+/** The fastest writer for which that holds: 2 GiB a second. */
+const MIB_A_MS = 2
 /** Pauses after an attempt without growth. One that has cost a restart is rarely repeated. */
 export const RETRY_MS = { usual: 2_000, afterRestart: 3_600_000 } as const
 /** Besides the time that its replicas have to shut down. */
@@ -44,6 +48,13 @@ export const uses = (vm: Vm, owner: Vm): boolean => isVolume(owner)
 /** How long these containers may take to let go of a file system. */
 export const unmountLimitMs = (users: readonly Vm[], shutdownMs: number): number =>
   Math.max(shutdownMs, ...users.map(({ stopSeconds = 0 }) => stopSeconds * 1_000)) + UNMOUNT_MS
+
+/** For how long the file system at a path cannot become due. */
+function calmMsAt (point: string): number {
+  try {
+    return Math.max(0, Math.floor(marginMiB(fillAt(point)) / MIB_A_MS))
+  } catch { return 0 } // Its container may start at any moment.
+}
 
 export class GrowthWatch {
   readonly #node: Node
@@ -91,13 +102,17 @@ export class GrowthWatch {
   #look (): void {
     clearTimeout(this.#timer)
     if (this.#signal.aborted || this.#disks.size === 0) return
-    this.#timer = setTimeout(() => this.#look(), LOOK_MS).unref()
+    let leastCalmMs = CALM_MS_MAX
     for (const [id, disk] of this.#disks) {
+      const calmMs = Math.min(...disk.points.map(calmMsAt))
+      leastCalmMs = Math.min(leastCalmMs, calmMs)
+      if (calmMs > 0) continue
       const { retryAtMs = 0, failure = '' } = this.#attempts.get(id) ?? {}
       if (performance.now() < retryAtMs || !disk.points.some(point => this.#needsSpace(point))) continue
       this.#attempts.set(id, { retryAtMs: Infinity, failure })
       void this.#attempt(disk).then(attempt => this.#attempts.set(id, attempt))
     }
+    this.#timer = setTimeout(() => this.#look(), leastCalmMs + LOOK_MS).unref()
   }
 
   #needsSpace (point: string): boolean {

@@ -34,8 +34,11 @@ const FLOOR_MIB = { least: 2_048, most: 10_240 } as const
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
 const headroomMiB = (sizeMiB: number): number => Math.min(sizeMiB / 2, Math.max(HEADROOM_MIB, sizeMiB / 10))
 
-export const isDue = ({ sizeMiB, usedPercent }: Fill): boolean =>
-  sizeMiB * (1 - usedPercent / 100) < headroomMiB(sizeMiB)
+/** What can be written before it is due. */
+export const marginMiB = ({ sizeMiB, usedPercent }: Fill): number =>
+  sizeMiB * (1 - usedPercent / 100) - headroomMiB(sizeMiB)
+
+export const isDue = (fill: Fill): boolean => marginMiB(fill) < 0
 
 /** What growth leaves free of a disk, for the log, for images, and for guests whose space is not reserved. */
 export const floorMiB = (diskMiB: number): number =>
