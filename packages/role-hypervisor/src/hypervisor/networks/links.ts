@@ -46,6 +46,10 @@ export async function listLinks (): Promise<Links> {
   return new Map(links.map(link => [link.ifname, link]))
 }
 
+/** Without its addresses and details. @throws when there is no such device */
+export const findLink = async (name: string): Promise<Link | undefined> =>
+  linkList.parse(JSON.parse(await run('ip', ['-json', 'link', 'show', 'dev', name])))[0]
+
 /** Change devices with a command of ip(8) a line. */
 export async function changeLinks (commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run('ip', ['-batch', '-'], `${commands.join('\n')}\n`)

@@ -10,12 +10,13 @@ import type { Driver, GuestLink } from '../drivers/driver.ts'
 import type { Networks } from '../guests/services.ts'
 import type { NetworkNode } from '../view.ts'
 import { announcement, sendFrames } from './announcement.ts'
+import { Batches } from './batches.ts'
 import { ATTEMPTS_MAX, changeDevices, configure, planCard } from './devices.ts'
 import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
 } from './filter.ts'
 import { Forwarding } from './forwarding.ts'
-import { changeFilter, changeLinks, type Links, listLinks, setPortOf } from './links.ts'
+import { changeFilter, changeLinks, findLink, type Links, listLinks, setPortOf } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
 import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
 import {
@@ -43,10 +44,18 @@ export interface NetworkState {
   readonly forwards: readonly Forward[]
 }
 
+interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
+
 export class NodeNetworks implements Networks {
   readonly #state: () => NetworkState
   /** Changes happen one after the other, because each begins with what is there. */
   #last: Promise<unknown> = Promise.resolve()
+  readonly #attachments = new Batches<Attachment, readonly GuestLink[]>(
+    async work => await this.#inTurn(work), async guests => await this.#attach(guests))
+  readonly #detachments = new Batches<string, string>(async work => await this.#inTurn(work), async ids => {
+    await this.#remove(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
+    return ids
+  })
   /** What was applied last, as text. */
   #applied = ''
   #appliedRules = ''
@@ -105,30 +114,32 @@ export class NodeNetworks implements Networks {
   }
 
   async attach (vm: Vm, device: Driver['device']): Promise<readonly GuestLink[]> {
-    if (vm.networks.length === 0) return []
-    return await this.#inTurn(async () => {
-      const { cluster, self } = this.#state()
-      const { links, local } = await this.#join()
-      const cards = vm.networks.map((card, at) => {
-        const devices = cardDevices(self, vm.id, at)
-        const { bridge, mtu, network } = this.#placeOf(card, local, links)
-        const { name, subnet: { prefix }, gateway, nameServers } = network
-        const link: GuestLink = {
-          network: name, mac: card.mac, address: card.address, prefix, gateway, nameServers,
-          device: device === 'tap' ? devices.port : devices.end, mtu
-        }
-        return { link, devices, bridge, network }
-      })
-      await changeDevices(present => cards.flatMap(({ link, devices, bridge, network }) => [
-        ...planCard(device, devices, bridge, link, present),
-        // With br_netfilter, what a guest sends to its own published port goes back through the bridge.
-        ...network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : [],
-        `link set ${devices.port} alias ${aliasOf(cluster, link)}`
-      ]))
-      await changeFilter(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
-      await this.#serve(local, await listLinks())
-      return this.#withResolvers(cards)
-    })
+    return vm.networks.length === 0 ? [] : await this.#attachments.add({ vm, device })
+  }
+
+  async #attach (guests: readonly Attachment[]): Promise<ReadonlyArray<readonly GuestLink[]>> {
+    const { cluster, self } = this.#state()
+    const { links, local } = await this.#join()
+    const cardsOfGuests = guests.map(({ vm, device }) => vm.networks.map((card, at) => {
+      const devices = cardDevices(self, vm.id, at)
+      const { bridge, mtu, network } = this.#placeOf(card, local, links)
+      const { name, subnet: { prefix }, gateway, nameServers } = network
+      const link: GuestLink = {
+        network: name, mac: card.mac, address: card.address, prefix, gateway, nameServers,
+        device: device === 'tap' ? devices.port : devices.end, mtu
+      }
+      return { link, device, devices, bridge, network }
+    }))
+    const cards = cardsOfGuests.flat()
+    await changeDevices(present => cards.flatMap(({ link, device, devices, bridge, network }) => [
+      ...planCard(device, devices, bridge, link, present),
+      // With br_netfilter, what a guest sends to its own published port goes back through the bridge.
+      ...network.bridge === '' ? [`link set ${devices.port} type bridge_slave hairpin on`] : [],
+      `link set ${devices.port} alias ${aliasOf(cluster, link)}`
+    ]))
+    await changeFilter(guestRules(cluster, cards.map(({ link, devices: { port } }) => ({ ...link, port }))))
+    await this.#serve(local, await listLinks())
+    return cardsOfGuests.map(own => this.#withResolvers(own))
   }
 
   /** A guest that has name servers in a network of the nodes keeps them: ours may not reach them. */
@@ -152,10 +163,10 @@ export class NodeNetworks implements Networks {
 
   async #announce (vm: Vm): Promise<void> {
     const { self } = this.#state()
-    const links = await listLinks()
     for (const [at, { mac, address }] of vm.networks.entries()) {
       const { port } = cardDevices(self, vm.id, at)
-      const bridge = links.get(links.get(port)?.master ?? '')
+      const master = (await findLink(port))?.master
+      const bridge = master === undefined ? undefined : await findLink(master)
       if (bridge === undefined) continue
       await setPortOf(mac, port, 'dynamic')
       await sendFrames(bridge.ifindex, [announcement(address, mac)])
@@ -163,12 +174,12 @@ export class NodeNetworks implements Networks {
   }
 
   async detach ({ id }: Pick<Vm, 'id'>): Promise<void> {
-    await this.#remove(devices => portsOf(devices, this.#state().self, id))
+    await this.#detachments.add(id)
   }
 
   /** Remove the devices of all other guests: a crash may have left them. */
   async keepOnly (vms: () => Iterable<string>): Promise<void> {
-    await this.#remove(devices => otherPorts(devices, this.#state().self, vms()))
+    await this.#inTurn(async () => await this.#remove(devices => otherPorts(devices, this.#state().self, vms())))
   }
 
   get #text (): string {
@@ -283,14 +294,12 @@ export class NodeNetworks implements Networks {
     throw new Error(problem ?? `this node has no address in the network ${name} yet`)
   }
 
-  async #remove (choose: (devices: Iterable<string>) => readonly string[]): Promise<void> {
-    await this.#inTurn(async () => {
-      const ports = choose((await listLinks()).keys())
-      if (ports.length === 0) return
-      await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
-      await changeFilter(ports.flatMap(port => withoutGuestRules(this.#state().cluster, port)))
-      const { links, local } = await this.#join() // Their network may be gone already.
-      await this.#serve(local, links)
-    })
+  async #remove (choose: (devices: readonly string[]) => readonly string[]): Promise<void> {
+    const ports = choose([...(await listLinks()).keys()])
+    if (ports.length === 0) return
+    await changeDevices(links => ports.filter(port => links.has(port)).map(port => `link delete ${port}`))
+    await changeFilter(ports.flatMap(port => withoutGuestRules(this.#state().cluster, port)))
+    const { links, local } = await this.#join() // Their network may be gone already.
+    await this.#serve(local, links)
   }
 }

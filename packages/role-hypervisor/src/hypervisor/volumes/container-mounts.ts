@@ -84,9 +84,12 @@ export async function mountChanges (guest: Guest): Promise<string> {
   const unlimited = readdirSync(disk, { withFileTypes: true })
     .filter(entry => entry.isDirectory()).map(({ name }) => join(disk, name))
   if (!existsSync(file)) {
-    await makeFileSystem(file, { sizeMiB }, point, async () => {
+    const copy = async (): Promise<void> => {
       await run('cp', ['--archive', '--', ...unlimited, point], { signal: guest.signal })
-    }).catch((cause: Error) => {
+    }
+    // The empty directories of a new container need no mount. Its files are left to cp, which keeps all about them.
+    const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
+    await makeFileSystem(file, { sizeMiB }, point, isNew ? disk : copy).catch((cause: Error) => {
       throw new Error(`cannot limit its disk to ${sizeMiB} MiB: ${cause.message}`, { cause })
     })
   }

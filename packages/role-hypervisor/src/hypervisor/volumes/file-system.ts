@@ -75,19 +75,22 @@ export interface Format { readonly sizeMiB: number, readonly isProtected?: boole
  * The file appears, or is replaced, when it is complete.
  *
  * @param point - where it is mounted meanwhile
- * @param fill - writes its first content into what will be its root
+ * @param fill - writes its first content into what will be its root; or a directory that `mkfs.ext4` copies
  */
 export async function makeFileSystem (
-  file: string, format: Format, point: string, fill: (root: string) => Promise<void>
+  file: string, format: Format, point: string, fill: string | ((root: string) => Promise<void>)
 ): Promise<void> {
   const [begun, sizeMiB] = [`${file}${PARTIAL_SUFFIX}`, Math.max(format.sizeMiB, SIZE_MIN_MIB)]
   await unmountAt(point)
   try {
     await reserveFor(file, (format.isProtected === true ? protectedFileMiB(sizeMiB) : sizeMiB) * MIB)
-    try {
-      await fill(await (format.isProtected === true ? makeBtrfs(begun, point) : makeExt4(begun, point)))
-      await run('sync', ['--file-system', point])
-    } finally { await unmountAt(point) }
+    if (typeof fill === 'string') await run('mkfs.ext4', [...MKFS, '-d', fill, begun]) // It syncs the file.
+    else {
+      try {
+        await fill(await (format.isProtected === true ? makeBtrfs(begun, point) : makeExt4(begun, point)))
+        await run('sync', ['--file-system', point])
+      } finally { await unmountAt(point) }
+    }
   } catch (error) {
     await rm(begun, { force: true })
     throw error

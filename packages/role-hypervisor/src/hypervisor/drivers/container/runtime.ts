@@ -4,7 +4,7 @@
  */
 
 import { spawn } from 'node:child_process'
-import { chmodSync, closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -24,7 +24,8 @@ type Place = Pick<GuestPlace, 'directory'>
 
 export const outputOf = (place: Place): string => join(bundleOf(place), 'output.log')
 export const outputBytesMax = ({ vm }: GuestPlace): number => vm.type === 'replica' ? SEGMENT_BYTES : OUTPUT_BYTES_MAX
-export const runcOptions = (place: Place): readonly string[] => ['--root', join(bundleOf(place), 'runc')]
+const stateOf = (place: Place): string => join(bundleOf(place), 'runc')
+export const runcOptions = (place: Place): readonly string[] => ['--root', stateOf(place)]
 
 /** @param after - words behind the name of the container. @throws with what runc has complained about */
 async function runc (place: Place, command: readonly string[], ...after: readonly string[]): Promise<string> {
@@ -132,7 +133,7 @@ export async function executeInside (place: Place, program: string): Promise<voi
 
 /** End everything in it, and wait until its exit code is written. There may be none, or one that is being made. */
 export async function removeContainer (place: Place): Promise<void> {
-  await runc(place, ['delete', '--force'])
+  if (existsSync(stateOf(place))) await runc(place, ['delete', '--force'])
   while (hasMonitor(place)) {
     await delay(10)
     await runc(place, ['delete', '--force'])
