@@ -47,6 +47,8 @@ export type HypervisorContext = Context<Config, View>
 
 /** Changes of many guests at a time are told together. */
 const TELL_MS = 20
+/** Each report costs its readers time for every guest in it, so a node with more guests pauses longer between two. */
+const REPORT_PAUSE_MS = { aGuest: 15, most: 1_000 } as const
 const RETRY_MS = 1_000
 /** After this time without a quorum, guests with data start by the log that this node has. */
 const CATCH_UP_MS = 30_000
@@ -132,6 +134,7 @@ export class Hypervisor {
   #runsReplicas = false
   #context: HypervisorContext | null = null
   #telling: NodeJS.Timeout | null = null
+  #toldMs = -Infinity
 
   async reconcile (view: View, context: HypervisorContext): Promise<void> {
     this.#context = context
@@ -349,6 +352,7 @@ export class Hypervisor {
   #tell (): void {
     this.#telling ??= setTimeout(() => {
       this.#telling = null
+      this.#toldMs = performance.now()
       if (this.#guests === null || this.#signal?.aborted === true) return
       const { publish, observe, log, self } = this.#now
       try {
@@ -362,6 +366,13 @@ export class Hypervisor {
         observe({ ...this.#guests.observations(), ...keptData(this.#guests.all, self.id) })
         this.#networks.publish()
       } catch (error) { log('error', `cannot tell others about guests: ${(error as Error).message}`) }
-    }, TELL_MS)
+    }, this.#nextReportMs())
+  }
+
+  #nextReportMs (): number {
+    const vms = this.#vms
+    if (vms.some(({ moveTo }) => moveTo !== '')) return TELL_MS // It may be paused until the other node has read this.
+    const pauseMs = Math.min(REPORT_PAUSE_MS.most, vms.length * REPORT_PAUSE_MS.aGuest)
+    return Math.max(TELL_MS, this.#toldMs + pauseMs - performance.now())
   }
 }

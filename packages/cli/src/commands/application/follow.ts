@@ -12,7 +12,8 @@ import { statusOf } from './deployer.ts'
 import { planText } from './plan-text.ts'
 import { withRetries } from './retry.ts'
 
-const POLL_MS = 250
+/** An answer costs the cluster time for each replica, so a large application is asked about less often. */
+const POLL_MS = { least: 250, aReplica: 15, most: 1_000 } as const
 const LAST_LINES = 20
 /** Time for a node that answers from its copy of the log to learn of a new application. */
 const ARRIVAL_MS = 30_000
@@ -144,7 +145,8 @@ async function awaitEnding (context: Context, plan: Plan, waitMs: number): Promi
       const message = `release ${plan.release} of ${plan.app} does not serve after ${formatDuration(waitMs)}`
       throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: left }))
     }
-    await pause(POLL_MS, context.io.stop)
+    const pollMs = Math.min(POLL_MS.most, (status?.replicas.length ?? 0) * POLL_MS.aReplica)
+    await pause(Math.max(POLL_MS.least, pollMs), context.io.stop)
     throwIfInterrupted(context.io.stop, left)
   }
 }

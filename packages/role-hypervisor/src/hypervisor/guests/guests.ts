@@ -39,8 +39,10 @@ export class Guests {
   /** The log has changed, or what another hypervisor says. */
   update (view: View, before: View | null): void {
     for (const [id, row] of view.here) {
-      if (!this.#workers.has(id)) this.#watch(id)
-      else if (before?.here.get(id) !== row || before.others !== view.others) this.#workers.get(id)?.wake()
+      const worker = this.#workers.get(id)
+      const needsOthers = worker?.fact?.state !== 'running' || Boolean(row.definition['moveTo'])
+      if (worker === undefined) this.#watch(id)
+      else if (before?.here.get(id) !== row || (needsOthers && before.others !== view.others)) worker.wake()
     }
     for (const id of before?.here.keys() ?? []) if (!view.here.has(id)) this.#workers.get(id)?.wake()
   }

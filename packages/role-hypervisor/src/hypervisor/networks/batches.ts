@@ -2,25 +2,27 @@
  * Does the same work for all guests that wait for it at once. Each change of the network begins with a list of all
  * devices, so guests that start together would otherwise take a time that grows with the square of their number.
  */
+import type PQueue from 'p-queue'
+
 interface Waiting<Item, Result> extends PromiseWithResolvers<Result> { readonly item: Item }
 
 /** It must be safe to repeat. @returns a result for each item, in their order */
 type Work<Item, Result> = (items: readonly Item[]) => Promise<readonly Result[]>
 
 export class Batches<Item, Result> {
-  readonly #inTurn: (work: () => Promise<void>) => Promise<unknown>
+  readonly #turns: PQueue
   readonly #work: Work<Item, Result>
   readonly #waiting: Array<Waiting<Item, Result>> = []
 
-  /** @param inTurn - decides when a batch begins */
-  constructor (inTurn: (work: () => Promise<void>) => Promise<unknown>, work: Work<Item, Result>) {
-    this.#inTurn = inTurn
+  /** @param turns - a batch has all that was added before its turn */
+  constructor (turns: PQueue, work: Work<Item, Result>) {
+    this.#turns = turns
     this.#work = work
   }
 
   async add (item: Item): Promise<Result> {
     const waiting = { item, ...Promise.withResolvers<Result>() }
-    if (this.#waiting.push(waiting) === 1) void this.#inTurn(async () => await this.#run(this.#waiting.splice(0)))
+    if (this.#waiting.push(waiting) === 1) void this.#turns.add(async () => await this.#run(this.#waiting.splice(0)))
     return await waiting.promise
   }
 

@@ -1,6 +1,6 @@
 /** Makes and sets up the devices of a network, and those that connect a guest to one. */
 import type { Driver, GuestLink } from '../drivers/driver.ts'
-import { changeLinks, disableIpv6, type Links, listLinks, setFlooding, setIpv4, setPortOf } from './links.ts'
+import { changeLinks, disableIpv6, type Links, listLinks, setFlooding, setIpv4, setPorts } from './links.ts'
 import type { CardDevices } from './names.ts'
 import { GATEWAY_MAC, type LocalNetwork } from './plan.ts'
 
@@ -25,7 +25,7 @@ export async function configure ({ network, devices, hosts, tunnel }: LocalNetwo
   // Each address answers with the MAC of its own device: the gateway's is the same on all nodes, and the node's is not.
   await setIpv4(`conf/${bridge}/arp_ignore`, 1)
   await setIpv4(`conf/${bridge}/arp_announce`, 2)
-  await setPortOf(GATEWAY_MAC, gatewayPort, 'static')
+  await setPorts([{ mac: GATEWAY_MAC, port: gatewayPort }], 'static')
   await setIpv4(`conf/${gateway}/arp_ignore`, 1)
   // What guests send arrives at the gateway's device, and what they get leaves from the bridge.
   await setIpv4(`conf/${gateway}/rp_filter`, 2)

@@ -46,10 +46,6 @@ export async function listLinks (): Promise<Links> {
   return new Map(links.map(link => [link.ifname, link]))
 }
 
-/** Without its addresses and details. @throws when there is no such device */
-export const findLink = async (name: string): Promise<Link | undefined> =>
-  linkList.parse(JSON.parse(await run('ip', ['-json', 'link', 'show', 'dev', name])))[0]
-
 /** Change devices with a command of ip(8) a line. */
 export async function changeLinks (commands: readonly string[]): Promise<void> {
   if (commands.length > 0) await run('ip', ['-batch', '-'], `${commands.join('\n')}\n`)
@@ -93,8 +89,11 @@ export async function setFlooding (vxlan: string, hosts: ReadonlySet<string>, tu
 }
 
 /** Frames for a MAC go to a port of its bridge: always, or until it is seen elsewhere. */
-export async function setPortOf (mac: string, port: string, until: 'static' | 'dynamic'): Promise<void> {
-  await run('bridge', ['fdb', 'replace', mac, 'dev', port, 'master', until])
+export async function setPorts (
+  cards: ReadonlyArray<{ readonly mac: string, readonly port: string }>, until: 'static' | 'dynamic'
+): Promise<void> {
+  const commands = cards.map(({ mac, port }) => `fdb replace ${mac} dev ${port} master ${until}\n`)
+  await run('bridge', ['-batch', '-'], commands.join(''))
 }
 
 export const getIpv4 = async (name: string): Promise<number> =>

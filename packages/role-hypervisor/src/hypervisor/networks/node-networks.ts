@@ -4,6 +4,7 @@
  */
 
 import { getServers } from 'node:dns'
+import PQueue from 'p-queue'
 import { type Network, ownBridgeProblem, resolverAddress } from '../../shared/network.ts'
 import type { NetworkCard, Vm } from '../../shared/vm.ts'
 import type { Driver, GuestLink } from '../drivers/driver.ts'
@@ -16,7 +17,7 @@ import {
   aliasOf, guestPorts, guestRules, networkRules, onlyGuestRules, withoutGuestRules, withoutRules
 } from './filter.ts'
 import { Forwarding } from './forwarding.ts'
-import { changeFilter, changeLinks, findLink, type Links, listLinks, setPortOf } from './links.ts'
+import { changeFilter, changeLinks, type Links, listLinks, setPorts } from './links.ts'
 import { cardDevices, isGuestPort, otherPorts, portsOf } from './names.ts'
 import { nodeRules, ownerName, withoutNodeRules } from './node-rules.ts'
 import {
@@ -49,12 +50,17 @@ interface Attachment { readonly vm: Vm, readonly device: Driver['device'] }
 export class NodeNetworks implements Networks {
   readonly #state: () => NetworkState
   /** Changes happen one after the other, because each begins with what is there. */
-  #last: Promise<unknown> = Promise.resolve()
-  readonly #attachments = new Batches<Attachment, readonly GuestLink[]>(
-    async work => await this.#inTurn(work), async guests => await this.#attach(guests))
-  readonly #detachments = new Batches<string, string>(async work => await this.#inTurn(work), async ids => {
+  readonly #turns = new PQueue({ concurrency: 1 })
+  readonly #attachments =
+    new Batches<Attachment, readonly GuestLink[]>(this.#turns, async guests => await this.#attach(guests))
+  readonly #detachments = new Batches<string, string>(this.#turns, async ids => {
     await this.#remove(devices => ids.flatMap(id => portsOf(devices, this.#state().self, id)))
     return ids
+  })
+  /** A guest that has moved must not wait for changes. */
+  readonly #announcements = new Batches<Vm, Vm>(new PQueue({ concurrency: 1 }), async vms => {
+    await this.#announce(vms)
+    return vms
   })
   /** What was applied last, as text. */
   #applied = ''
@@ -87,7 +93,7 @@ export class NodeNetworks implements Networks {
    */
   async update (isRepair = false): Promise<void> {
     if (isRepair) this.#applied = ''
-    await this.#inTurn(async () => {
+    await this.#turns.add(async () => {
       if (!isRepair && this.#applied === this.#text) return this.#resolvers.updateHosts(this.#hostsFiles())
       const { links, local } = await this.#join()
       const { cluster } = this.#state()
@@ -103,7 +109,7 @@ export class NodeNetworks implements Networks {
 
   /** Leave all networks to which no guest of this node is connected. */
   async leave (): Promise<void> {
-    await this.#inTurn(async () => {
+    await this.#turns.add(async () => {
       const { cluster, self } = this.#state()
       const { links } = await this.#join(true)
       // The port of a container goes with its program, and its resolver only at the next repair.
@@ -158,18 +164,18 @@ export class NodeNetworks implements Networks {
    */
   async announce (vm: Vm): Promise<void> {
     // Without this, the guest is found as soon as it sends something.
-    if (vm.networks.length > 0) await this.#announce(vm).catch(() => {})
+    if (vm.networks.length > 0) await this.#announcements.add(vm).catch(() => {})
   }
 
-  async #announce (vm: Vm): Promise<void> {
+  async #announce (vms: readonly Vm[]): Promise<void> {
     const { self } = this.#state()
-    for (const [at, { mac, address }] of vm.networks.entries()) {
-      const { port } = cardDevices(self, vm.id, at)
-      const master = (await findLink(port))?.master
-      const bridge = master === undefined ? undefined : await findLink(master)
+    const links = await listLinks()
+    const cards = vms.flatMap(({ id, networks }) =>
+      networks.map((card, at) => ({ ...card, port: cardDevices(self, id, at).port })))
+    for (const [bridge, own] of Map.groupBy(cards, ({ port }) => links.get(links.get(port)?.master ?? ''))) {
       if (bridge === undefined) continue
-      await setPortOf(mac, port, 'dynamic')
-      await sendFrames(bridge.ifindex, [announcement(address, mac)])
+      await setPorts(own, 'dynamic')
+      await sendFrames(bridge.ifindex, own.map(({ address, mac }) => announcement(address, mac)))
     }
   }
 
@@ -179,18 +185,13 @@ export class NodeNetworks implements Networks {
 
   /** Remove the devices of all other guests: a crash may have left them. */
   async keepOnly (vms: () => Iterable<string>): Promise<void> {
-    await this.#inTurn(async () => await this.#remove(devices => otherPorts(devices, this.#state().self, vms())))
+    const choose = (devices: readonly string[]): readonly string[] => otherPorts(devices, this.#state().self, vms())
+    await this.#turns.add(async () => await this.#remove(choose))
   }
 
   get #text (): string {
     const { networks, networkNodes, hasResolvers, forwards } = this.#state()
     return JSON.stringify([networks, networkNodes, hasResolvers, forwards])
-  }
-
-  async #inTurn<Result> (change: () => Promise<Result>): Promise<Result> {
-    const next = this.#last.then(change)
-    this.#last = next.catch(() => {})
-    return await next
   }
 
   /** Make what is missing of the networks of this node, and remove the others. */

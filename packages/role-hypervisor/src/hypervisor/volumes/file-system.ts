@@ -255,7 +255,8 @@ export function mountPointOf (file: string): string | undefined {
 }
 
 function deviceAt (point: string): string | undefined {
-  const real = existsSync(point) ? realpathSync(point) : null
+  if (!existsSync(point)) return undefined
+  const real = realpathSync(point)
   return mounts().find(one => one.point === real)?.device
 }
 

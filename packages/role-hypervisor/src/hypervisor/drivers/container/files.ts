@@ -44,14 +44,31 @@ export async function createDisk (guest: Guest): Promise<void> {
   chmodSync(join(disk, 'upper'), 0o755) // The mode of the root directory, whatever the umask of the agent is.
   writeFileSync(join(disk, ORIGIN), JSON.stringify({ sha256: image.sha256, filesImage: guest.filesImage?.sha256 }))
   try {
-    await mountOverlay(guest, lower, disk)
-    await unmount(guest)
+    await tryOverlay(guest, lower)
   } catch (error) {
     guest.log('info', `${guest.vm.name}: it gets a copy of its image, because ${(error as Error).message}`)
     for (const name of ['upper', 'work']) rmSync(join(disk, name), { recursive: true })
     const { files } = await new UnpackedImages(unpackedOf(guest)).get(image, signal)
     await run('cp', ['--archive', '--reflink=auto', '--', files, join(disk, COPY)], { signal })
   }
+}
+
+/** Trials that are under way, by storage and layers. */
+const trials = new Map<string, Promise<void>>()
+
+/** Containers that are made together share a trial that succeeds, because unmounting syncs the whole storage. */
+async function tryOverlay (guest: Guest, lower: readonly string[]): Promise<void> {
+  const key = [dirname(guest.disks), ...lower].join('\n')
+  const shared = trials.get(key)?.then(() => true, () => false)
+  if (shared !== undefined && await shared) return linkInBundle(guest, 'disk', diskOf(guest))
+  const trial = mountOverlay(guest, lower, diskOf(guest)).then(async () => await unmount(guest))
+  trials.set(key, trial)
+  await trial.finally(() => trials.delete(key))
+}
+
+function linkInBundle (guest: Guest, name: string, target: string): void {
+  rmSync(join(bundleOf(guest), name), { force: true })
+  symlinkSync(target, join(bundleOf(guest), name))
 }
 
 /** What the image of its files says. */
@@ -125,10 +142,8 @@ export async function mountOverlay (
   for (const name of ['upper', 'work']) ownDirectory(changes, name)
   mkdirSync(path, { recursive: true })
   const layers = Object.fromEntries(lower.map((target, at) => [`layer${at}`, target]))
-  for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes })) {
-    rmSync(join(bundle, name), { force: true })
-    symlinkSync(target, join(bundle, name))
-  }
+  for (const [name, target] of Object.entries({ ...layers, disk: diskOf(guest), changes }))
+    linkInBundle(guest, name, target)
   // Without redirects and indexes the changes can be copied to another disk.
   const options = `lowerdir=${Object.keys(layers).join(':')},upperdir=changes/upper,workdir=changes/work,` +
     'redirect_dir=off,index=off,metacopy=off'

@@ -85,12 +85,14 @@ interface Superblock extends BtrfsUsage { readonly uuid: string }
 
 /** `usedBytes` lags behind while the file is mounted. @returns null if it has another file system */
 export function readBtrfs (file: string): Superblock | null {
-  const head = Buffer.alloc(SUPERBLOCK.at + SUPERBLOCK.end)
+  const [magic, block] = [Buffer.alloc(2), Buffer.alloc(SUPERBLOCK.end)]
   const opened = openSync(file, 'r')
-  try { readSync(opened, head) } finally { closeSync(opened) }
-  // A small ext4 may have a file of its container where btrfs has its superblock.
-  if (head.readUInt16LE(EXT4_MAGIC.at) === EXT4_MAGIC.value) return null
-  const block = head.subarray(SUPERBLOCK.at)
+  try {
+    // A small ext4 may have a file of its container where btrfs has its superblock.
+    readSync(opened, magic, { position: EXT4_MAGIC.at })
+    if (magic.readUInt16LE() === EXT4_MAGIC.value) return null
+    readSync(opened, block, { position: SUPERBLOCK.at })
+  } finally { closeSync(opened) }
   if (block.toString('latin1', SUPERBLOCK.magic, SUPERBLOCK.magic + 8) !== '_BHRfS_M') return null
   return {
     uuid: block
