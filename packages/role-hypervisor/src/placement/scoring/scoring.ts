@@ -56,7 +56,7 @@ const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity): numbe
   (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
 
 /** A replica without a limit is promised nothing, and most are idle. */
-export const cpusOf = ({ cpus, replica }: Vm): number => replica?.hasCpuLimit === false ? cpus / 4 : cpus
+export const cpusOf = ({ cpus, replica }: Vm): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
 
 const cpuLoadWith = (vm: Vm, { cpuLoad, host: { offer } }: NodeCapacity): number =>
   cpuLoad + cpusOf(vm) / Math.max(1, offer?.cpus ?? 1)
