@@ -2,10 +2,10 @@
  * The same Compose file under Docker Swarm and under hivemind, in turn, on one node: memory and CPU time while idle,
  * the first deployment, an update, and scaling to 30 and to 100 replicas. bench/README.md has the method.
  *
- * Limits, times Swarm's: 1.25 for idle memory, 1 with 30 replicas, 0.6 for idle CPU time, and 1 for each step. A replica
- * that is added on the way to 100 may cost 1.25 times the CPU time of one on the way to 30, which allows for noise.
+ * Limits, times Swarm's: 1.25 for idle memory, 1 with 30 replicas, 0.6 for idle CPU time, and 1 for each step. A
+ * replica added on the way to 100 may cost 1.25 times the CPU time of one on the way to 30, which allows for noise.
  *
- * Needs root and iptables. `--only hivemind|swarm`, `--replicas 3|30|100` (the most), `--processes` (a table by process;
+ * Needs root and iptables. `--only hivemind|swarm`, `--replicas 3|30|100` (the most), `--processes` (a row for each;
  * needs perf), `--json`. `--settle 70` and `--seconds 30` are the times before and of each idle measurement.
  */
 import { spawnSync } from 'node:child_process'

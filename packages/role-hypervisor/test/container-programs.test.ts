@@ -5,11 +5,13 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
+import { whilePaused } from '../src/hypervisor/archives/pause.ts'
 import { container } from '../src/hypervisor/drivers/container/driver.ts'
 import { readRun } from '../src/hypervisor/drivers/container/run-record.ts'
 import { CheckShell } from '../src/hypervisor/drivers/container/running/check-shell.ts'
 import { execute } from '../src/hypervisor/drivers/container/running/exec.ts'
 import { outputFiles } from '../src/hypervisor/drivers/container/running/output.ts'
+import { childrenOf } from '../src/hypervisor/drivers/container/running/output-end.ts'
 import type { Guest } from '../src/hypervisor/drivers/driver.ts'
 import { readOutput } from '../src/hypervisor/drivers/output-files.ts'
 import { begin, ContainerNode, ended, shell, until } from './container-node.ts'
@@ -140,8 +142,9 @@ const NOTING_CHECK = `cd /dev/shm; echo $PPID $(
   cat /proc/self/cgroup /proc/self/oom_score_adj; for name in /proc/self/ns/*; do readlink $name; done; echo "$GREETING"
 ) >> checks; eval "$(cat next)"`
 
-const noting = async (id: string, more: object = {}): Promise<Guest> =>
-  await started(id, { runAs: 'www', healthCheck: { command: [BUSYBOX, 'sh', '-c', NOTING_CHECK], retries: 2 }, ...more })
+const noting = async (id: string, more: object = {}): Promise<Guest> => await started(id, {
+  runAs: 'www', healthCheck: { command: [BUSYBOX, 'sh', '-c', NOTING_CHECK], retries: 2 }, ...more
+})
 
 /** Waits until there are so many. */
 async function checksOf (guest: Guest, count: number): Promise<ReadonlyArray<readonly string[]>> {
@@ -176,15 +179,29 @@ for (const [id, what, line] of [
   })
 }
 
-t.test('a check that hangs in the shell is ended with it', async t => {
-  const guest = await started('hanging', {})
+t.test('a check that hangs in the shell is ended, and leaves no orphan to the first process', async t => {
+  const guest = await started('hanging', { entrypoint: [BUSYBOX, 'sleep', '600'] }) // It reaps nothing.
   const checks = await CheckShell.start(guest)
-  const hanging = checks.run([BUSYBOX, 'sleep', '999'])
+  const hanging = checks.run(['/bin/sh', '-c', `${BUSYBOX} sleep $((990 + 9)); true`])
   const isThere = async (): Promise<boolean> => (await shell(guest, 'ps | grep "sleep 99[9]"')).code === 0
   await until(isThere)
   checks.kill()
   t.equal(await hanging, null)
-  await until(async () => !await isThere())
+  await until(async () => (await shell(guest, 'ps | grep -E "sleep 99[9]|s hivemin[d]"')).code === 1)
+  t.same(childrenOf([readRun(guest)?.pid ?? 0]), [])
+})
+
+t.test('a container with a shell for its checks can be paused, and ends with its first process', async t => {
+  const guest = await started('leaving', { command: ['until [ -e /end ]; do sleep 0.1; done'] })
+  const checks = await CheckShell.start(guest)
+  const alive = setInterval(() => {}, 1_000) // The pipes of a shell do not keep this process running.
+  t.teardown(() => clearInterval(alive))
+  t.equal(await checks.run([BUSYBOX, 'false']), 1)
+  await whilePaused([guest], async () => {})
+  t.equal(await checks.run([BUSYBOX, 'true']), 0)
+  await checks.run([BUSYBOX, 'touch', '/end'])
+  t.match(await ended(guest), { program: { exit: { code: 0 } } })
+  t.equal(await checks.run([BUSYBOX, 'true']), null)
 })
 
 t.test('of a health check that prints without end, only the beginning is kept', async t => {

@@ -10,11 +10,13 @@ import { closeSync, constants, openSync, readFileSync, rmSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { getPriority } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { commandLineOf, findProgram, run, sendSignal, statOf } from '@hivemind/system'
 import type { GuestPlace } from '../../driver.ts'
 import { bundleOf, containerIdOf } from '../paths.ts'
 import { runcOptions } from '../runtime.ts'
 import { processOf } from './exec.ts'
+import { childrenOf } from './output-end.ts'
 
 type Place = Pick<GuestPlace, 'directory'>
 
@@ -23,6 +25,9 @@ const SHELL = ['/bin/sh', '-c', 'exec /bin/sh -s hivemind <&3 >&4 3<&- 4>&-']
 
 /** conmon reaps the shell, without which the container could not end. A waiting runc would take megabytes. */
 const CONMON = 'exec conmon "$@" --exec-process-spec=/dev/fd/5 5<<END\n$RUNC_PROCESS\nEND\n'
+
+/** The last round kills all that is left, such as a script that keeps starting programs. */
+const KILL = { rounds: 10, pauseMs: 200, depthMax: 10 } as const
 
 const pidFileOf = (place: Place): string => join(bundleOf(place), 'check-shell.pid')
 const pidOption = (place: Place): string => `--container-pidfile=${pidFileOf(place)}`
@@ -75,13 +80,9 @@ export class CheckShell {
     })
   }
 
-  /** End it together with its check. */
+  /** End its check. The shell reaps that, and then finds its pipes closed. */
   kill (): void {
-    try {
-      const pid = Number(readFileSync(pidFileOf(this.#place), 'utf8'))
-      // Another process may have got its number.
-      if (commandLineOf(statOf(pid)?.parent ?? 0).includes(pidOption(this.#place))) sendSignal(-pid, 'SIGKILL')
-    } catch { /* It has not begun. */ }
+    void killCheck(this.#place).catch(() => {}) // The shell has not begun.
     this.close()
   }
 
@@ -94,6 +95,23 @@ export class CheckShell {
     if (this.#answer === null || !/^\d{1,3}\n$/.test(text)) return this.kill()
     this.#answer(Number(text))
     this.#answer = null
+  }
+}
+
+/**
+ * Kills children before their parents, so that each is reaped by its own. An orphan would go to the first process of
+ * the container, and PostgreSQL drops all connections when any child dies of a signal.
+ */
+async function killCheck (place: Place): Promise<void> {
+  const shell = Number(readFileSync(pidFileOf(place), 'utf8'))
+  // Another process may get its number.
+  const isThere = (): boolean => commandLineOf(statOf(shell)?.parent ?? 0).includes(pidOption(place))
+  for (let round = 1; round <= KILL.rounds && isThere(); round++) {
+    const generations: Array<readonly number[]> = []
+    for (let next = childrenOf([shell]); next.length > 0 && generations.length < KILL.depthMax; next = childrenOf(next))
+      generations.push(next)
+    for (const pid of generations.slice(round < KILL.rounds ? -1 : 0).flat()) sendSignal(pid, 'SIGKILL')
+    await delay(KILL.pauseMs, undefined, { ref: false })
   }
 }
 
