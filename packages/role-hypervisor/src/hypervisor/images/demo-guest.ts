@@ -20,7 +20,8 @@ const unzstd = promisify(zstdDecompress)
 /** What QEMU needs with `-kernel`, `-initrd` and `-append`. */
 export interface DemoGuest { readonly kernel: string, readonly initrd: string, readonly parameters: string }
 
-const PARAMETERS = 'console=ttyS0 quiet panic=-1'
+/** The last two spare an emulated guest the self-tests of ciphers, and rewriting its kernel for one processor. */
+const PARAMETERS = 'console=ttyS0 quiet panic=-1 cryptomgr.notests noreplace-smp'
 /** Those that a kernel lacks are built into it. */
 const MODULES = ['virtio_pci', 'virtio_net', 'virtio_blk', 'button', 'evdev']
 const INSTALL = 'install a kernel and BusyBox, in Debian and Ubuntu: apt install linux-image-cloud-amd64 busybox-static'
