@@ -78,6 +78,15 @@ export interface AgentPlace {
   readonly hivemind?: string
 }
 
+/** Benches measure how long they wait, while test files share the processor with others. */
+const IS_IN_SUITE = process.env['TAP_JOB_ID'] !== undefined
+
+/** Looks take processor time from what they wait for: a third of a core, and a tenth once a test has waited long. */
+function pauseMs (lookMs: number, waitedMs: number): number {
+  const patientMs = IS_IN_SUITE ? Math.min(10 * lookMs, waitedMs / 10) : 0
+  return Math.min(1_000, Math.max(20, Math.min(2 * lookMs, waitedMs / 2), patientMs))
+}
+
 /** Poll until a condition holds. The deadline is generous: it only limits broken tests. */
 export async function until<Found>(
   what: string,
@@ -92,9 +101,7 @@ export async function until<Found>(
       const found = await look()
       if (found !== null && found !== false && found !== undefined) return found
     } catch (error) { last = error }
-    // A look that starts a command would otherwise take a whole core from what it waits for.
-    const pauseMs = Math.min(1_000, 2 * (Date.now() - lookedAt), (Date.now() - start) / 2)
-    await new Promise(resolve => setTimeout(resolve, Math.max(20, pauseMs)))
+    await new Promise(resolve => setTimeout(resolve, pauseMs(Date.now() - lookedAt, Date.now() - start)))
   }
   throw new Error(`timed out after ${deadlineMs} ms: ${what}`, { cause: last })
 }
