@@ -1,5 +1,5 @@
 /**
- * `npm run package [-- --to DIR] [--only tarballs]`: the packages of a release, in `release/`.
+ * `npm run package [-- --to DIR] [--only tarballs|deb]`: the packages of a release, in `release/`.
  *
  * - `hivemind-VERSION.tgz`: both commands, the agent and the shipped roles, for `npm install`.
  * - `hivemind-api-VERSION.tgz`, `hivemind-role-VERSION.tgz`: the client and the SDK with their types.
@@ -27,8 +27,10 @@ if (values.prepare) {
   mkdirSync(release, { recursive: true })
   const assembled = join(release, '.package')
   assemble(assembled)
-  console.log(packHivemind(assembled, release))
-  for (const name of ['api', 'role']) console.log(packLibrary(name, release))
+  if (values.only !== 'deb') {
+    console.log(packHivemind(assembled, release))
+    for (const name of ['api', 'role']) console.log(packLibrary(name, release))
+  }
   if (values.only !== 'tarballs') {
     const { buildDebianPackage } = await import('../packaging/debian-package.ts')
     console.log(await buildDebianPackage(assembled, release) ?? 'no .deb: dpkg-deb is not installed')

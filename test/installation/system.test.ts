@@ -52,7 +52,7 @@ const addAddress = (): string => container.run(`ip address add ${ADDRESS}/24 dev
 const next = join(folder, 'next.deb')
 let [first, upgrade] = ['', '']
 t.before(async () => {
-  const words = [join(ROOT, 'scripts/package.ts'), '--to', folder]
+  const words = [join(ROOT, 'scripts/package.ts'), '--to', folder, '--only', 'deb']
   const [path = ''] = execFileSync(process.execPath, words, { encoding: 'utf8' }).match(/.*\.deb$/m) ?? []
   first = path
   await machines.boot('a')

@@ -71,7 +71,7 @@ export function checkoutPackage ({ root, version }: Checkout, signal: AbortSigna
   const load = async (): Promise<Buffer> => {
     const folder = await mkdtemp(join(tmpdir(), 'hivemind-package-'))
     try {
-      await run(process.execPath, ['scripts/package.ts', '--to', folder], { cwd: root, signal })
+      await run(process.execPath, ['scripts/package.ts', '--to', folder, '--only', 'deb'], { cwd: root, signal })
       return await readFile(join(folder, (await readdir(folder)).find(name => name.endsWith('.deb')) ?? ''))
     } catch (error) {
       const { stderr = '', message } = error as Error & { readonly stderr?: string }
