@@ -1,9 +1,10 @@
 /**
- * Many nodes, each with its own network namespace and its own installed package. Each runs the role `host`, and
- * registers a service with it.
+ * Many nodes, each with its own network namespace. Each runs the role `host`, and registers a service with it.
  *
  * Creates network namespaces as root, and starts agents.
  */
+import { rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { runSync, usageOf } from '@hivemind/system'
 import type { Cleanup } from '../../../test/support/cleanup.ts'
@@ -42,9 +43,10 @@ export class LargeCluster {
     this.names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
     this.network = new Network(cleanup, this.names)
     this.fleet = new Fleet({}, name => ({
-      address: this.network.address(name), prefix: this.network.prefix(name), hivemind: this.programs.hivemind(name)
+      address: this.network.address(name), prefix: this.network.prefix(name), hivemind: this.#programOf(name)
     }))
     this.programs = new Installations(this.fleet.directory)
+    process.env['NODE_COMPILE_CACHE'] = join(this.fleet.directory, 'compile-cache')
     cleanup.add(() => {
       for (const { client } of this.fleet.agents.values()) client.close()
       this.network.killProcesses()
@@ -65,13 +67,21 @@ export class LargeCluster {
     }
   }
 
+  #programOf (name: string): string { return join(this.fleet.directory, `hivemind-${name}`) }
+
+  /** The nodes share the files of a release, so that its code is compiled only once. */
+  #install (name: string, release: Release): void {
+    rmSync(this.#programOf(name), { force: true })
+    symlinkSync(this.programs.hivemind(release), this.#programOf(name))
+  }
+
   /** Run a command on a node. @returns its output */
   async hivemind (name: string, ...words: readonly string[]): Promise<string> {
     return expectOk(await this.fleet.run(name, words, { prefix: this.network.prefix(name) })).stdout
   }
 
   async startVoters (release: Release): Promise<void> {
-    this.programs.install('n1', release)
+    this.#install('n1', release)
     await this.fleet.init('n1')
     await this.hivemind('n1', 'role', 'enable', 'host')
     await this.register('n1', 'web')
@@ -81,7 +91,7 @@ export class LargeCluster {
   async join (names: readonly string[], release: Release, words: readonly string[] = []): Promise<void> {
     const token = await this.hivemind('n1', 'join-token', 'create', '--uses', String(names.length), ...words)
     await fewAtOnce(names, async name => {
-      this.programs.install(name, release)
+      this.#install(name, release)
       await this.fleet.join(name, 'n1', ['--token', token.trim(), ...words])
       await this.register(name, 'web')
     })
@@ -93,9 +103,9 @@ export class LargeCluster {
       await client.askRole({ role: 'host', ask: 'register', input: { name: service, port: 80 } }))
   }
 
-  /** Replace the files and restart the agent, as the Debian package does. */
+  /** Replace the program and restart the agent, as the Debian package does. */
   async upgrade (name: string): Promise<void> {
-    this.programs.install(name, 'new')
+    this.#install(name, 'new')
     await this.hivemind(name, 'agent', 'stop')
     await this.start(name)
   }
