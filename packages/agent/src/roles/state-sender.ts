@@ -37,7 +37,9 @@ export class StateSender {
   isNew (desired: DesiredState): boolean { return this.#sentRows || !this.wasTold(desired) }
 
   /** Whether it knows its fence, and whether there is a quorum. */
-  wasTold ({ fence, degraded }: Told): boolean { return this.#told?.fence === fence && this.#told.degraded === degraded }
+  wasTold ({ fence, degraded }: Told): boolean {
+    return this.#told?.fence === fence && this.#told.degraded === degraded
+  }
 
   /** Tell it that the state is complete. */
   sendNow (process: Pick<RoleProcess, 'send'>, { fence, degraded, control }: DesiredState): void {

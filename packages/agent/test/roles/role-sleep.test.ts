@@ -11,7 +11,7 @@ export const role = defineRole({
   name: 'sleeper', version: '1.2.0', holders: 'one', config: z.object({}), watches: { members: true },
   select: ({ members }) => members.map(({ name }) => name).join(),
   reconcile: (names, { log }) => log('info', 'sees ' + names + ' after ' + naps + ' naps'),
-  problems: () => [{ type: 'tired', object: 'role/sleeper', severity: 'warning', cause: 'it is late', remedy: 'Wait.' }],
+  problems: () => [{ type: 'tired', object: 'role/sleeper', severity: 'warning', cause: 'late', remedy: 'Wait.' }],
   sleep: { until: () => Infinity, save: () => naps + 1, restore: saved => { naps = saved } },
   asks: { naps: { about: 'Counts its naps.', permission: 'viewer', input: z.object({}), answer: () => naps } }
 })`)
