@@ -33,6 +33,7 @@ const SHARED: readonly SharedCode[] = [
       'role-fleet/src/local/machine-processes.ts',
       'role-hypervisor/src/hypervisor/drivers/container/console.ts',
       'role-hypervisor/src/hypervisor/drivers/container/images/extract.ts',
+      'role-hypervisor/src/hypervisor/drivers/container/running/check-shell.ts',
       'role-hypervisor/src/hypervisor/drivers/container/running/exec.ts',
       'role-hypervisor/src/hypervisor/drivers/container/running/output-end.ts',
       'role-hypervisor/src/hypervisor/drivers/container/runtime.ts',

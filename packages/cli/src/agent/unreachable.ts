@@ -5,14 +5,17 @@ import { type AgentLocation, isLocal } from './discovery.ts'
 
 /** Replace HIVE_AGENT_UNREACHABLE when the agent runs, but is on standby or waits for its address, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_AGENT_UNREACHABLE') return error
-  if (location.context !== undefined) {
+  if (!(error instanceof HivemindError)) return error
+  const isUnreachable = error.code === 'HIVE_AGENT_UNREACHABLE'
+  // A machine without power refuses no connection. Only a timeout of the connection has a cause, not one of the agent.
+  const isSilent = error.code === 'HIVE_TIMEOUT' && error.details.changed === 'no' && error.cause !== undefined
+  if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint = `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
       'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
       'Other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
-  if (!isLocal(location)) return error
+  if (!isUnreachable || !isLocal(location)) return error
   const { lastError, runningPid, waitingPid } = await import('./data-directory.ts')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {

@@ -11,7 +11,7 @@ const NOTIFIER_ROLE = 'hivemind-notifier'
 const NAMES_SHOWN = 8
 
 interface Volume { readonly name: string, readonly application?: string, readonly backup?: unknown }
-interface Application { readonly app: string, readonly expires: string }
+interface Application { readonly app: string, readonly expires: string, readonly state: string }
 
 /** @param roles - names of the enabled roles */
 export async function productionRows (client: Client, roles: readonly string[]): Promise<readonly Row[]> {
@@ -31,13 +31,14 @@ async function listOf<Item> (client: Client, name: string, ask: string): Promise
   return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as unknown as Item[]
 }
 
-/** A preview cannot have backups, so its volumes do not count. */
+/** A preview cannot have backups, and neither can the copy that `backup verify` is still removing. */
 async function volumesRow (client: Client, roles: readonly string[]): Promise<Row> {
   try {
     const applications = roles.includes(DEPLOYER) ? await listOf<Application>(client, DEPLOYER, 'app-list') : []
-    const previews = applications.filter(({ expires }) => expires !== '').map(({ app }) => app)
+    const exempt = applications.filter(({ expires, state }) => expires !== '' || state === 'removing')
+      .map(({ app }) => app)
     const names = (await listOf<Volume>(client, 'placement', 'volume-list'))
-      .filter(({ backup, application = '' }) => backup === undefined && !previews.includes(application))
+      .filter(({ backup, application = '' }) => backup === undefined && !exempt.includes(application))
       .map(({ name }) => name)
     if (names.length === 0) return ['volumes', 'ok', 'each has a backup schedule']
     const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''

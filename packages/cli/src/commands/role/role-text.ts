@@ -114,7 +114,8 @@ export const nodesText = (style: Style, nodes: readonly RoleNode[]): readonly st
       { title: 'REPORT' }
     ],
     rows: nodes.map(({ node, here, problem }) => [
-      node, here === null ? '-' : hereText(here), here?.pid ?? '-', here === null ? '-' : formatSize(here.rssBytes),
+      node, here === null ? '-' : hereText(here), here?.asleep === true ? 'asleep' : here?.pid ?? '-',
+      here === null ? '-' : formatSize(here.rssBytes),
       problem ?? (here?.problem || here?.report || '-')
     ]),
     empty: ''

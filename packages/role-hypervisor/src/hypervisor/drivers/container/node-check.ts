@@ -2,7 +2,7 @@
 
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { findProgram, type ProgramOutput, run } from '@hivemind/system'
+import { findProgram, run } from '@hivemind/system'
 
 /** Debian packages by program. */
 const PACKAGES = {
@@ -46,14 +46,8 @@ export function findTini (): string {
   return path
 }
 
-/** Containers that start together share one question. */
-let askedVersion: Promise<ProgramOutput> | null = null
-
 /** Whether runc can limit system calls. */
-export async function hasSeccomp (): Promise<boolean> {
-  askedVersion ??= run('runc', ['--version']).finally(() => { askedVersion = null })
-  return (await askedVersion).stdout.includes('libseccomp')
-}
+export const hasSeccomp = async (): Promise<boolean> => (await run('runc', ['--version'])).stdout.includes('libseccomp')
 
 /** How many open files this node allows a process. */
 export function openFilesMax (): number {
