@@ -240,11 +240,11 @@ t.test('a container with a limited disk cannot fill that of the node through /et
 })
 
 t.test('a console holds little of what its user or its shell does not read', async t => {
-  const guest = await started('flood', { command: ['while :; do seq 3000; sleep 0.02; done'] })
+  const guest = await started('flood', { command: ['while :; do seq 3000; echo round $((n += 1)); sleep 0.02; done'] })
   const terminal = await container.console(guest)
   t.teardown(async () => await container.stop(guest))
   await until(async () => terminal.readableLength >= terminal.readableHighWaterMark)
-  await until(async () => (await linesOf(guest)).filter(line => line === '3000').length > 12)
+  await until(async () => (await linesOf(guest)).some(line => Number(line.split('round ')[1]) > 12))
   t.ok(terminal.readableLength < terminal.readableHighWaterMark + 16_384)
   terminal.write(Buffer.alloc(4_194_304, ' '))
   t.equal(terminal.writableLength, 4_194_304, 'so that more is refused')

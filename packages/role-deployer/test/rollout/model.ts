@@ -78,7 +78,7 @@ export class Model {
   }
 
   get problems (): readonly Problem[] { return this.#holder.problems }
-  get isSettled (): boolean { return this.#holder.isSettled }
+  get maySleep (): boolean { return this.#holder.isSettled }
   get containers (): readonly Container[] { return this.nodes.flatMap(({ containers }) => [...containers.values()]) }
   get replicas (): readonly ResourceRow[] { return this.log.ofKind('vm').filter(row => 'replica' in row.definition) }
 

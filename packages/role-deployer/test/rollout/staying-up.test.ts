@@ -30,15 +30,15 @@ t.test('a service whose volume is on a lost node waits for it, and is a problem'
 
 t.test('the deployer may sleep while all is well, but not in a rollout or while a replica is missing', async t => {
   const model = await serving()
-  t.ok(model.isSettled)
+  t.ok(model.maySleep)
   model.client.apply(shop({ web: version(2) }))
   await model.reach('watching')
-  t.notOk(model.isSettled)
-  await model.until(() => model.isSettled)
+  t.notOk(model.maySleep)
+  await model.until(() => model.maySleep)
   t.equal(model.client.app.rollout?.phase, 'done')
   model.node('a').cutPower(model.now)
   await model.wait(600_000)
-  t.notOk(model.isSettled)
+  t.notOk(model.maySleep)
 })
 
 t.test('an update of a service with a volume fails if its node is lost between the two revisions', async t => {
