@@ -39,6 +39,12 @@ t.test('a healthy node has idle ticks', async t => {
   t.ok(longestIdle(cluster, 'd') > 20, 'the member has failed, and none is suspected')
 })
 
+t.test('the only node of a cluster has idle ticks', async t => {
+  const cluster = new Cluster(() => undefined)
+  cluster.begin(nodeId('a'), clusterDisk(ids('a'), [], cluster.now), null)
+  t.ok(longestIdle(cluster, 'a', 200) >= 5)
+})
+
 t.test('letting more than the idle ticks pass throws', async t => {
   const cluster = new Cluster(() => undefined)
   const disk = clusterDisk(ids('a', 'b', 'c'), [], cluster.now)

@@ -47,6 +47,7 @@ export function helloTick (kernel: Kernel, effects: Effects): void {
     kernel.nextHelloAt = ticks(kernel.tick + HELLO_TICKS)
     return sendHello(kernel, leaderAddress, effects)
   }
+  if (hasNobodyToGreet(kernel)) return
   const alone = !kernel.welcomed || kernel.open.size === 0
   if (!alone && kernel.tick - kernel.leaderSeenAt < LEADERLESS_TICKS) return
   const { voters } = kernel.control
@@ -61,6 +62,10 @@ export function helloTick (kernel: Kernel, effects: Effects): void {
   sendHello(kernel, address, effects)
 }
 
+/** The only node of a cluster is never connected to a member, and must not look for one in every tick. */
+const hasNobodyToGreet = (kernel: Kernel): boolean =>
+  kernel.welcomed && kernel.open.size === 0 && admittedPeers(kernel).length === 0
+
 /** The leader's address, while it has to confirm our epoch. */
 function addressOfUnaskedLeader (kernel: Kernel): string | undefined {
   if (!kernel.welcomed || !mayHaveOldEpoch(kernel)) return undefined
@@ -73,7 +78,9 @@ export function ticksToHello (kernel: Kernel): number {
   if (addressOfUnaskedLeader(kernel) !== undefined) return kernel.nextHelloAt - kernel.tick
   const { tick, mode, nextHelloAt, leaderSeenAt, welcomed, open } = kernel
   const alone = !welcomed || open.size === 0
-  const again = Math.max(nextHelloAt, alone ? 0 : leaderSeenAt + LEADERLESS_TICKS) - tick
+  const again = hasNobodyToGreet(kernel)
+    ? Number.POSITIVE_INFINITY
+    : Math.max(nextHelloAt, alone ? 0 : leaderSeenAt + LEADERLESS_TICKS) - tick
   return mode === 'raft' ? Math.min(again, RECONNECT_TICKS - (tick + RECONNECT_TICKS - 1) % RECONNECT_TICKS) : again
 }
 
