@@ -9,7 +9,7 @@ import { ROOT } from '../../../packaging/assemble.ts'
 import { Cleanup } from '../../../test/support/cleanup.ts'
 import { until } from '../../../test/support/fleet.ts'
 import { type Cut, networkUnavailable } from '../../../test/support/host-network.ts'
-import { convergedLogs, readLog } from '../../../test/support/logs.ts'
+import { convergedLogs, type Row, readLog } from '../../../test/support/logs.ts'
 import { oldRelease } from '../../../test/support/old-release.ts'
 import { appendNumbers, type Ledger, logErrors, newLedger } from '../../../test/support/writers.ts'
 import type { Release } from '../../../test/upgrade/installations.ts'
@@ -133,7 +133,12 @@ class Stages {
     const warnings = await cluster.awaitHealth()
     this.#say(`the largest voter has ${cluster.memoryMiB(names.slice(0, VOTERS))} MiB, and the largest member ` +
       `${cluster.memoryMiB(names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`)
-    const logs = await convergedLogs(names.map(name => fleet.agent(name)), async agent => await readLog(agent))
+    // All exports at once would starve the voters, which share the machine's cores.
+    let last: Promise<readonly Row[]> = Promise.resolve([])
+    const logs = await convergedLogs(names.map(name => fleet.agent(name)), agent => {
+      last = last.then(async () => await until(`the log of ${agent.name}`, async () => await readLog(agent)))
+      return last
+    })
     // The log of a member may begin with a snapshot, but the hash of its last entry covers all earlier ones.
     const differing = names.filter((_, at) => logs[at]?.at(-1)?.hash !== logs[0]?.at(-1)?.hash)
     const errors = [...logErrors(this.#ledger, logs[0] ?? []), ...differing.map(name => `${name} has another log`)]
