@@ -6,6 +6,8 @@
  * is a start like any other, under the same fence.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { HivemindError } from '@hivemind/base'
+import { errorFromCode } from '@hivemind/control'
 import {
   type FromRole, type LIST_METRICS, LIST_PROBLEMS, type SleepConsent, sleepConsent
 } from '@hivemind/role/protocol'
@@ -19,6 +21,8 @@ const SLEEP_MS_MAX = 3_600_000
 const LEAD_MS = 5_000
 /** Waking takes under a second, unless the node is overloaded. */
 const WAKE_MS = 20_000
+/** After this time, a role that has not woken must stop showing as ready. */
+const STUCK_MS = 60_000
 
 type Declaration = (FromRole & { readonly type: 'hello' })['sleep']
 
@@ -29,6 +33,7 @@ export class RoleSleep {
   readonly #facts = new Map<string, string>()
   #disturbances = 0
   #quietSince = 0
+  #wakingSince = Infinity
   /** Requests and actions that have not ended. */
   #pending = 0
   /** Set from the role's consent until its next process has reconciled. */
@@ -42,6 +47,10 @@ export class RoleSleep {
   get mustWake (): boolean {
     return this.#sleep?.disturbances !== this.#disturbances || Date.now() >= this.#sleep.untilMs - LEAD_MS
   }
+
+  get isStuck (): boolean { return this.isDormant && performance.now() - this.#wakingSince > STUCK_MS }
+
+  beginWaking (): void { this.#wakingSince = performance.now() }
 
   /** What the role has saved for its next process. */
   get saved (): unknown { return this.#sleep?.saved }
@@ -113,16 +122,21 @@ export class RoleSleep {
     const untilMs = Math.min(consent.untilMs, Date.now() + SLEEP_MS_MAX)
     if (untilMs - LEAD_MS - Date.now() < this.#quietMs) return
     this.#sleep = { ...consent, untilMs, disturbances, ended: Promise.withResolvers() }
+    this.#wakingSince = Infinity
     fallAsleep()
   }
 
   /**
    * Resolves when the role is no longer dormant, or takes too long to wake. A request that changes something waits only
    * as long as its caller. Others wait longer, so that a slow start lets no resource be written unchecked.
+   *
+   * @throws {HivemindError} HIVE_TIMEOUT for a request that changes something and must not be sent any more
    */
   async awake (deadlineMs: number, readsOnly: boolean): Promise<void> {
     const ms = readsOnly ? Math.max(WAKE_MS, deadlineMs) : deadlineMs
     await Promise.race([this.#sleep?.ended.promise, pause(ms, null, { ref: false })])
+    if (!this.isDormant || readsOnly) return
+    throw new HivemindError({ ...errorFromCode('HIVE_TIMEOUT', `the role did not wake in ${ms} ms`), changed: 'no' })
   }
 
   /** The role has woken, or will not come back as it was. An answer that is on its way no longer counts. */

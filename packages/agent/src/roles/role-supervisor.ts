@@ -194,7 +194,8 @@ export class RoleSupervisor {
     const { role, fence } = this.#desired
     const isOutdated = this.#process !== null && this.#revision !== role.revision
     const isUnwanted = fence === null || isOutdated
-    if (this.#sleep.isDormant && this.#phase !== 'asleep' && !this.#mayRun()) this.#abandonSleep()
+    const isWaking = this.#sleep.isDormant && this.#phase !== 'asleep'
+    if (isWaking && (!this.#mayRun() || this.#sleep.isStuck)) this.#abandonSleep()
     switch (this.#phase) {
       case 'off': return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
       case 'starting': return isUnwanted ? this.#process?.kill(NOT_NEEDED) : undefined
@@ -229,6 +230,7 @@ export class RoleSupervisor {
     } else {
       this.#state.sendRows(NO_PROCESS, this.#needs.topics, this.#desired)
       if (!this.#mayRun() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
+      this.#sleep.beginWaking()
     }
     this.#phase = 'off'
     this.#state = this.#newSender()

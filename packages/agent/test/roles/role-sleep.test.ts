@@ -101,6 +101,20 @@ t.test('a role wakes before the time that it has named, and after an hour at the
   }
 })
 
+t.test('a role that does not wake gets no late order, and counts as stuck after a minute', async t => {
+  const sleep = declared()
+  await sleep.offer(consent(600_000), () => {})
+  const alive = setInterval(() => {}, 1_000) // The time limit alone keeps no process running.
+  await t.rejects(sleep.awake(1, false), { code: 'HIVE_TIMEOUT', details: { changed: 'no' } })
+  clearInterval(alive)
+  let now = 600_000
+  t.capture(performance, 'now', () => now)
+  t.notOk(sleep.isStuck)
+  sleep.beginWaking()
+  now += 60_001
+  t.ok(sleep.isStuck)
+})
+
 t.test('a change to a fact wakes the role, unless it ignores that field of that topic', async t => {
   const none = { put: [], drop: [] }
   const rows = (topic: string, web: object): Rows => ({
