@@ -9,8 +9,8 @@ export const API: readonly Mutant[] = [
   {
     id: 'api-new-session-for-each-try', rows: ['RF25'], file: 'client/append.ts',
     bug: 'a retried append has another session',
-    text: "readonly #session = process.getBuiltinModule('node:crypto').randomBytes(16).toString('hex')",
-    becomes: "get #session (): string { return process.getBuiltinModule('node:crypto').randomBytes(16).toString('hex') }"
+    text: "readonly #session = randomBytes(16).toString('hex')",
+    becomes: "get #session (): string { return randomBytes(16).toString('hex') }"
   },
   {
     id: 'api-window-without-end', rows: ['RF25'], file: 'client/append.ts',
