@@ -11,7 +11,7 @@ export const empty = (name: string, change: Partial<Survey> = {}): Surveyed => (
   destination: name,
   survey: {
     ...parseSurvey('', 0, 0), identity: name, hostName: name, system: 'debian 13', architecture: 'amd64',
-    hasSystemd: true, memoryBytes: 2 ** 30, freeDiskBytes: 2 ** 34, addresses: [addressOf(name)], ...change
+    hasSystemd: true, memoryBytes: 2 ** 31, freeDiskBytes: 2 ** 34, addresses: [addressOf(name)], ...change
   }
 })
 

@@ -1,6 +1,5 @@
 /** The cap of shared memory, and the steps in which disks grow, as tables. */
 import t from 'tap'
-import { guestsMiB } from '../src/hypervisor/config.ts'
 import { sharedCapMiB } from '../src/hypervisor/memory/shared-memory.ts'
 import { floorMiB, nextSizeMiB } from '../src/hypervisor/volumes/growth.ts'
 import { restoreVm, type Vm } from '../src/shared/vm.ts'
@@ -9,11 +8,6 @@ import { replicaOf } from './replica-order.ts'
 const GIB = 1_024
 const WEB = restoreVm('web', 'web', { ...replicaOf({ runtime: {} }), wanted: 'running' })
 const db = (memoryMiB: number, wanted = 'running'): Vm => restoreVm('db', 'db', { memoryMiB, wanted })
-
-t.test('a small machine keeps less than 1 GiB from its guests, unless the setting says otherwise', async t => {
-  t.same([256, 960, 1_970, 3_900, 16_000].map(totalMiB => guestsMiB(totalMiB)), [0, 512, 1_320, 2_876, 14_976])
-  t.same([0, GIB].map(reservedMiB => guestsMiB(960, reservedMiB)), [960, 0])
-})
 
 const CAPS: ReadonlyArray<readonly [string, Vm, runningMiB: number, capMiB: number]> = [
   ['a stopped guest leaves all memory to be shared', db(300, 'stopped'), 0, 1_000],

@@ -36,16 +36,10 @@ export const config = z.strictObject({
     directory: path.describe('It must exist on each node.'),
     keep: z.int().min(1).max(10_000).default(7).describe('How many archives of each guest stay there.')
   }).optional().describe('Where the action `export` writes archives of guests.'),
-  reservedMiB: z.int().min(0).optional()
-    .describe('Memory of a node that guests do not get; by default 256 MiB and a fifth of its memory, up to 1 GiB.'),
+  reservedMiB: z.int().min(0).default(1_024).describe('Memory of a node that guests do not get.'),
   lowPorts: z.array(z.int().min(1).max(1_023)).max(64).optional()
     .describe('Ports below 1024 that guests may publish, such as 80 and 443; by default none.'),
   port: z.int().min(0).max(65_535).default(7_456)
     .describe('TCP port at which other hypervisors fetch images and disks; 0 for any free one.')
 })
 export type Config = z.output<typeof config>
-
-/** What guests get of a node's memory. By default, that is about half on a machine of 1 GB. */
-export function guestsMiB (totalMiB: number, reservedMiB = Math.min(1_024, 256 + totalMiB / 5)): number {
-  return Math.max(0, Math.floor(totalMiB - reservedMiB))
-}

@@ -13,7 +13,7 @@ import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { readVm, type Vm } from '../shared/vm.ts'
 import { type ArchiveNeeds, Archives } from './archives/archives.ts'
 import { BackupJobs } from './backups/jobs.ts'
-import { type Config, guestsMiB } from './config.ts'
+import type { Config } from './config.ts'
 import { RuncProgram } from './drivers/container/runc/program.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Directories } from './guests/directories.ts'
@@ -60,7 +60,7 @@ const SHARED_IMAGES_MAX = 320
 const runsReplicas = ({ here }: View): boolean =>
   [...here.values()].some(({ definition }) => 'replica' in definition && definition['wanted'] === 'running')
 
-const offeredMiB = ({ reservedMiB }: Config): number => guestsMiB(totalmem() / MIB, reservedMiB)
+const offeredMiB = ({ reservedMiB }: Config): number => Math.max(0, Math.floor(totalmem() / MIB) - reservedMiB)
 
 export class Hypervisor {
   readonly #drivers = new Drivers()
