@@ -101,6 +101,7 @@ t.test('logs are followed through a restart, and the list shows health and usage
     'usage',
     async () => (await fleet.agent('a').client.vms.get('web')).metadata.usage?.cpuPercent !== undefined
   )
+  await until('its health check', async () => /^web .* healthy /m.test((await laptop(['vm', 'list'])).stdout))
   t.match((await laptop(['vm', 'list'])).stdout, /^web +running +a +- +healthy +\d+% +[\d.]+ MiB/m)
 })
 

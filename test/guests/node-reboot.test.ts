@@ -74,7 +74,9 @@ t.test('what guests wrote just before a reboot is there, and they run again', as
   const typed = 'echo 360000 > /proc/sys/vm/dirty_writeback_centisecs; ' +
     '(echo text-$((6 * 7)); echo written-$((6 * 7)) >&2; sleep 999) > /dev/vdb &'
   const isTyped = `grep -q written-42 ${HOME}/guests/*/console.log`
-  node.try(`(echo '${typed}'; until ${isTyped}; do sleep 0.2; done; printf '\\035') | timeout 10 hivemind vm console machine`)
+  // Without a terminal, only a signal ends the console.
+  node.try(`echo '${typed}' | timeout 180 hivemind vm console machine --timeout 60s &
+    timeout 180 sh -c 'until ${isTyped}; do sleep 0.2; done'; kill $!`)
   node.run(isTyped)
   const count = (): string => node.try(`grep -c text-42 ${HOME}/disks/*/data.qcow2`)
   t.equal(count(), '0')

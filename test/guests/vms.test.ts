@@ -63,12 +63,12 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   t.comment(`${lost} of ${sent} pings were lost`)
   t.ok(sent - lost > 3)
   t.equal((await cluster.guest('web')).node, next)
-  t.match(await cluster.ask('a', address), /"boots":2,"writes":1/, 'it has not restarted, and has its disk')
+  t.match(await cluster.answer('a', address, /web/), /"boots":2,"writes":1/, 'it has not restarted, and has its disk')
 
   t.match(await cluster.hivemind('vm', 'stop', 'web', '--dry-run'), /web: would stop/)
   t.match(await cluster.hivemind('vm', 'snapshot', 'web', 'one', '--dry-run'), /would create the snapshot one/)
   t.match(await fleet.run('a', ['vm', 'snapshot-remove', 'web', 'one']), { code: 5, stderr: /no snapshot "one"/ })
-  t.match(await cluster.ask('a', address), /"boots":2/, 'dry runs have changed nothing')
+  t.match(await cluster.answer('a', address, /web/), /"boots":2/, 'dry runs have changed nothing')
 
   const vm = await fleet.agent('b').client.vms.get('web')
   await vm.snapshot('two')
