@@ -46,7 +46,7 @@ t.test('killing all agents at once loses no acknowledged event', async t => {
   const ledger = newLedger()
   let killing: Promise<unknown> | null = null
   await appendNumbers(agents.map(agent => agent.client), ledger, {
-    first: 10_000, count: 600, inFlight: 16, deadlineMs: 1_500,
+    first: 10_000, count: 600, inFlight: 16, deadlineMs: 1_500, whileDegraded: 'wait',
     between: count => { if (count >= 300) killing ??= Promise.all(agents.map(agent => fleet.kill(agent.name))) }
   })
   await killing

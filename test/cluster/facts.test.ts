@@ -79,7 +79,7 @@ export const role = defineRole({
   expectOk(await fleet.run('a', ['role', 'enable', path, '--on', 'd']))
   expectOk(await fleet.run('a', ['resource', 'create', 'vm', 'web-1', '-d', '{"cpus":2}', '--parent', 'd']))
   const seen = async (via: string): Promise<string> => (await fleet.run(via, ['resource', 'show', 'vm/web-1'])).stdout
-  for (const via of ['a', 'e']) {
+  for (const via of ['a', 'b', 'e']) {
     await until(`the observed state at ${via}`, async () =>
       /^definition +\{"cpus":2\}\nobserved +\{"cpus":2,"up":true\} {2}d, role watcher, /m.test(await seen(via)))
   }

@@ -90,6 +90,7 @@ t.test('a resource is created with all of its keys or not at all, and releases t
   t.equal(refused.code, 6)
   t.match(refused.stderr, /port-d\/80 is held by vm\/web-1/)
   await t.rejects(client.call('key-show', { params: { key: 'ip-10.0.0.6' } }), { code: 'HIVE_NOT_FOUND' })
+  await until('the resource at d', () => fleet.agent('d').client.call('resource-show', { params: { name: 'web-1' } }))
   t.match((await ok('d', 'node tree')).stdout, /^d {2}up.*\n {2}vm\/web-1 {2}zone=ams ip-10\.0\.0\.5 port-d\/80$/m)
   await client.call('resource-change', { params: { name: 'web-1' }, body: { keys: ['ip-10.0.0.5'] } })
   const shop = { kind: 'site', name: 'shop', parent: 'vm/web-1', keys: ['port-d/80'], definition: { port: 80 } }

@@ -168,9 +168,12 @@ t.test('a join without a token shows its progress, and an operator approves it',
   const joining = fleet.tryJoin('n', 'd', [])
   const request = await until('the request to be listed', async () =>
     (await fleet.agent('a').client.call('join-request-list')).items.find(({ status }) => status === 'waiting'))
-  t.match((await fleet.run('b', ['join-request', 'show', request.id])).stdout, /name +n/)
+  t.match(await done('b', ['join-request', 'show', request.id]), /name +n/)
   const newcomer = ['--data-dir', join(fleet.directory, 'n')]
-  const seen = (await run(['status', ...newcomer])).stdout
+  const seen = await until('the newcomer to know its request', async () => {
+    const { stdout } = await run(['status', ...newcomer])
+    return stdout.includes(request.id) && stdout
+  })
   t.match(seen, /\(none yet\).*JOINING/)
   t.match(seen, `approval, request ${request.id}`)
   const early = await run(['log', 'append', '--type', 'x', '1', ...newcomer])
@@ -211,6 +214,7 @@ t.test('an epoch has a reason, and -w on a terminal shows the change', async t =
   t.match(watching.written(), '\u001b[H\u001b[J', 'the terminal is redrawn')
   watching.child.stdin?.write('\u0003')
   await watching.ended
+  await until('the epoch at b', async () => (await fleet.agent('b').client.status()).epoch === 2)
   t.match((await fleet.run('b', ['epoch', 'show'])).stdout, /2 +\d+ .*spring/)
 })
 

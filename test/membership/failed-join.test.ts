@@ -71,7 +71,8 @@ t.test('the approver of a replacement is told that it ends the old node', async 
   await fleet.kill('d')
   rmSync(fleet.agent('d').dataDir, { recursive: true })
   const { client, dataDir } = fleet.agent('a')
-  await until('its failure', async () => (await client.status()).members.names.includes('d'))
+  await until('its failure', async () =>
+    (await client.call('member-why', { params: { name: 'd' } })).item.failure?.returned === null)
   const joined = fleet.tryJoin('d', 'a', ['--replace', 'd'])
   const { id } = await until('the request', async () =>
     (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0])

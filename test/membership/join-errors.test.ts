@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeJoinToken, encodeJoinToken } from '@hivemind/api'
 import t from 'tap'
-import { type Agent, type CommandResult, Fleet, run, until } from '../support/fleet.ts'
+import { type Agent, type CommandResult, Fleet, isAlive, run, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
 const foreign = new Fleet()
@@ -104,14 +104,7 @@ t.test('a removed member is disconnected at once and cannot return', async t => 
     fleet.agent('a').dataDir
   ])
   t.equal(removed.code, 0, removed.stderr)
-  await until(
-    'b to stop',
-    async () =>
-      await b.client.status({ deadlineMs: 500 }).then(
-        () => false,
-        () => true
-      )
-  )
+  await until('b to stop', async () => !isAlive(b.pid))
   b.pid = 0
   const again = await fleet.runToEnd('b')
   t.equal(again.code, 79, 'fenced')
@@ -123,8 +116,7 @@ t.test('a removed member is disconnected at once and cannot return', async t => 
 async function missesEpoch (t: Pick<typeof import('tap').default, 'equal'>, name: string): Promise<Agent> {
   const agent = await fleet.join(name, 'a')
   process.kill(agent.pid, 'SIGTERM')
-  await until(`${name} to stop`, async () =>
-    await agent.client.status({ deadlineMs: 500 }).then(() => false, () => true))
+  await until(`${name} to stop`, async () => !isAlive(agent.pid))
   const bumped = await run(['epoch', 'bump', '--yes', '--reason', 'test', '--data-dir', fleet.agent('a').dataDir])
   t.equal(bumped.code, 0, bumped.stderr)
   return agent

@@ -78,7 +78,7 @@ t.test('a plain member leaves, its roles clean up, its agent exits, and its iden
 t.test('a new node can take the name of one that left', async t => {
   const { result } = await fleet.tryJoin('f', 'c', ['--token', await fleet.token(), '--name', 'd'])
   t.equal(result.code, 0, result.stderr)
-  t.ok((await names('c')).includes('d'))
+  t.ok(await until('c to know it', async () => (await names('c')).includes('d')))
 })
 
 t.test('a failed member can be removed', async t => {
@@ -123,6 +123,7 @@ t.test('a voter cannot leave if that would break the quorum', async t => {
 t.test('the last voter cannot leave', async t => {
   const [first = '', second = ''] = ['a', 'b', 'c'].filter(name => fleet.agent(name).pid !== 0)
   t.equal((await fleet.run(first, ['cp', 'remove', 'd', '--yes'])).code, 0)
+  await until(`${second} to know it`, async () => !(await votersSeenBy(second)).includes('d'))
   t.equal((await fleet.run(second, ['leave', '--yes'])).code, 0)
   await ends(second)
   const { code, stderr } = await fleet.run(first, ['leave', '--yes'])

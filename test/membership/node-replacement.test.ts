@@ -21,7 +21,8 @@ t.test('a failed voter is replaced', async t => {
   const { code, stdout, stderr } = await fleet.run('b', ['cp', 'replace', 'c', 'd', '--yes', '--reason', 'burnt'])
   t.equal(code, 0, stderr)
   t.match(stdout, /^replaced voter c with d\nindex \d+/)
-  await until('three voters', async () => (await votersSeenBy('d')).join() === 'a,b,d')
+  for (const via of ['a', 'b', 'd'])
+    await until(`three voters at ${via}`, async () => (await votersSeenBy(via)).join() === 'a,b,d')
 })
 
 t.test('it was one change with a joint configuration', async t => {
@@ -44,7 +45,7 @@ t.test('an unreachable node cannot replace a voter', async t => {
 t.test('the cluster survives the next failure', async t => {
   const alive = (name: string) => fleet.agent(name).client
   await fleet.kill('b')
-  await until('a leader', async () => (await alive('a').status()).leader !== null)
+  await fleet.leader()
   const { index } = await alive('d').log.append({ type: 'still', payload: 'here' })
   t.ok(index > 0)
 })

@@ -104,7 +104,8 @@ t.test('a failed process holds back those that need it, and is reset without a s
 
 t.test('an unreachable node makes the result incomplete, each time, until it is back', async t => {
   ok(await fleet.run('b', ['agent', 'stop']))
-  await until('b to be unreachable', async () => (await fleet.agent('a').client.status()).members.unreachable === 1)
+  await until('b to be unreachable by the log', async () =>
+    (await fleet.agent('a').client.call('member-why', { params: { name: 'b' } })).item.failure?.returned === null)
   for (const time of ['first', 'second'])
     t.match(await results('process stop --all --yes'), { code: 10, 'b.app-1': 'pending UNKNOWN' }, time)
   t.match(await onA('node stop b --wait 1ms'), { code: 8, stderr: /b\.app-1 is still UNKNOWN/ })

@@ -55,7 +55,8 @@ t.test('a leaking role is stopped without harm to its agent; new versions are ro
   const good = expectOk(await fleet.run('b', ['role', 'update', 'versioned', versioned('1.1.0', '')]))
   t.match(good.stdout, /updating versioned to 1\.1\.0, revision 2/)
   t.match(good.stderr, /versioned runs version 1\.1\.0 on 2 nodes/)
-  expectOk(await fleet.run('d', ['role', 'doctor', 'versioned']))
+  // If the crash loop has lasted long enough to be a problem, that ends only some checks later.
+  await until('the doctor to find nothing', async () => expectOk(await fleet.run('d', ['role', 'doctor', 'versioned'])))
   const bad = await fleet.run('b', ['role', 'update', 'versioned', versioned('1.2.0', 'process.exit(3)')])
   t.equal(bad.code, 10)
   t.match(bad.stderr, /versioned 1\.2\.0 failed on [cd], which returned to 1\.1\.0: it exited 3 times/)

@@ -46,6 +46,10 @@ t.test('a queue continues after the leader and a target are killed', async t => 
   t.match(waited.stdout, /state +done: 4\/4 done/)
   const agents = [...fleet.agents.values()]
   t.same(await taskErrors(agents, fleet.agent(left[0] ?? ''), room, ['first', ...wanted]), [])
+  for (const name of ['a', 'd']) {
+    await until(`${name} to know the last result`, async () =>
+      (await fleet.agent(name).client.call('task-show', { params: { id: 'T-line-19' } })).item.state === 'done')
+  }
   t.match(ok(await fleet.run('d', ['task', 'ledger'])).stdout, /T-line-19 +done +\d+ +d/)
   const listed = ok(await fleet.run('a', ['task', 'list', '--all', '--limit', '1'])).stdout
   t.match(listed, /T-line-19 +done +scribe write +lines +4\/4 done/)
