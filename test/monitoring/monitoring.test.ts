@@ -48,10 +48,14 @@ const none = () => until('no problems', async () => (await problemsAt('b')).leng
 const alert = (name: string) =>
   until(`the alert ${name}`, async () => (await prometheus.alerts()).find(({ alertname }) => alertname === name))
 const health = (node: string) => lite(['health', '--data-dir', fleet.agent(node).dataDir])
+/** A verdict warns at once of a voter that stalls, so a good one may need another look. */
+const shows = (line: string, node: string, expected: RegExp) =>
+  until(`${expected} in ${line} on ${node}`, async () => expected.test(await ran(line, node)))
+const healthy = (node: string) => until(`the health of ${node}`, async () => (await health(node)).code === 0)
 
 t.test('Ansible reads the inventory from a file and from a script', async t => {
   await ran('node tag d zone=eu-west ssd')
-  await until('the tags', async () => (await ran('inventory')).includes('tag_ssd'))
+  for (const node of ['a', 'd']) await shows('inventory', node, /tag_ssd/)
   const [file, script] = [join(fleet.directory, 'hosts.json'), join(fleet.directory, 'hivemind.sh')]
   writeFileSync(file, await ran('inventory'))
   const command = `${process.execPath} ${pathOf('../../packages/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
@@ -78,18 +82,21 @@ t.test('Prometheus finds all nodes and services, and reads the metrics of a role
   await until('the service', async () =>
     (await prometheus.targets()).some(({ labels }) => labels['instance'] === '127.0.0.1:9'))
   const socket = ['--unix-socket', join(fleet.agent('a').dataDir, 'agent.sock')]
-  const older = execFileSync('curl', ['-s', ...socket, '-H', 'Accept: text/plain', 'http://localhost/metrics?node=d'])
+  const older = await until('a scrape that the role answers in time', async () => {
+    const text = execFileSync('curl', ['-s', ...socket, '-H', 'Accept: text/plain', 'http://localhost/metrics?node=d'])
+    return text.includes('hivemind_fault_finder_checks') && text
+  })
   t.match(String(older), /^# TYPE hivemind_fault_finder_checks_total counter$/m)
   t.equal(String(execFileSync('promtool', ['check', 'metrics'], { input: older })), '', 'promtool finds no fault')
   await t.rejects(fleet.agent('d').client.call('prometheus-nodes'), { code: 'HIVE_API_NOT_KNOWN' })
-  t.same(await prometheus.alerts(), [])
-  t.equal(await ran('problems', 'd'), 'no problems\n')
-  t.match(await ran('status', 'd'), /HEALTHY/)
+  t.ok(await until('no alert', async () => (await prometheus.alerts()).length === 0))
+  t.ok(await shows('problems', 'd', /^no problems\n$/))
+  t.ok(await shows('status', 'd', /HEALTHY/))
 })
 
 t.test('a problem of a role shows on every node, in every command and as an alert', async t => {
   await ran('resource create fault pump1')
-  for (const node of ['a', 'b', 'd'])
+  for (const node of ['a', 'b', 'c', 'd'])
     t.match(await problem('leak', node), {
       role: 'fault-finder',
       object: 'fault/pump1',
@@ -117,7 +124,11 @@ t.test('a problem of a role shows on every node, in every command and as an aler
 
 t.test('an account without rights sees the verdict and the nodes, but no text of a problem', async t => {
   const env = { HIVEMIND_LITE_SOCKET: liteSocket('d'), HIVEMIND_DATA_DIR: join(fleet.directory, 'none') }
-  await until('the verdict', async () => (await lite(['health'], { env })).stdout.includes('1 critical'))
+  // Just after its start, d knows its own problem, but no leader yet.
+  await until('the verdict', async () => {
+    const { stdout } = await lite(['health'], { env })
+    return stdout.includes('1 critical') && !/no quorum|no voter tells/.test(stdout)
+  })
   t.match(await lite([], { env }), { code: 0, stdout: /^cluster +test +epoch 1 +CRITICAL/ })
   t.match(await lite(['nodes'], { env }), { code: 0, stdout: /^a .* yes /m })
   t.notMatch((await lite(['status', '--json'], { env })).stdout, /pump|dataDirectory/)
@@ -145,8 +156,8 @@ t.test('an operator mutes a problem, which stays listed, and only an admin one o
   expectOk(await fleet.run('d', mute('pump1'), operator))
   expectOk(await fleet.run('b', mute('pump-safe')))
   t.match(await ran('problems', 'b'), /^info +fault\/pump1 .*critical, but muted until .*: a new valve/s)
-  t.match(await ran('status', 'b'), /HEALTHY.*\nproblems info +fault\/pump1: muted: pump1 leaks/s)
-  t.match(await health('b'), { code: 0 })
+  t.ok(await shows('status', 'b', /HEALTHY.*\nproblems info +fault\/pump1: muted: pump1 leaks/s))
+  t.ok(await healthy('b'))
   t.match(await fleet.run('b', ['role', 'doctor', 'fault-finder']), { code: 0, stdout: /muted: pump1/ })
   await until('no alert', async () => (await prometheus.alerts()).length === 0)
 
@@ -164,7 +175,7 @@ t.test('a problem ends when it is repaired, and its mute with it', async t => {
   for (const name of ['crash', 'throw']) await ran(`resource remove fault/${name} --yes`)
   await none()
   await until('no alert', async () => (await prometheus.alerts()).length === 0)
-  t.match(await health('b'), { code: 0 })
+  t.ok(await healthy('b'))
   await until('the end of the mutes', async () => !(await ran('resource list')).includes('hivemind-mute'))
   await until('both ends', async () => notices.filter(one => one === 'ended leak').length === 2)
   t.same(notices.filter(one => one.endsWith('leak')), ['began leak', 'began leak', 'ended leak', 'ended leak'])

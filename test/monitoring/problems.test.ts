@@ -297,7 +297,9 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
       const firing = (await prometheus.alerts()).map(keyOf)
       return [...CAUSES.keys()].every(key => firing.includes(key))
     })
-    for (const query of dashboardQueries()) t.not((await prometheus.query(query)).length, 0, query)
+    // A scrape lacks the metrics of a role that answers late.
+    for (const query of dashboardQueries())
+      t.ok(await until(query, async () => (await prometheus.query(query)).length > 0), query)
   })
 
   await t.test('each problem ends when it is repaired', async t => {

@@ -15,6 +15,7 @@ import { skip as lacksNginx } from '../../packages/role-nginx/test/nginx.ts'
 import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
+import { endOfReload } from './reload.ts'
 
 const [PYTHON, HAPROXY] = ['/usr/bin/python3', '/usr/sbin/haproxy']
 const isInstalled = spawnSync(PYTHON, ['-c', 'import django, gunicorn']).status === 0 &&
@@ -103,6 +104,7 @@ async function order (t: Test, port: number): Promise<void> {
     const answer = await browse(port)
     return answer.status === 200 && answer
   })
+  await endOfReload(fleet.agent('a'))
   const origin = `https://shop.test:${port}`
   t.match(page, { url: `${origin}/` })
   t.equal(page.client, CLIENT)

@@ -122,7 +122,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
     await pebble.open()
     await hivemind('certificate', 'renew', 'www.api.test')
     await until('the certificate', async () => (await found())?.['state'] === 'valid')
-    t.match(await ask('b', 'www.api.test').catch(error => error), { status: 404 }, 'it has no route')
+    t.match(await until('HTTPS on b', async () => await ask('b', 'www.api.test')), { status: 404 }, 'it has no route')
   })
 
   await t.test('an imported certificate is served at once', async t => {

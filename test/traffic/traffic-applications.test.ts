@@ -18,6 +18,7 @@ import { skip } from '../../packages/role-nginx/test/nginx.ts'
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
+import { endOfReload } from './reload.ts'
 
 const fleet = new Fleet()
 const sockets = mkdtempSync(join(tmpdir(), 'hm-sockets-'))
@@ -162,6 +163,7 @@ t.test('applications behind routes', { skip }, async t => {
     await hivemind(`route add admin.test --to ${to} --auth nginx.staff --allow 10.0.0.0/8,2001:db8::/32`)
     const [office, ann] = [{ 'x-forwarded-for': '10.1.2.3' }, { authorization: `Basic ${btoa('ann:open')}` }]
     await answer(200, 'admin.test', { ...office, ...ann })
+    await endOfReload(fleet.agent('a'))
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])
     await hivemind('route change admin.test --allow', '')
     await answer(200, 'admin.test', ann)
@@ -197,7 +199,8 @@ t.test('applications behind routes', { skip }, async t => {
         return standing.behind.length === 0 && instance.state === state && instance.open === open && standing
       })
     await admit('create route ', 'a')
-    await reaches('store', 'a', 'serving')
+    for (const route of Object.keys(routes)) await reaches(route, 'a', 'serving')
+    await endOfReload(fleet.agent('a'))
     const session = connect(tcpPort, '127.0.0.1')
     t.teardown(() => void session.destroy())
     session.write('GET / HTTP/1.1\r\nHost: x\r\n')
@@ -232,6 +235,7 @@ t.test('applications behind routes', { skip }, async t => {
     await on('b', `service register far --port ${application.port} --address 127.0.0.1 --check tcp:${application.port}`)
     await hivemind('route add far.test --to service:far')
     await answer(200, 'far.test')
+    await endOfReload(fleet.agent('a'))
     const statuses = new Set<number | undefined>()
     const watching = async (what: string, look: () => Promise<boolean>): Promise<void> =>
       void (await until(what, async () => statuses.add((await ask('far.test')).status).size > 0 && (await look())))

@@ -13,6 +13,7 @@ import t from 'tap'
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
+import { endOfReload } from './reload.ts'
 
 const FILES = ['/usr/sbin/nginx', '/usr/lib/nginx/modules/ngx_http_lua_module.so', '/usr/share/lua/5.1/cjson']
 const skip = spawnSync('ls', FILES).status !== 0 && 'needs nginx with its Lua module'
@@ -133,6 +134,7 @@ t.test('web traffic', { skip }, async t => {
       return answers.some(({ status }) => status === 404) ? null : answers.map(({ text }) => text)
     })
     t.same(new Set(texts), new Set(['good']))
+    await endOfReload(fleet.agent('a'))
     const changed = hivemind('route', 'change', 'retry.test', '--to', `http://127.0.0.1:${broken}`)
     const statuses = new Set<number>()
     const failed = await until('an error', async () => {
@@ -154,6 +156,7 @@ t.test('web traffic', { skip }, async t => {
       const answer = await ask('shop.test', '/api')
       return answer.headers['set-cookie'] === undefined ? null : answer
     })
+    await endOfReload(fleet.agent('a'))
     const cookie = String(first.headers['set-cookie']).split(';')[0] ?? ''
     for (let at = 0; at < 10; at++)
       t.equal((await ask('shop.test', '/api', { headers: { cookie } })).text, first.text)
