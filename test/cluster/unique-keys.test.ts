@@ -115,3 +115,19 @@ t.test('one of two concurrent changes to the same version of a resource fails', 
   const codes = changes.map(change => change.status === 'rejected' ? (change.reason as HivemindError).code : '')
   t.equal(codes.filter(code => code === 'HIVE_RESOURCE_CHANGED').length, 3)
 })
+
+t.test('concurrent changes that expect no version all take effect', async t => {
+  const { item: { resource: { id } } } =
+    await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'wiki' } })
+  const changes = { a: { name: 'notes' }, b: { tags: { team: 'docs' } }, d: { definition: { port: 81 } } }
+  const params = { name: id }
+  const decisions = await Promise.all(Object.entries(changes).map(([agent, body]) =>
+    decide(() => fleet.agent(agent).client.call('resource-change', { params, body }))))
+  t.same(decisions.flatMap(({ refusal }) => refusal?.code ?? []), [])
+  const last = Math.max(...decisions.map(({ answer }) => answer?.item.resource.version ?? 0))
+  const changed = await until('the last change', async () => {
+    const { item } = await fleet.agent('a').client.call('resource-show', { params })
+    return item.version >= last && item
+  })
+  t.has(changed, { ...changes.a, ...changes.b, ...changes.d })
+})

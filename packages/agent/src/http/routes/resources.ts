@@ -97,29 +97,51 @@ const contentOf = (
 
 export const changeResource: Handler<'resource-change'> = async call => {
   const { reason, version, parent, dryRun, ...over } = call.body
-  await catchUp(call) // It may have been changed through another agent a moment ago.
-  const before = requireResource(call, call.params.name)
-  const { id, name, definition, tags, keys } = before
-  const fact = {
-    id, name, definition, tags, keys, from: version ?? before.version,
-    parent: parent === undefined ? before.parent : parentId(call, parent),
-    ...dropUndefined(over)
-  }
-  const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
-  const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
-  await waitForApplied(call, written.index)
-  const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
-  return one(call, 'ResourceChanged', { ...written, resource }, 'linearizable')
+  return await writeLatest(call, call.params.name, version, async before => {
+    const { id, name, definition, tags, keys } = before
+    const fact = {
+      id, name, definition, tags, keys, from: version ?? before.version,
+      parent: parent === undefined ? before.parent : parentId(call, parent),
+      ...dropUndefined(over)
+    }
+    const entry = await checkedByRoles(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
+    const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
+    await waitForApplied(call, written.index)
+    const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
+    return one(call, 'ResourceChanged', { ...written, resource }, 'linearizable')
+  })
 }
 
 export const removeResource: Handler<'resource-remove'> = async call => {
   const { version, reason } = call.query
-  await catchUp(call)
-  const { id, kind, name, version: now } = requireResource(call, call.params.name)
-  const from = version ?? now
-  const written = await proposeOne(call, draft(call, 'resource-removed', { id, from }, { reason }))
-  await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
-  return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
+  return await writeLatest(call, call.params.name, version, async ({ id, kind, name, version: now }) => {
+    const from = version ?? now
+    const written = await proposeOne(call, draft(call, 'resource-removed', { id, from }, { reason }))
+    await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
+    return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
+  })
+}
+
+const CONFLICTS_MAX = 5
+
+/**
+ * Base a write on the latest version of a resource. Roles write to resources at any time, so the write is repeated
+ * when another one gets in between, unless the caller expects a version.
+ */
+async function writeLatest<Reply> (
+  call: AnyCall, name: string, expectedVersion: number | undefined, write: (latest: Resource) => Promise<Reply>
+): Promise<Reply> {
+  await catchUp(call) // It may have been changed through another agent a moment ago.
+  const { id } = requireResource(call, name)
+  for (let conflicts = 0; ; conflicts++) {
+    try {
+      return await write(requireResource(call, id))
+    } catch (error) {
+      const isConflict = error instanceof HivemindError && error.code === 'HIVE_RESOURCE_CHANGED'
+      if (!isConflict || expectedVersion !== undefined || conflicts === CONFLICTS_MAX) throw error
+    }
+    await catchUp(call)
+  }
 }
 
 /**
