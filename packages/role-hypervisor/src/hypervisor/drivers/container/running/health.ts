@@ -102,7 +102,8 @@ export class HealthChecks {
     const [record, { health: { state }, wasHealthy }] = [readRun(place), watched]
     if (record?.startedAt !== watched.startedAt) return
     try {
-      if (state === 'unhealthy') replaceFileSync(failedCheckOf(place), output, { durable: false })
+      // A check that dies with its stopping container must not replace the output that says why it was stopped.
+      if (state === 'unhealthy' && !record.isAsked) replaceFileSync(failedCheckOf(place), output, { durable: false })
       if (record.health !== state) writeRun(place, { ...record, health: state, wasHealthy })
     } catch { /* The disk is full; the next check tries again. */ }
   }
