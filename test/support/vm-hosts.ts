@@ -84,8 +84,9 @@ export class VmHosts {
 
   /** Ask a guest from a node, with POST if there is a body. */
   async ask (host: string, address: string, body?: string): Promise<string> {
-    const more = body === undefined ? [] : ['--data', body]
-    const [command = '', ...rest] = [...this.network.prefix(host), 'curl', '-sf', '--max-time', '5', ...more]
+    // A POST cannot be repeated, so it must outlast a stall of the emulated guest.
+    const more = body === undefined ? ['--max-time', '5'] : ['--max-time', '60', '--data', body]
+    const [command = '', ...rest] = [...this.network.prefix(host), 'curl', '-sf', ...more]
     return (await run(command, [...rest, `http://${address}/`])).stdout
   }
 
