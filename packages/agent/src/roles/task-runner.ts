@@ -21,8 +21,8 @@ import { Outcomes } from './outcomes.ts'
 /** The part of a role supervisor that runs actions. */
 export interface ActionRunner {
   readonly canAct: boolean
-  /** A role that sleeps can act once it has woken. */
-  wake? (): void
+  /** Wake a role that sleeps, so that it can act soon, or keep it from falling asleep. */
+  wake (): void
   act (action: ActionRequest, cancel: AbortSignal): Promise<ActionResult>
 }
 
@@ -79,6 +79,7 @@ export class TaskRunner {
     const control = this.#needs.control()
     if (this.#stopped || (control.pending.size === 0 && this.#attempts.size === 0)) return
     this.#dropObsolete(control)
+    this.#keepAwake(control)
     const { next, running: begun } = taskAssignments(control, this.#needs.self.id)
     for (const row of begun) this.#continue(control, row)
     if (this.#needs.degraded()) return
@@ -109,11 +110,19 @@ export class TaskRunner {
     }
   }
 
+  /** A node that lags or is cut off applies a start late. If the role slept by then, the attempt would be lost. */
+  #keepAwake ({ tasks }: TaskTables): void {
+    for (const { task, phase } of this.#attempts.values()) {
+      const role = tasks.get(task)?.role
+      if (phase === 'requested' && role !== undefined) this.#needs.actionRunner(role)?.wake()
+    }
+  }
+
   #mayStart ({ task, attempt, turn }: RunnableTask): boolean {
     const key = keyOf(task.id, attempt)
     if (this.#attempts.has(key) || this.#attempts.size >= CONCURRENT_MAX) return false
     const runner = this.#needs.actionRunner(task.role)
-    runner?.wake?.()
+    runner?.wake()
     if (runner?.canAct !== true) return false
     if (turn) return true
     const since = this.#waitingSince.get(key) ?? performance.now()

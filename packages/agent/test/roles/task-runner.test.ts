@@ -61,7 +61,7 @@ function makeNode (directory = mkdtempSync(join(root, 'm-'))) {
       self: { id: SELF, name: 'a' }, directory, control: () => control, degraded: () => conditions.degraded,
       log: { warn () {} } as never,
       actionRunner: () => ({
-        canAct: true,
+        canAct: true, wake () {},
         act: async (act, cancel) => await new Promise<ActionResult>(end => { runs.push({ act, cancel, end }) })
       }),
       async request (request: Request) {
