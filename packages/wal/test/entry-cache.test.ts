@@ -1,5 +1,5 @@
 /** The cache keeps little more memory alive than its payloads have. */
-import { type Term, toIndex } from '@hivemind/base'
+import type { Index, Term } from '@hivemind/base'
 import t from 'tap'
 import { EntryCache } from '../src/entry-cache.ts'
 import { CHAIN_BYTES } from '../src/format.ts'
@@ -9,7 +9,7 @@ for (const [bytes, count] of [[300, 1_000], [33_000, 50], [70_000, 50]] as const
     const cache = new EntryCache()
     const payloads = Array.from({ length: count }, (_, nth) => new Uint8Array(10 * bytes).subarray(-bytes).fill(nth))
     for (const [nth, payload] of payloads.entries()) {
-      const entry = { index: toIndex(nth + 1), term: 1 as Term, kind: 'command', payload } as const
+      const entry = { index: nth + 1 as Index, term: 1 as Term, kind: 'command', payload } as const
       cache.add({ entries: [entry], chains: Buffer.alloc(CHAIN_BYTES) })
     }
     const cached = (cache.read(1, count) ?? []).map(entry => entry.payload)
