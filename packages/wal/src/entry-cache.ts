@@ -11,7 +11,6 @@ import type { ChainedEntries, LogEntry, StoredEntry } from './types.ts'
 const ENTRIES_MAX = 4_096
 /** Limit for all payloads together. */
 const BYTES_MAX = 4 * 1024 * 1024
-const SLAB_BYTES = 64 * 1024
 
 export class EntryCache {
   /** The entry of an index is at `index % ENTRIES_MAX`. */
@@ -23,8 +22,6 @@ export class EntryCache {
   #first = 0
   #last = -1
   #bytes = 0
-  #slab = new ArrayBuffer(0)
-  #slabUsed = 0
 
   /** Entries `from`..`through`; null unless all of them are cached. */
   read (from: number, through: number): readonly StoredEntry[] | null {
@@ -49,7 +46,7 @@ export class EntryCache {
       const entry = entries[nth] as LogEntry
       if (entry.index - this.#first === ENTRIES_MAX) this.#dropFirst()
       const slot = entry.index % ENTRIES_MAX
-      this.#entries[slot] = this.#compact(entry)
+      this.#entries[slot] = entry
       this.#stored[slot] = undefined
       // All hashes up to the end of the ring at once.
       if (nth === 0 || slot === 0) chains.copy(this.#chains, slot * CHAIN_BYTES, nth * CHAIN_BYTES)
@@ -65,23 +62,6 @@ export class EntryCache {
   }
 
   clear (): void { this.#restartAt(0) }
-
-  /**
-   * A payload keeps the whole buffer alive of which it is a part, such as Node's pool or a chunk from the network. On a
-   * quiet node each entry has another one, so small parts are copied into a slab that holds nothing else.
-   */
-  #compact (entry: LogEntry): LogEntry {
-    const { index, term, kind, payload } = entry
-    if (2 * payload.length >= payload.buffer.byteLength) return entry
-    if (this.#slabUsed + payload.length > this.#slab.byteLength) {
-      this.#slab = new ArrayBuffer(Math.max(SLAB_BYTES, payload.length))
-      this.#slabUsed = 0
-    }
-    const copy = new Uint8Array(this.#slab, this.#slabUsed, payload.length)
-    copy.set(payload)
-    this.#slabUsed += payload.length
-    return { index, term, kind, payload: copy }
-  }
 
   /** Remove all entries; the next one has this index. */
   #restartAt (index: number): void {

@@ -26,7 +26,8 @@ export function encodeEnvelope (envelope: Envelope): Uint8Array {
   if (fast !== null) return fast
   const raw = fromDraft(envelope)
   raw.at = count(envelope.at, 'envelope at')
-  return encodedBytes('envelope', hivemind.Envelope.encode(raw), LIMITS.entryBytesMax)
+  // The log keeps thousands of payloads in memory. Without a copy, each could keep a pool of Node's buffers alive.
+  return encodedBytes('envelope', hivemind.Envelope.encode(raw), LIMITS.entryBytesMax).slice()
 }
 
 /** @returns null if the bytes are not an envelope; `readEnvelope` says why */

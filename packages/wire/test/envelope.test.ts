@@ -100,3 +100,14 @@ test('a leader can encode every draft that it accepts', t => {
   t.same(message.request.drafts.map(one => encodeEnvelope({ ...one, at: envelope.at })), [encodeEnvelope(envelope)])
   t.end()
 })
+
+test('payloads do not keep alive what was allocated between them', async t => {
+  for (const body of [{ isFlat: true }, { is: { nested: true } }]) {
+    const payloads = Array.from({ length: 1_000 }, () => {
+      Buffer.allocUnsafe(Buffer.poolSize / 4)
+      return encodeEnvelope({ ...envelope, actor: 'root', reason: 'a test', body })
+    })
+    const kept = new Set(payloads.map(({ buffer }) => buffer)).values().reduce((sum, one) => sum + one.byteLength, 0)
+    t.ok(kept <= 2 * Buffer.concat(payloads).length, `${kept} bytes are kept`)
+  }
+})
