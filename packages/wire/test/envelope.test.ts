@@ -107,7 +107,7 @@ test('payloads do not keep alive what was allocated between them', async t => {
       Buffer.allocUnsafe(Buffer.poolSize / 4)
       return encodeEnvelope({ ...envelope, actor: 'root', reason: 'a test', body })
     })
-    const kept = new Set(payloads.map(({ buffer }) => buffer)).values().reduce((sum, one) => sum + one.byteLength, 0)
+    const kept = [...new Set(payloads.map(({ buffer }) => buffer))].reduce((sum, one) => sum + one.byteLength, 0)
     t.ok(kept <= 2 * Buffer.concat(payloads).length, `${kept} bytes are kept`)
   }
 })
