@@ -52,6 +52,17 @@ t.test('the silence of a node, and the failure of a release, are measurements', 
   t.match(measured, /^release 2: returning: /m)
 })
 
+t.test('the withdrawal of a replica that restarts have not helped follows from its last restart', async t => {
+  const model = await serving({ web: { replicas: 1, runtime: {}, container: { healthCheck: { command: ['check'] } } } })
+  const causes = causesIn(model)
+  model.node('a').failsChecks = true
+  await model.until(() => causes.has('it is restarted, since it fails its health check'))
+  const restarted = model.log.ofKind('vm')[0]?.changedIndex
+  await model.until(() => causes.has('it stops'), 600_000)
+  t.type(restarted, 'number')
+  t.equal(causes.get('it is withdrawn, since it fails its health check'), restarted)
+})
+
 t.test('the removal of a replica follows from its stop, and not from a later order', async t => {
   const model = await serving({ web: {} })
   const follows: boolean[] = []

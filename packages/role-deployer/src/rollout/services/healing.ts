@@ -29,6 +29,9 @@ const isUnhealthy = ({ phase, health, isLive }: Replica): boolean =>
   isLive && phase === 'running' && health === 'unhealthy'
 const isHealthy = ({ phase, health }: Replica): boolean => phase === 'running' && health === 'healthy'
 
+export const isUnhealthyAfterRestart = (replica: Replica): boolean =>
+  isUnhealthy(replica) && healingRestartsOf(replica) > 0
+
 /** Whether restarts have not helped it. It goes on until its successor serves, and stays if it recovers first. */
 export function isIncurable (replica: Replica, version: Version, at: Situation): boolean {
   const restarts = healingRestartsOf(replica)

@@ -16,6 +16,7 @@ import { entrancesOf, networkName, TAGS, volumeName, volumeResource } from '../n
 import type { Cause, Fields, Situation, Version } from '../situation.ts'
 import { LIMITS_MS } from '../timers.ts'
 import { instanceName, isFollowed, routeOf } from './gates.ts'
+import { isUnhealthyAfterRestart } from './healing.ts'
 import { offersOf } from './offers.ts'
 
 export interface NewReplica {
@@ -150,8 +151,12 @@ export function retire (replica: Replica, remains: Remains, at: Situation): void
   const cause = at.isRemoving || (replica.isPinned && replica.phase !== 'lost') ? undefined : departureOf(replica, at)
   const seen =
     cause !== null ? '' : replica.phase === 'lost' ? ', since its node has left' : ', since its node is silent'
-  if (isLive) change(replica, { definition: readyReplica(row.definition, false) }, `it is withdrawn${seen}`, at, cause)
-  else if (isStarted) {
+  if (isLive) {
+    const fields = { definition: readyReplica(row.definition, false) }
+    if (cause === undefined && !at.isRemoving && isUnhealthyAfterRestart(replica))
+      change(replica, fields, 'it is withdrawn, since it fails its health check', at, row.changedIndex)
+    else change(replica, fields, `it is withdrawn${seen}`, at, cause)
+  } else if (isStarted) {
     if (isDrained(replica, at) && remains !== 'running')
       change(replica, { definition: stoppedReplica(row.definition) }, `it stops${seen}`, at, cause)
   } else if (remains === 'nothing' && (isDown(replica) || (isUnreachable && !replica.isPinned))) {
