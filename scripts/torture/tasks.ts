@@ -44,7 +44,7 @@ export async function tortureTasks (say: Say, { tasks, targets, seed }: TaskOpti
     await enableRecordingRole(fleet, 'a', room, WORK_MS)
     const lines = numberedLines(tasks)
     const beganAt = performance.now()
-    const wanting = addTasks(() => living(fleet).map(({ client }) => client), lines)
+    const wanting = addTasks(() => livingVoters(fleet).map(({ client }) => client), lines)
     const kills = await killRepeatedly(say, fleet, room, lines, { prng: prng(seed) })
     await wanting
     const agents = [...fleet.agents.values()]
@@ -74,7 +74,9 @@ async function cluster (say: Say, fleet: Fleet, targets: number): Promise<void> 
   say(`${fleet.agents.size} agents`)
 }
 
-const living = (fleet: Fleet): readonly Agent[] => [...fleet.agents.values()].filter(({ pid }) => pid !== 0)
+/** Without a token, only a voter may add a task. */
+const livingVoters = (fleet: Fleet): readonly Agent[] =>
+  [...fleet.agents.values()].slice(0, VOTERS).filter(({ pid }) => pid !== 0)
 
 /** Kill agents at regular intervals until the queue is empty. @returns the number of kills */
 async function killRepeatedly (
