@@ -6,8 +6,8 @@
 import { parseArgs } from 'node:util'
 import { type Control, exportState, importState } from '@hivemind/control'
 import { decodeState } from '@hivemind/wire'
-import { encodeSnapshot } from '../packages/agent/src/storage/snapshot-encoding.ts'
-import { apply, asking, founded } from '../packages/control/test/entries.ts'
+import { apply, asking, founded } from '../packages/core/control/test/entries.ts'
+import { encodeSnapshot } from '../packages/node/agent/src/storage/snapshot-encoding.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 /** Limit for the time that the event loop may be blocked while a state is exported and encoded. */

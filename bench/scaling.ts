@@ -13,7 +13,7 @@
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { POOL } from '@hivemind/contracts'
-import { type Decider, type Replay, replayTrace } from '../packages/role-fleet/src/waits/trace-replay.ts'
+import { type Decider, type Replay, replayTrace } from '../packages/roles/fleet/src/waits/trace-replay.ts'
 import { oldRelease, RELEASES } from '../test/support/old-release.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { type Trace, tracesOf } from './measure/load-traces.ts'
@@ -71,11 +71,11 @@ console.log(`| shape | source | peak | seconds above the target, 0.1.1 → now |
 if (values.agents) {
   const ramp = traces.find(({ shape }) => shape === 'ramp') as Trace
   const before = await sendToAgents(ramp, old.hivemind)
-  const now = await sendToAgents(ramp, join(import.meta.dirname, '../packages/cli/bin/hivemind.js'))
+  const now = await sendToAgents(ramp, join(import.meta.dirname, '../packages/node/cli/bin/hivemind.js'))
   report(ramp, now.peak, before, now)
   console.log(`requests that failed: ${before.failed} → ${now.failed}; ${loadAverageText()}`)
 } else {
-  const decider = await import(join(old.root, 'packages/role-fleet/dist/decision-log.js')) as Decider
+  const decider = await import(join(old.root, 'node_modules/@hivemind/role-fleet/dist/decision-log.js')) as Decider
   for (const trace of traces) for (const peak of PEAKS) {
     const replay = replayOf(trace, peak)
     report(trace, peak, figuresOf(replay, decider), figuresOf(replay), keepsBudget(trace, peak))

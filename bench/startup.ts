@@ -14,7 +14,7 @@ import { startSerf } from './measure/serf.ts'
 /** On an otherwise idle host. */
 const LIMIT_MS = 100
 
-const binary = (name: string): string => fileURLToPath(new URL(`../packages/cli/bin/${name}.js`, import.meta.url))
+const binary = (name: string): string => fileURLToPath(new URL(`../packages/node/cli/bin/${name}.js`, import.meta.url))
 
 interface StartupRow {
   readonly name: string

@@ -11,7 +11,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'cli', 'bin', 'hivemind.js')
+const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 const directory = mkdtempSync(join(tmpdir(), 'three-agents-'))
 const { HIVEMIND_ADDR: _addr, HIVEMIND_DATA_DIR: _dir, ...env } = process.env
 

@@ -15,7 +15,7 @@ import { connect } from '@hivemind/api'
 const client = connect({ addr: process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/hivemind/agent.sock' })
 const directory = mkdtempSync(join(tmpdir(), 'write-a-role-'))
 const path = join(directory, 'greeter')
-const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'cli', 'bin', 'hivemind.js')
+const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 
 async function until (condition: () => boolean): Promise<void> {
   const end = Date.now() + 20_000

@@ -14,7 +14,7 @@ import { connect } from '@hivemind/api'
 const addr = process.env['HIVEMIND_ADDR'] ?? 'unix:///var/lib/hivemind/agent.sock'
 const client = connect({ addr })
 const directory = mkdtempSync(join(tmpdir(), 'ask-a-role-'))
-const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'cli', 'bin', 'hivemind.js')
+const HIVEMIND = join(import.meta.dirname, '..', 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 
 const at = join(directory, 'rockets.ts')
 writeFileSync(at, `import { defineAsk, defineRole } from '@hivemind/role'

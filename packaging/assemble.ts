@@ -1,6 +1,7 @@
 /** Fills a folder with the programs of hivemind and all they need. */
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
+import { folderOfPackage } from '../scripts/workspaces.ts'
 import { readManifest, withDependencies } from './dependencies.ts'
 import { licensesOf } from './licenses.ts'
 
@@ -22,7 +23,7 @@ const isNeeded = (path: string): boolean =>
 
 /** Copy a package of this repository: its bundle, and its compiled files unless the bundle has all of them. */
 export function copyPackage (name: string, to: string): void {
-  const from = join(ROOT, 'packages', name)
+  const from = join(ROOT, folderOfPackage(name))
   const folders = ['bin', 'lua', 'bundle', ...BUNDLED.includes(name) ? [] : ['dist']]
   for (const folder of folders.filter(folder => existsSync(join(from, folder))))
     cpSync(join(from, folder), join(to, folder), { recursive: true, filter: isShipped })
@@ -45,7 +46,7 @@ export function assemble (folder: string): void {
     else cpSync(from, to, { recursive: true, filter: path => isShipped(path) && isNeeded(path) })
   }
   cpSync(join(import.meta.dirname, 'monitoring'), join(folder, 'monitoring'), { recursive: true })
-  const inConsole = Object.keys(readManifest(join(ROOT, 'packages', 'ui')).devDependencies ?? {})
+  const inConsole = Object.keys(readManifest(join(ROOT, 'packages', 'node', 'ui')).devDependencies ?? {})
   const all = new Set([...withDependencies(MODULES, [...bundled, ...inConsole]), ...beside])
   writeFileSync(join(folder, 'LICENSES'), licensesOf([...all].filter(from => !isOurs(from))))
 }

@@ -1,16 +1,17 @@
 /**
- * Bundles each program with its libraries into one file in `packages/NAME/bundle`, as the last step of `npm run build`.
+ * Bundles each program with its libraries into one file in its package's `bundle`, as the last step of `npm run build`.
  *
  * An agent needs less memory than with 600 files. There are no shared chunks (`splitting`), because an agent loads code
  * when it first needs it, and an upgrade of the package may have replaced the chunks by then.
  * A role process starts in half the time.
  */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { basename, join, relative } from 'node:path'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
+import { folderOfPackage, WORKSPACES } from './workspaces.ts'
 
-const packages = join(import.meta.dirname, '..', 'packages')
+const pathOfPackage = (name: string): string => join(import.meta.dirname, '..', folderOfPackage(name))
 
 /** Exports that nothing imports are dropped, so their getters never run. */
 const builtinSource = (name: string): string => [
@@ -71,7 +72,7 @@ const PROGRAM: BuildOptions = {
 }
 
 async function bundle (name: string, entryPoints: Record<string, string>, options: BuildOptions): Promise<void> {
-  const root = join(packages, name)
+  const root = pathOfPackage(name)
   rmSync(join(root, 'bundle'), { recursive: true, force: true })
   await build({
     absWorkingDir: root,
@@ -90,11 +91,11 @@ async function bundle (name: string, entryPoints: Record<string, string>, option
 
 /** The role process with the SDK, and the two libraries that it shares with the role. */
 async function bundleRoleProcess (): Promise<void> {
-  const main = join(packages, '..', 'packages/role/dist/bundled.js')
+  const main = join(import.meta.dirname, '..', 'packages/sdk/role/dist/bundled.js')
   const beside = leaveOut(/^(@hivemind\/base|zod)$/, name => `./${basename(name)}.js`)
   await bundle('role', { main, base: '@hivemind/base', zod: 'zod' }, { plugins: [beside] })
   // A process keeps its source text, with two bytes for each character if one comment has a letter beyond ASCII.
-  const zod = join(packages, 'role', 'bundle', 'zod.js')
+  const zod = join(pathOfPackage('role'), 'bundle', 'zod.js')
   await build({ entryPoints: [zod], outfile: zod, allowOverwrite: true, minifyWhitespace: true, minifySyntax: true })
 }
 
@@ -107,7 +108,7 @@ interface RolePackage {
 
 /** One file for each export that points into `bundle`. */
 async function bundleShippedRole (name: string): Promise<void> {
-  const root = join(packages, name)
+  const root = pathOfPackage(name)
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as RolePackage
   const entries = Object.values(exports).filter(files => files.default.startsWith('./bundle/')).map(files =>
     [basename(files.default, '.js'), files['hivemind-src'].replace(/^\.\/src(.*)\.ts$/, './dist$1.js')])
@@ -116,7 +117,7 @@ async function bundleShippedRole (name: string): Promise<void> {
 
 /** The web console: static files that the agent serves. */
 async function bundleConsole (): Promise<void> {
-  const root = join(packages, 'ui')
+  const root = pathOfPackage('ui')
   rmSync(join(root, 'bundle'), { recursive: true, force: true })
   await build({
     absWorkingDir: root,
@@ -134,7 +135,7 @@ async function bundleConsole (): Promise<void> {
 
 await bundleConsole()
 await bundleRoleProcess()
-for (const name of readdirSync(packages).filter(name => name.startsWith('role-'))) await bundleShippedRole(name)
+for (const { name, layer } of WORKSPACES.values()) if (layer === 'roles') await bundleShippedRole(name)
 await bundle('db', { reader: 'dist/reader.js' }, PROGRAM)
 await bundle('agent', { main: 'dist/main.js', offline: 'dist/offline.js' }, PROGRAM)
 await bundle('cli', { 'main': 'dist/main.js', 'lite-main': 'dist/lite/main.js' }, PROGRAM)

@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util'
 import { buildPackages } from './testing/build.ts'
 
 const root = join(import.meta.dirname, '..')
-const hivemind = join(root, 'packages', 'cli', 'bin', 'hivemind.js')
+const hivemind = join(root, 'packages', 'node', 'cli', 'bin', 'hivemind.js')
 const LAB_MS = 60_000
 /** Limit for an example that hangs. One of them starts a cluster of its own. */
 const EXAMPLE_MS = 120_000

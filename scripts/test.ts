@@ -68,7 +68,7 @@ function fromRoot (path: string): string {
 
 /** The tests of a role with its real program are long, but a change to that role should not go without them. */
 function isOfChangedRole (file: string, changed: readonly string[]): boolean {
-  const [folder] = /^packages\/role-[^/]+\//.exec(file) ?? []
+  const [folder] = /^packages\/roles\/[^/]+\//.exec(file) ?? []
   return folder !== undefined && changed.some(path => path.startsWith(folder))
 }
 

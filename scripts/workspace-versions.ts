@@ -2,8 +2,9 @@
  * Gives every package the version of the root's package.json, and the same in what they depend on of each other.
  * `npm version` runs it, so a release changes one number.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PACKAGE_FOLDERS } from './workspaces.ts'
 
 const root = join(import.meta.dirname, '..')
 
@@ -18,7 +19,7 @@ export function withVersion (text: string, version: string): string {
 export const versionedFiles = (): readonly string[] => [
   'package.json',
   'package-lock.json',
-  ...readdirSync(join(root, 'packages')).map(name => `packages/${name}/package.json`)
+  ...PACKAGE_FOLDERS.map(folder => `${folder}/package.json`)
 ]
 
 if (import.meta.main) {

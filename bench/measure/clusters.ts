@@ -11,7 +11,7 @@ import type { MemberAddress } from './operations.ts'
 import { enableShippedRoles, stopWithRoles } from './shipped-roles.ts'
 import type { Target } from './writer.ts'
 
-const NOT_BUNDLED = fileURLToPath(new URL('../../packages/agent/dist/main.js', import.meta.url))
+const NOT_BUNDLED = fileURLToPath(new URL('../../packages/node/agent/dist/main.js', import.meta.url))
 
 /** Name of the cluster in which all shipped roles are enabled. */
 export const WITH_ROLES = 'hivemind with roles'

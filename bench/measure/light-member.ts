@@ -12,10 +12,10 @@ import type { Digest, Framed, JoinMessage, Stamp } from '@hivemind/kernel'
 import { type Identity, libp2pNet, type Net } from '@hivemind/net'
 import { NO_CHAIN } from '@hivemind/wal'
 import { decodeFrame, decodeJoinReply, decodePullFrame, encodeFrame, encodePull } from '@hivemind/wire'
-import { NO_HANDLERS } from '../../packages/agent/src/membership/join-preflight.ts'
-import { joinFrame } from '../../packages/agent/src/membership/token-signature.ts'
-import { kernelTools } from '../../packages/agent/src/runtime/kernel-tools.ts'
-import { VERSION } from '../../packages/agent/src/version.ts'
+import { NO_HANDLERS } from '../../packages/node/agent/src/membership/join-preflight.ts'
+import { joinFrame } from '../../packages/node/agent/src/membership/token-signature.ts'
+import { kernelTools } from '../../packages/node/agent/src/runtime/kernel-tools.ts'
+import { VERSION } from '../../packages/node/agent/src/version.ts'
 
 export const TICK_MS = 20
 /** About the size of a host's facts. They change once a minute here, more often than a host's. */

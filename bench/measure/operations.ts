@@ -54,7 +54,7 @@ export async function createClient (member: MemberAddress, type: OperationType, 
   const { product, address, checkout } = member
   if (product === 'etcd') return etcdClient(address, type)
   const api: { readonly connect: typeof connect } =
-    checkout === undefined ? { connect } : await import(join(checkout, 'packages/api/src/index.ts'))
+    checkout === undefined ? { connect } : await import(join(checkout, 'node_modules/@hivemind/api/src/index.ts'))
   return hivemindClient(api.connect({ addr: `unix://${address}` }), type, first)
 }
 

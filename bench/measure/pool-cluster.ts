@@ -3,18 +3,18 @@ import { Resolver } from 'node:dns/promises'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runSync } from '@hivemind/system'
-import { SshClients } from '../../packages/cli/src/commands/lab/fleet/ssh-clients.ts'
-import { local } from '../../packages/role-fleet/src/local/local.ts'
-import { MachineDirectory } from '../../packages/role-fleet/src/local/machine-directory.ts'
-import { killProcesses } from '../../packages/role-fleet/src/local/machine-processes.ts'
-import { interfaceOf } from '../../packages/role-fleet/src/local/network.ts'
+import { SshClients } from '../../packages/node/cli/src/commands/lab/fleet/ssh-clients.ts'
+import { local } from '../../packages/roles/fleet/src/local/local.ts'
+import { MachineDirectory } from '../../packages/roles/fleet/src/local/machine-directory.ts'
+import { killProcesses } from '../../packages/roles/fleet/src/local/machine-processes.ts'
+import { interfaceOf } from '../../packages/roles/fleet/src/local/network.ts'
 import { expectOk, Fleet, until } from '../../test/support/fleet.ts'
 
 export const CAPACITY = 10
 export const SSH_PORT = 2_222
 const SERVICE = 'ssh-proxy.service.hive.internal'
 const VOTERS = ['a', 'b', 'c']
-const HIVEMIND = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
+const HIVEMIND = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
 
 export interface Machine { readonly name: string, readonly state: string }
 

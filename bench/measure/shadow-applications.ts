@@ -1,7 +1,7 @@
 /** The part of the bench `shadows` that tries the releases of real applications in `test/shadows/releases`. */
 import { readdirSync } from 'node:fs'
-import { route } from '../../packages/role-nginx/test/nginx.ts'
-import { ShadowRig } from '../../packages/role-nginx/test/shadow-rig.ts'
+import { route } from '../../packages/roles/nginx/test/nginx.ts'
+import { ShadowRig } from '../../packages/roles/nginx/test/shadow-rig.ts'
 import type { Release } from '../../test/shadows/release.ts'
 import { Servers, skip } from '../../test/shadows/servers.ts'
 import { type Outcome, tryRelease } from '../../test/shadows/trial.ts'

@@ -5,7 +5,7 @@ import { code, page, table } from './markdown.ts'
 
 const INTRODUCTION = `# HTTP API
 
-<!-- Made by \`npm run docs -- --fix\` from packages/api/src and scripts/docs/api-page.ts; edit there. -->
+<!-- Made by \`npm run docs -- --fix\` from packages/sdk/api/src and scripts/docs/api-page.ts; edit there. -->
 
 Every agent serves this API, and the command line and the web console use it. \`GET /v1/openapi.json\` returns an
 OpenAPI 3.1 document with the parameters, bodies and responses of all [routes](#routes).

@@ -1,6 +1,6 @@
 /**
- * Makes the files of packages/catalogue/src/generated. Loads every role that a package `role-*` exports: the main one
- * as `.`, its companion as `./NAME`. Those named `./lab-*` belong to a demo, and are left out.
+ * Makes the files of packages/sdk/catalogue/src/generated. Loads every role that a package `role-*` exports: the main
+ * one as `.`, its companion as `./NAME`. Those named `./lab-*` belong to a demo, and are left out.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,15 +9,15 @@ import * as contracts from '@hivemind/contracts'
 import { permissionOf, type Role } from '@hivemind/role'
 import { propertiesOf } from './schema-properties.ts'
 
-const CATALOGUE = 'packages/catalogue/src/generated'
+const CATALOGUE = 'packages/sdk/catalogue/src/generated'
 /** The part of the catalogue that the leader needs. Its package depends on no other but `base`. */
-const PROTECTIONS = 'packages/control/src/generated/shipped-protections.ts'
+const PROTECTIONS = 'packages/core/control/src/generated/shipped-protections.ts'
 const MADE_BY = '// Made by `npm run docs -- --fix` from the code of the roles; edit there.\n'
 const HEADER = `${MADE_BY}import type { ShippedRole } from '../shipped-role.ts'\n`
 
 export async function readShippedRoles (root: string): Promise<readonly ShippedRole[]> {
-  const folders = readdirSync(join(root, 'packages')).filter(name => name.startsWith('role-')).sort()
-  return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages', folder))))).flat()
+  const folders = readdirSync(join(root, 'packages/roles')).sort()
+  return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages/roles', folder))))).flat()
 }
 
 interface RoleModule extends Pick<ShippedRole, 'monitoring'> {

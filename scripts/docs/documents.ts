@@ -12,6 +12,7 @@ import { MUTANTS } from '../mutants/all-mutants.ts'
 import { PAGE, updatePage } from '../mutants/page.ts'
 import { readRepository } from '../tidy/repository.ts'
 import { isTest, type Source } from '../tidy/source.ts'
+import { workspaceAt } from '../workspaces.ts'
 import { apiPage } from './api-page.ts'
 import { dockerPage } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
@@ -54,11 +55,11 @@ export async function readDocuments (root: string): Promise<Documents> {
 
 interface PackageJson { readonly scripts?: Readonly<Record<string, string>> }
 
-const isTable = ({ path }: Source): boolean => /^packages\/[^/]+\/src\/errors\.ts$/.test(path)
+const isTable = ({ path }: Source): boolean => /^packages\/[^/]+\/[^/]+\/src\/errors\.ts$/.test(path)
 
 async function loadTable (root: string, path: string): Promise<ErrorTable> {
   const { errors } = await import(pathToFileURL(join(root, path)).href) as Pick<ErrorTable, 'errors'>
-  return { packageName: path.split('/')[1] ?? path, errors }
+  return { packageName: workspaceAt(path)?.name ?? path, errors }
 }
 
 /** A generated page, or why it could not be generated. */
@@ -80,7 +81,7 @@ export async function generatedPages (
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
   for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })
-  const cli = join('packages', 'cli', 'src', 'framework', 'docs.ts')
+  const cli = join('packages', 'node', 'cli', 'src', 'framework', 'docs.ts')
   if (existsSync(join(root, cli))) made.set('docs/reference/cli.md', printed(root, cli))
   return made
 }

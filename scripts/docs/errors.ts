@@ -10,7 +10,7 @@ export interface ErrorTable {
 
 const INTRODUCTION = `# Errors
 
-<!-- Made by \`npm run docs -- --fix\` from packages/*/src/errors.ts; edit there. -->
+<!-- Made by \`npm run docs -- --fix\` from packages/*/*/src/errors.ts; edit there. -->
 
 Each error has a stable code, a message with what was found and expected, and a hint what to do next. The last line of
 each section says:

@@ -1,5 +1,5 @@
 /** Makes docs/reference/metrics.md from what `/metrics` would return, and finds metrics that the page lacks. */
-import { SAMPLES_MAX } from '../../packages/role/src/definition/metrics.ts'
+import { SAMPLES_MAX } from '../../packages/sdk/role/src/definition/metrics.ts'
 import { code, page, table } from './markdown.ts'
 import { ANY, expositionWith, ROLE_METRICS } from './metric-samples.ts'
 
@@ -56,7 +56,7 @@ function labelsOf (samples: readonly string[]): string {
  * @param texts - sources by their path
  */
 export function metricProblems (texts: ReadonlyMap<string, string>, text: string): string[] {
-  return [...texts].filter(([path]) => path.startsWith('packages/role-')).flatMap(([path, source]) =>
+  return [...texts].filter(([path]) => path.startsWith('packages/roles/')).flatMap(([path, source]) =>
     [...source.matchAll(/\b(?:gauge|counter|histogram)\(\s*'(\w+)',\s*'([^'\\]*)/g)]
       .filter(([, name, about = '']) => !text.split('\n').some(row => row.includes(`_${name}`) && row.includes(about)))
       .map(([, name]) => `docs/reference/metrics.md lacks ${name} of ${path}: add it to scripts/docs/metric-samples.ts`))

@@ -47,8 +47,9 @@ function headingsOf (text: string): string[] {
 /**
  * Paths that a page names and that do not exist: sources in `code`, and anything below a top-level folder.
  *
- * The end of a path is enough, and `src` and `test` may be left out: `raft/tick.ts` is `packages/raft/src/tick.ts`.
- * Paths with `*` or a word in capitals stand for many; what a build writes need not be there.
+ * The end of a path is enough, and `src` and `test` may be left out: `raft/tick.ts` is
+ * `packages/core/raft/src/tick.ts`. Paths with `*` or a word in capitals stand for many; what a build writes need not
+ * be there.
  *
  * @param paths - all files of the repository
  */

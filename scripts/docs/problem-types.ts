@@ -12,7 +12,7 @@ type Texts = ReadonlyMap<string, string>
 /** An object with `type` and one of these fields is a problem, or a part of one. */
 const FIELDS = ['severity', 'cause', 'remedy']
 /** These explain or pass on problems that others have found. */
-const COPYING = /^packages\/(agent\/src\/why\/|role-notifier\/src\/message\.ts)/
+const COPYING = /^packages\/(node\/agent\/src\/why\/|roles\/notifier\/src\/message\.ts)/
 
 /**
  * @returns each as `PACKAGE TYPE`, such as `nginx no-instance`; the SDK counts as `agent`
@@ -20,7 +20,7 @@ const COPYING = /^packages\/(agent\/src\/why\/|role-notifier\/src\/message\.ts)/
  */
 export function problemTypes (texts: Texts): string[] {
   const found = [...texts].flatMap(([path, text]) => {
-    const [isOurs, name = 'agent'] = /^packages\/(?:agent|role|role-([^/]+))\/src\//.exec(path) ?? []
+    const [isOurs, name = 'agent'] = /^packages\/(?:node\/agent|sdk\/role|roles\/([^/]+))\/src\//.exec(path) ?? []
     if (isOurs === undefined || !/\b(remedy|Problem|Finding)\b/.test(text) || COPYING.test(path)) return []
     return typesIn(ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true)).map(type => `${name} ${type}`)
   })

@@ -3,6 +3,8 @@
  *
  * Pure.
  */
+
+import { folderOfPackage } from '../workspaces.ts'
 import type { BugClass } from './bug-classes.ts'
 
 /** The package whose source is mutated. It decides which tests and simulations run. */
@@ -37,7 +39,7 @@ export function packageOf ({ id }: Mutant): PackageName {
 }
 
 /** Path from the root of the repository. */
-export const pathOf = (mutant: Mutant): string => `packages/${packageOf(mutant)}/src/${mutant.file}`
+export const pathOf = (mutant: Mutant): string => `${folderOfPackage(packageOf(mutant))}/src/${mutant.file}`
 
 /** Number of occurrences without overlaps. */
 const occurrences = (whole: string, text: string): number => text === '' ? 0 : whole.split(text).length - 1

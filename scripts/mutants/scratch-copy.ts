@@ -7,6 +7,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { folderOfPackage } from '../workspaces.ts'
 import { applyMutant, type Mutant, pathOf } from './mutant.ts'
 
 const COPIED = ['docs', 'package.json', 'packages', 'proto', 'scripts', 'test']
@@ -48,6 +49,6 @@ function linkDependencies (checkout: string, root: string): void {
     if (name !== OURS) symlinkSync(join(checkout, 'node_modules', name), join(modules, name))
   }
   for (const name of readdirSync(join(checkout, 'node_modules', OURS))) {
-    symlinkSync(join(root, 'packages', name), join(modules, OURS, name))
+    symlinkSync(join(root, folderOfPackage(name)), join(modules, OURS, name))
   }
 }

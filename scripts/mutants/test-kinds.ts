@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findTests, usesAgents } from '../testing/files.ts'
 import { type Mutant, type PackageName, packageOf } from './mutant.ts'
+import { folderOfPackage } from '../workspaces.ts'
 
 /** Kinds of tests, the cheapest first. */
 export const KINDS = ['text', 'unit', 'property', 'simulation'] as const
@@ -38,7 +39,7 @@ export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
     : OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : SIMULATIONS_OF[packageOf(mutant)] ?? []
 
 /** The API client is tested against the server in the agent. */
-const SERVER = /^packages\/agent\/test\/http\//
+const SERVER = /^packages\/node\/agent\/test\/http\//
 const SLOW = /\/(crash|bit-flips-|truncated-file|throughput)/
 
 /**
@@ -47,8 +48,9 @@ const SLOW = /\/(crash|bit-flips-|truncated-file|throughput)/
  */
 export function testsOf (root: string, mutant: Mutant, kind: TestKind): readonly string[] {
   const packageName = packageOf(mutant)
-  const own = findTests(root, [`packages/${packageName}/test`]).filter(path => !usesAgents(path))
-  const server = packageName === 'api' ? findTests(root, ['packages/agent/test']).filter(path => SERVER.test(path)) : []
+  const own = findTests(root, [`${folderOfPackage(packageName)}/test`]).filter(path => !usesAgents(path))
+  const server =
+    packageName === 'api' ? findTests(root, ['packages/node/agent/test']).filter(path => SERVER.test(path)) : []
   return [...own, ...server]
     .filter(path => kindOf(path) === kind)
     .map(path => ({ path, rank: rank(mutant, path, readFileSync(join(root, path), 'utf8')) }))

@@ -45,7 +45,7 @@ function rounds (mutants: readonly Mutant[]): readonly Mutant[][] {
 /** The sources of the repository, with the bugs in place of the original files. */
 function host (root: string, bugs: ReadonlyMap<string, string>, version: () => string): ts.LanguageServiceHost {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.check.json'), ts.sys.readFile)
-  const include = ['packages/*/src']
+  const include = ['packages/*/*/src']
   const { options, fileNames } = ts.parseJsonConfigFileContent({ ...config, include }, ts.sys, root)
   const changed = new Set<string>()
   return {

@@ -10,22 +10,22 @@ import { findTests } from '../testing/files.ts'
 const ROOT = join(import.meta.dirname, '..', '..')
 const TESTS = {
   checks: 'scripts/test/repository.test.ts',
-  raft: 'packages/raft/test/text.test.ts',
-  kernel: 'packages/kernel/test/text.test.ts',
-  wal: 'packages/wal/test/truncated-file.test.ts',
-  answers: 'packages/role-dns/test/answers.test.ts',
+  raft: 'packages/core/raft/test/text.test.ts',
+  kernel: 'packages/core/kernel/test/text.test.ts',
+  wal: 'packages/core/wal/test/truncated-file.test.ts',
+  answers: 'packages/roles/dns/test/answers.test.ts',
   dns: 'test/dns/dns.test.ts',
   ssh: 'test/ssh/ssh-proxy.test.ts',
   manual: 'test/manual/traffic.test.ts'
 }
 
 for (const [path, reached] of [
-  ['packages/role-dns/src/tsig.ts', 'checks answers dns manual'],
-  ['packages/role-ssh-proxy/src/shared/access.ts', 'checks ssh manual'],
-  ['packages/raft/src/step.ts', 'checks raft kernel dns ssh manual'],
-  ['packages/cli/src/main.ts', 'checks dns ssh manual'],
-  ['packages/wal/test/fixtures/sweep.ts', 'checks wal'],
-  ['packages/raft/test/text/new.txt', 'checks raft'],
+  ['packages/roles/dns/src/tsig.ts', 'checks answers dns manual'],
+  ['packages/roles/ssh-proxy/src/shared/access.ts', 'checks ssh manual'],
+  ['packages/core/raft/src/step.ts', 'checks raft kernel dns ssh manual'],
+  ['packages/node/cli/src/main.ts', 'checks dns ssh manual'],
+  ['packages/core/wal/test/fixtures/sweep.ts', 'checks wal'],
+  ['packages/core/raft/test/text/new.txt', 'checks raft'],
   ['test/ssh/ssh-clients.ts', 'checks ssh'],
   ['test/dns/dns.test.ts', 'checks dns'],
   ['docs/how-to/dns.md', 'checks manual'],

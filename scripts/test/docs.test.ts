@@ -30,9 +30,9 @@ t.test('the page contains every field of an error', async t => {
 t.test('each code belongs to one package and is used somewhere', async t => {
   const both = [...tables, { packageName: 'net', errors: { HIVE_WAL_FULL: row } }]
   t.ok(errorsProblems(both, errorsPage(both)).includes('HIVE_WAL_FULL is defined by wal and net'))
-  const texts = new Map([['packages/wal/src/a.ts', "refuse('HIVE_WAL_FULL', x); refuse('HIVE_WAL_ROTTEN', x)"]])
+  const texts = new Map([['packages/core/wal/src/a.ts', "refuse('HIVE_WAL_FULL', x); refuse('HIVE_WAL_ROTTEN', x)"]])
   t.same(codeProblems(tables, texts), [
-    'packages/wal/src/a.ts mentions HIVE_WAL_ROTTEN, which no errors.ts defines',
+    'packages/core/wal/src/a.ts mentions HIVE_WAL_ROTTEN, which no errors.ts defines',
     'HIVE_API_DOWN is defined and never raised'
   ])
 })
@@ -64,10 +64,15 @@ t.test('the list of dependencies is complete and has no extra entries', async t 
 })
 
 t.test('missing paths are reported', async t => {
-  const paths = ['packages/raft/src/tick.ts', 'packages/raft/test/quorum.test.ts', 'scripts/tidy.ts', 'docs/a.md']
+  const paths = [
+    'packages/core/raft/src/tick.ts',
+    'packages/core/raft/test/quorum.test.ts',
+    'scripts/tidy.ts',
+    'docs/a.md'
+  ]
   const check = (text: string): string[] => pathProblems(new Map([['docs/a.md', text]]), paths)
-  t.same(check('`tick.ts`, `raft/tick.ts`, packages/raft/src, `raft/quorum.test.ts` and `scripts/tidy.ts`'), [])
-  t.same(check('`packages/*/src/errors.ts`, `packages/NAME/x.ts`, packages/raft/dist/tick.js, /etc/docs/x, `agent.json`'), [])
+  t.same(check('`tick.ts`, `raft/tick.ts`, packages/core/raft/src, `raft/quorum.test.ts` and `scripts/tidy.ts`'), [])
+  t.same(check('`packages/*/*/src/errors.ts`, `packages/NAME/x.ts`, packages/core/raft/dist/tick.js, /etc/docs/x, `agent.json`'), [])
   t.same(check('`tock.ts`, scripts/gone.'), [
     'docs/a.md names tock.ts, which does not exist', 'docs/a.md names scripts/gone, which does not exist'
   ])
@@ -79,9 +84,9 @@ t.test('a repeated heading has a numbered anchor', async t => {
 })
 
 t.test('a metric of a role that the page lacks is reported', async t => {
-  const texts = new Map([['packages/role-a/src/b.ts', "gauge('up', 'Is up.', 1), counter(\n  'hits', 'Hits.', 2)"]])
+  const texts = new Map([['packages/roles/a/src/b.ts', "gauge('up', 'Is up.', 1), counter(\n  'hits', 'Hits.', 2)"]])
   t.same(metricProblems(texts, '| `hivemind_a_up` | gauge | | Is up. |'), [
-    'docs/reference/metrics.md lacks hits of packages/role-a/src/b.ts: add it to scripts/docs/metric-samples.ts'
+    'docs/reference/metrics.md lacks hits of packages/roles/a/src/b.ts: add it to scripts/docs/metric-samples.ts'
   ])
 })
 

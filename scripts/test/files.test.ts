@@ -6,14 +6,14 @@ import { findTests, missingPaths, usesAgents } from '../testing/files.ts'
 import { isLong, LONG_IN_PACKAGES, LONGEST, longestFirst, QUICK_SCENARIOS } from '../testing/suites.ts'
 
 const paths = [
-  'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts', 'packages/raft/test/harness.ts',
-  'packages/net/test/c.test.ts', 'packages/net/src/d.test.ts', 'packages/net/test/dist/e.test.ts',
+  'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts', 'packages/core/raft/test/harness.ts',
+  'packages/core/net/test/c.test.ts', 'packages/core/net/src/d.test.ts', 'packages/core/net/test/dist/e.test.ts',
   'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts', 'test/fleet.ts'
 ]
 
 t.test('all test files are found', async t => {
   t.same(findTests(repository(t.testdir()), []), [
-    'packages/net/test/c.test.ts', 'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts',
+    'packages/core/net/test/c.test.ts', 'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts',
     'scripts/test/f.test.ts', 'scripts/test/g.world.test.ts', 'test/h.test.ts'
   ])
 })
@@ -24,8 +24,8 @@ t.test('tests with real agents are told apart', async t => {
 
 t.test('a path selects the test files below it once, however it is typed', async t => {
   const root = repository(t.testdir())
-  t.same(findTests(root, ['packages/raft/', 'packages/raft/test/a.test.ts']), [
-    'packages/raft/test/a.test.ts', 'packages/raft/test/deep/b.test.ts'
+  t.same(findTests(root, ['packages/core/raft/', 'packages/core/raft/test/a.test.ts']), [
+    'packages/core/raft/test/a.test.ts', 'packages/core/raft/test/deep/b.test.ts'
   ])
   t.same(findTests(root, ['test/h.test.ts', './test', join(root, 'test')]), ['test/h.test.ts'])
 })
@@ -42,11 +42,11 @@ t.test('every file that a suite names exists', async t => {
 })
 
 t.test('a new scenario is long, and a new test of a package is quick', async t => {
-  t.same(['test/dns/new.test.ts', 'packages/raft/test/new.test.ts'].map(isLong), [true, false])
+  t.same(['test/dns/new.test.ts', 'packages/core/raft/test/new.test.ts'].map(isLong), [true, false])
 })
 
 t.test('paths that do not exist are reported', async t => {
-  t.same(missingPaths(repository(t.testdir()), ['packages/raftt', 'packages/raft']), ['packages/raftt'])
+  t.same(missingPaths(repository(t.testdir()), ['packages/raftt', 'packages/core/raft']), ['packages/raftt'])
 })
 
 function repository (root: string): string {

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import t from 'tap'
-import type { OptionTable } from '../../packages/cli/src/framework/command.ts'
-import { findCommand } from '../../packages/cli/src/framework/command-lookup.ts'
-import { globalOptions, readOptions } from '../../packages/cli/src/framework/options.ts'
-import { checkOperands } from '../../packages/cli/src/framework/run.ts'
+import type { OptionTable } from '../../packages/node/cli/src/framework/command.ts'
+import { findCommand } from '../../packages/node/cli/src/framework/command-lookup.ts'
+import { globalOptions, readOptions } from '../../packages/node/cli/src/framework/options.ts'
+import { checkOperands } from '../../packages/node/cli/src/framework/run.ts'
 import { callsIn, codeByPage } from '../../test/upgrade/manual.ts'
 
 const io = {

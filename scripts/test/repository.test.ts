@@ -23,7 +23,9 @@ function runs (t: Test, program: string, ...words: string[]): void {
 }
 
 t.test('types check', async t => runs(t, process.execPath, compiler, '-p', 'tsconfig.check.json'))
-t.test('types of the console check', async t => runs(t, process.execPath, compiler, '-b', join('packages', 'ui')))
+t.test('types of the console check', async t =>
+  runs(t, process.execPath, compiler, '-b', join('packages', 'node', 'ui'))
+)
 t.test('lint passes', async t => runs(t, 'biome', 'check', '--max-diagnostics=50', '.'))
 t.test('tidy passes', async t => runs(t, process.execPath, ...source, join('scripts', 'tidy.ts')))
 t.test('documents and code agree', async t => runs(t, process.execPath, ...source, join('scripts', 'docs-check.ts')))

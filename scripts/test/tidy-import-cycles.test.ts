@@ -4,7 +4,7 @@ import { importCycles } from '../tidy/import-cycles.ts'
 import { source } from '../tidy/source.ts'
 
 const cycles = (files: Readonly<Record<string, string>>): string[] =>
-  importCycles(Object.entries(files).map(([name, text]) => source(`packages/raft/src/${name}.ts`, text)))
+  importCycles(Object.entries(files).map(([name, text]) => source(`packages/core/raft/src/${name}.ts`, text)))
     .map(({ path, line, reason }) => `${path.split('/').at(-1)}:${line}: ${reason}`)
 
 t.test('a cycle is reported once, with its shortest route', async t => {

@@ -9,8 +9,8 @@ const GOOD = {
   'src/commands/list.ts': 'export const list = defineAsk()'
 }
 const check = (files: Readonly<Record<string, string>>, roles: Parameters<typeof roleLayoutProblems>[1] = [WEB]) =>
-  roleLayoutProblems(Object.entries(files).map(([path, text]) => source(`packages/role-web/${path}`, text)), roles)
-    .map(({ path, reason }) => `${path.slice('packages/role-web/'.length)}: ${reason}`)
+  roleLayoutProblems(Object.entries(files).map(([path, text]) => source(`packages/roles/web/${path}`, text)), roles)
+    .map(({ path, reason }) => `${path.slice('packages/roles/web/'.length)}: ${reason}`)
 
 t.test('a role has the same files as all others', async t => {
   t.same(check(GOOD), [])

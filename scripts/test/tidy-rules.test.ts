@@ -8,13 +8,13 @@ import { type Problem, type Source, source } from '../tidy/source.ts'
 import { unreachableFiles } from '../tidy/unreachable-files.ts'
 import { nameProblems } from '../tidy/vague-names.ts'
 
-const path = 'packages/net/src/a.ts'
+const path = 'packages/core/net/src/a.ts'
 const lines = (problems: readonly Problem[]): number[] => problems.map(({ line }) => line)
 const code = (...rows: string[]): Source => source(path, `${rows.join('\n')}\n`)
 
 t.test('vague names of files and declarations are rejected', async t => {
   for (const bad of ['src/util.ts', 'src/peer-manager.ts', 'src/data.ts', 'src/helpers/x.ts', 'test/common.ts']) {
-    t.equal(nameProblems(source(`packages/net/${bad}`, '')).length, 1, bad)
+    t.equal(nameProblems(source(`packages/core/net/${bad}`, '')).length, 1, bad)
   }
   t.same(lines(nameProblems(code(
     'const data = 1', 'function f (info: string) {}', 'class PeerManager {}', 'type Utils = 1',
@@ -22,7 +22,7 @@ t.test('vague names of files and declarations are rejected', async t => {
 })
 
 t.test('specific names, and fields that others define, are allowed', async t => {
-  t.same(nameProblems(source('packages/net/src/data-directory.ts', '')), [])
+  t.same(nameProblems(source('packages/core/net/src/data-directory.ts', '')), [])
   t.same(nameProblems(code(
     'const dataDir = 1', 'function handleSignal () {}', 'const commonPrefix = 1', 'log.info(x.data)',
     'interface Log { info (text: string): void }', 'const { data } = message')), [])
@@ -65,23 +65,23 @@ t.test('strings keep their quotes and spaces', async t => {
 })
 
 t.test('unreachable source files are reported', async t => {
-  const manifests = [manifest('packages/net/package.json', {
+  const manifests = [manifest('packages/core/net/package.json', {
     exports: { '.': { 'hivemind-src': './src/index.ts', default: './dist/index.js' } }, bin: { net: './bin/net.js' }
   })]
   const sources = [
-    source('packages/net/src/index.ts', "export * from './used.ts'"),
-    source('packages/net/src/used.ts', "new Worker(new URL('./worker.ts', import.meta.url))"),
-    source('packages/net/src/worker.ts', ''),
-    source('packages/net/src/lost.ts', "import './index.ts'"),
-    source('packages/net/bin/net.js', "start('main')"),
-    source('packages/net/src/main.ts', ''),
-    source('packages/net/src/only-tested.ts', ''),
-    source('packages/net/test/a.test.ts', "import './world.ts'\nimport '../src/only-tested.ts'"),
-    source('packages/net/test/world.ts', ''),
-    source('packages/net/test/forgotten.ts', ''),
+    source('packages/core/net/src/index.ts', "export * from './used.ts'"),
+    source('packages/core/net/src/used.ts', "new Worker(new URL('./worker.ts', import.meta.url))"),
+    source('packages/core/net/src/worker.ts', ''),
+    source('packages/core/net/src/lost.ts', "import './index.ts'"),
+    source('packages/core/net/bin/net.js', "start('main')"),
+    source('packages/core/net/src/main.ts', ''),
+    source('packages/core/net/src/only-tested.ts', ''),
+    source('packages/core/net/test/a.test.ts', "import './world.ts'\nimport '../src/only-tested.ts'"),
+    source('packages/core/net/test/world.ts', ''),
+    source('packages/core/net/test/forgotten.ts', ''),
     source('bench/append.ts', '')
   ]
   t.same(unreachableFiles(sources, manifests, ['bench/append.ts']).map(problem => problem.path), [
-    'packages/net/src/lost.ts', 'packages/net/src/only-tested.ts', 'packages/net/test/forgotten.ts'
+    'packages/core/net/src/lost.ts', 'packages/core/net/src/only-tested.ts', 'packages/core/net/test/forgotten.ts'
   ])
 })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { sizeProblems } from '../tidy/sizes.ts'
 import { type Source, source } from '../tidy/source.ts'
 
-const path = 'packages/raft/src/a.ts'
+const path = 'packages/core/raft/src/a.ts'
 const file = (lines: number, at = path): Source => source(at, 'const a = 1\n'.repeat(lines))
 const body = (lines: number): Source => source(path, `function long () {\n${'  a()\n'.repeat(lines - 2)}}\n`)
 const reasons = (one: Source): string[] => sizeProblems(one).map(({ line, reason }) => `${line}: ${reason}`)
@@ -17,7 +17,7 @@ t.test('a longer file is reported', async t => {
 })
 
 t.test('a test file has the same limit', async t => {
-  t.same(reasons(file(501, 'packages/raft/test/a.test.ts')), ['0: 501 lines; the maximum is 500'])
+  t.same(reasons(file(501, 'packages/core/raft/test/a.test.ts')), ['0: 501 lines; the maximum is 500'])
 })
 
 t.test('a page has no limit', async t => {
@@ -42,7 +42,7 @@ t.test('functions of all kinds are measured', async t => {
 })
 
 t.test('test functions have no limit of their own', async t => {
-  t.same(reasons(source('packages/raft/test/a.test.ts', body(200).text)), [])
+  t.same(reasons(source('packages/core/raft/test/a.test.ts', body(200).text)), [])
 })
 
 t.test('a wide line counts unless it is mostly one string', async t => {

@@ -6,7 +6,7 @@ import { isWide } from '../tidy/sizes.ts'
 import { source } from '../tidy/source.ts'
 
 const wrap = (...rows: string[]): string[] =>
-  wrapLines(source('packages/net/src/a.ts', `${rows.join('\n')}\n`)).split('\n')
+  wrapLines(source('packages/core/net/src/a.ts', `${rows.join('\n')}\n`)).split('\n')
 
 t.test('a wide declaration is wrapped in our layout', async t => {
   const first = 'first: { readonly a: number, readonly b: string }'
@@ -15,7 +15,7 @@ t.test('a wide declaration is wrapped in our layout', async t => {
     'function carry (', '  first: { readonly a: number, readonly b: string },', '  second: readonly string[],',
     '  third: Map<string, number>', '): void {', '  go(first)', '}', ''
   ])
-  t.same(layoutProblems(source('packages/net/src/a.ts', rows.join('\n'))), [])
+  t.same(layoutProblems(source('packages/core/net/src/a.ts', rows.join('\n'))), [])
 })
 
 t.test('other lines stay unchanged', async t => {

@@ -7,6 +7,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { folderOfPackage, PACKAGE_FOLDERS } from '../workspaces.ts'
 
 /**
  * Build the packages if any source has changed since.
@@ -15,11 +16,10 @@ import { join } from 'node:path'
  * @throws {Error} when the build fails; it has printed the reason
  */
 export function buildPackages (root: string): void {
-  const packages = join(root, 'packages')
   const bundler = join(root, 'scripts', 'bundle.ts')
-  const ours = readdirSync(packages).flatMap(name => filesUnder(join(packages, name, 'src')))
+  const ours = PACKAGE_FOLDERS.flatMap(folder => filesUnder(join(root, folder, 'src')))
   const sources = [bundler, join(root, 'package-lock.json'), ...ours]
-  const bundledMs = modifiedMs(join(packages, 'agent', 'bundle', 'main.js'))
+  const bundledMs = modifiedMs(join(root, folderOfPackage('agent'), 'bundle', 'main.js'))
   if (sources.every(path => modifiedMs(path) < bundledMs)) return
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   for (const words of [[compiler, '-b', '--noCheck'], [bundler]]) {

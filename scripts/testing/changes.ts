@@ -5,8 +5,9 @@
  * The agent depends on every shipped role, but runs only those that are enabled, so a test declares these itself.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { folderOfPackage, PACKAGE_FOLDERS, WORKSPACES } from '../workspaces.ts'
 import { declaredRoles, ROLE_PACKAGES } from './declared-roles.ts'
 
 /** They decide how every test is built or run. */
@@ -14,10 +15,10 @@ const REACHES_ALL = /^(package(-lock)?\.json|tsconfig.*\.json|scripts\/(bundle\.
 /** Files that tests find without naming each one, and those tests. */
 const READERS: ReadonlyArray<readonly [changed: RegExp, tests: RegExp]> = [
   [/./, /^scripts\/test\/(repository|mutants)\.test\.ts$/],
-  [/^(docs\/|README\.md$|packages\/[^/]+\/README\.md$)/, /^(test\/manual|scripts\/test)\//],
+  [/^(docs\/|README\.md$|packages\/[^/]+\/[^/]+\/README\.md$)/, /^(test\/manual|scripts\/test)\//],
   [/^(bin|packaging)\//, /^test\/(installation|upgrade)\/|\/node-reboot\./],
   [/^(examples|scripts)\//, /^scripts\/test\//],
-  [/^proto\//, /^packages\/wire\//]
+  [/^proto\//, /^packages\/core\/wire\//]
 ]
 
 /** @returns paths that differ from a commit, also new ones that git does not track yet @throws when git fails */
@@ -42,29 +43,28 @@ export function reachedTests (root: string, tests: readonly string[], changed: r
   })
 }
 
-/** What changes as a whole: the product code of a package, as `packages/NAME`, or any other single file. */
+/** What changes as a whole: the product code of a package, named by its folder, or any other single file. */
 const unitOf = (path: string): string =>
-  /^packages\/[^/]+(?=\/(?!test\/|README\.md$))/.exec(path)?.[0] ?? path
+  /^packages\/[^/]+\/[^/]+(?=\/(?!test\/|README\.md$))/.exec(path)?.[0] ?? path
 
 /** Data and scripts among tests may be read by a pattern, so they reach all tests of their package or subject. */
 const fixtureFolderOf = (path: string): string[] =>
-  path.endsWith('.ts') ? [] : /^(packages\/[^/]+\/test|test\/[^/]+)\//.exec(path)?.slice(0, 1) ?? []
+  path.endsWith('.ts') ? [] : /^(packages\/[^/]+\/[^/]+\/test|test\/[^/]+)\//.exec(path)?.slice(0, 1) ?? []
 
 /** Strings that name one of our packages, or a file. */
 const REFERENCE = /['`](?:@hivemind\/([\w-]+)|((?:\.\.?|packages|scripts|docs|examples|packaging)\/[\w./-]+))/g
 
 class Graph {
   readonly #root: string
-  readonly #packages: ReadonlySet<string>
+  readonly #packages: ReadonlySet<string> = new Set(PACKAGE_FOLDERS)
   readonly #edges = new Map<string, readonly string[]>()
 
   constructor (root: string) {
     this.#root = root
-    this.#packages = new Set(readdirSync(join(root, 'packages')).map(name => `packages/${name}`))
   }
 
   reachedBy (test: string): ReadonlySet<string> {
-    const reached = new Set([test, ...declaredRoles(test, this.#read(test)).map(name => `packages/${name}`)])
+    const reached = new Set([test, ...declaredRoles(test, this.#read(test)).map(folderOfPackage)])
     for (const unit of reached) {
       const edges = this.#edges.get(unit) ?? (this.#packages.has(unit) ? this.#dependencies(unit) : this.#named(unit))
       this.#edges.set(unit, edges)
@@ -79,14 +79,14 @@ class Graph {
     return Object.keys({ ...dependencies, ...devDependencies })
       .flatMap(name => /^@hivemind\/(.*)/.exec(name)?.[1] ?? [])
       .filter(name => !ROLE_PACKAGES.has(name))
-      .map(name => `packages/${name}`)
+      .map(folderOfPackage)
   }
 
   #named (file: string): string[] {
     if (!/\.[cm]?[jt]sx?$/.test(file)) return []
-    const own = /^packages\/[^/]+/.exec(file) ?? []
+    const own = /^packages\/[^/]+\/[^/]+/.exec(file) ?? []
     const named = [...this.#read(file).matchAll(REFERENCE)].map(([, name, path = '']) =>
-      name !== undefined ? `packages/${name}`
+      name !== undefined ? WORKSPACES.get(name)?.folder ?? name
         : unitOf(path.startsWith('.') ? posix.join(posix.dirname(file), path) : path))
     return [...own, ...named]
   }

@@ -1,5 +1,5 @@
 /** Finds test files. Reads the file tree. */
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, statSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 
 const SUFFIX = '.test.ts'
@@ -28,7 +28,7 @@ export const usesAgents = (path: string): boolean =>
   path.startsWith(`${SCENARIOS}/`) || path.endsWith(`.world${SUFFIX}`)
 
 function allTests (root: string): string[] {
-  const packages = readdirSync(join(root, 'packages')).map(name => `packages/${name}/test`)
+  const packages = globSync('packages/*/*/test', { cwd: root }).sort()
   const folders = [...packages, 'scripts/test', SCENARIOS].filter(path => existsSync(join(root, path)))
   return folders.flatMap(path => testsUnder(root, path))
 }

@@ -15,7 +15,7 @@ const resolved = new Map<string, ResolveFnOutput>()
 
 /** @returns the folder of the package that a source of ours is in; undefined for any other file */
 const packageOf = (url: string): string | undefined =>
-  url.startsWith(ROOT) ? /^(packages\/[^/]+|scripts|test)\//.exec(url.slice(ROOT.length))?.[0] : undefined
+  url.startsWith(ROOT) ? /^(packages\/[^/]+\/[^/]+|scripts|test)\//.exec(url.slice(ROOT.length))?.[0] : undefined
 
 function bundled (found: ResolveFnOutput): ResolveFnOutput {
   const url = bundles[found.url]

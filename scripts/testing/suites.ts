@@ -2,6 +2,8 @@
  * The two suites. `npm test` must end within ten minutes on two cores, with its installs; `npm run test:long` has every
  * other file. A new scenario is long, and a new test of a package is quick, unless it is listed here. Pure.
  */
+
+import { folderOfPackage } from '../workspaces.ts'
 import { REPOSITORY_TEST, usesAgents } from './files.ts'
 
 /** One for each thing that the README promises, the longest first. */
@@ -16,7 +18,7 @@ export const QUICK_SCENARIOS: readonly string[] = [
 ]
 
 const inPackage = (name: string, files: string): string[] =>
-  files.trim().split(/\s+/).map(file => `packages/${name}/test/${file}.test.ts`)
+  files.trim().split(/\s+/).map(file => `${folderOfPackage(name)}/test/${file}.test.ts`)
 
 /** They need a program that is not among `QUICK_PACKAGES` (scripts/setup/debian.js). */
 const WITH_MORE_PROGRAMS: readonly string[] = [

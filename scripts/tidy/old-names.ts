@@ -4,6 +4,7 @@
  * Only declarations count, so a name is reported in the package that owns it. Pure.
  */
 import ts from '@typescript/typescript6'
+import { workspaceAt } from '../workspaces.ts'
 import { GLOSSARY } from './glossary.ts'
 import { lineOf, type Problem, type Source, walk, wordsOf } from './source.ts'
 
@@ -15,7 +16,7 @@ export function oldNameProblems ({ path, packageName, tree }: Source, glossary: 
   const place = packageName ?? path.split('/')[0] ?? ''
   const names = oldNamesOf(place, glossary)
   if (names.length === 0) return []
-  const where = packageName === undefined ? place : `packages/${place}`
+  const where = workspaceAt(path)?.folder ?? place
   const problem = (name: string, line: number): Problem[] => {
     const found = names.find(({ words }) => contains(wordsOf(name), words))
     if (found === undefined) return []

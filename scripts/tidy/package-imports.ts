@@ -5,6 +5,7 @@
  */
 import { isBuiltin } from 'node:module'
 import { posix } from 'node:path'
+import { workspaceAt } from '../workspaces.ts'
 import { allowedImports, MAY_DEPEND_ON } from './package-graph.ts'
 import { type Import, importsOf, isTest, lineOf, type Manifest, type Problem, type Source } from './source.ts'
 
@@ -25,7 +26,7 @@ export function importProblems (source: Source, manifests: readonly Manifest[]):
 function leavesPackage ({ path, packageName }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const target = posix.join(posix.dirname(path), specifier)
-  const stays = target.startsWith(`packages/${packageName}/`)
+  const stays = workspaceAt(target)?.name === packageName
   return stays ? undefined : `${specifier} is in another package; import that package by its name`
 }
 
@@ -46,9 +47,7 @@ function undeclared (source: Source, { specifier }: Import, manifests: readonly 
     .split('/')
     .slice(0, specifier.startsWith('@') ? 2 : 1)
     .join('/')
-  const own = manifests.find(
-    ({ folder }) => folder === (source.packageName === undefined ? '' : `packages/${source.packageName}`)
-  )
+  const own = manifests.find(({ folder }) => folder === (workspaceAt(source.path)?.folder ?? ''))
   const root = manifests.find(({ folder }) => folder === '')
   // Only the bundle of the console is published, so nobody has to install its libraries.
   const published = source.folder === 'src' && !isTest(source) && source.packageName !== 'ui'
@@ -59,7 +58,7 @@ function undeclared (source: Source, { specifier }: Import, manifests: readonly 
 
 /** Dependencies in a package.json that are forbidden or unused. */
 export function manifestProblems (manifest: Manifest, sources: readonly Source[]): Problem[] {
-  const packageName = /^packages\/([^/]+)$/.exec(manifest.folder)?.[1]
+  const packageName = workspaceAt(manifest.folder)?.name
   if (packageName === undefined) return []
   const path = `${manifest.folder}/package.json`
   const texts = sources.filter(source => source.packageName === packageName && !isTest(source)).map(({ text }) => text)

@@ -18,8 +18,8 @@ export interface Repository {
 }
 
 const TEXT = /\.(ts|tsx|js|cjs|mjs|json|md|txt|proto|yml|yaml|css|html)$|^\.ci\/run$/
-const CONSOLE_ENTRY = 'packages/ui/src/main.tsx'
-const WRITTEN_BY_PROGRAMS = /^package-lock\.json$|^packages\/[a-z]+\/src\/generated\//
+const CONSOLE_ENTRY = 'packages/node/ui/src/main.tsx'
+const WRITTEN_BY_PROGRAMS = /^package-lock\.json$|^packages\/[^/]+\/[^/]+\/src\/generated\//
 
 export function readRepository (root: string): Repository {
   const words = ['ls-files', '--cached', '--others', '--exclude-standard', '-z']
@@ -27,7 +27,7 @@ export function readRepository (root: string): Repository {
   const paths = listed.split('\0').filter(path => path !== '' && existsSync(join(root, path)))
   const sources = paths.filter(path => TEXT.test(path) && !WRITTEN_BY_PROGRAMS.test(path))
     .map(path => source(path, readFileSync(join(root, path), 'utf8')))
-  const manifests = sources.filter(({ path }) => /^(packages\/[^/]+\/)?package\.json$/.test(path))
+  const manifests = sources.filter(({ path }) => /^(packages\/[^/]+\/[^/]+\/)?package\.json$/.test(path))
     .map(({ path, text }) => manifest(path, JSON.parse(text)))
   return { paths, sources, manifests, started: started(paths, readFileSync(join(root, 'package.json'), 'utf8')) }
 }

@@ -27,15 +27,17 @@ export function roleLayoutProblems (sources: readonly Source[], roles: readonly 
   ]
 }
 
+const packageFolder = (module: string): string => module.replace(/^@hivemind\/role-([^/]+).*/, 'packages/roles/$1')
+
 /** A package with two roles has a folder for each. */
 function folderOf ({ name, module, companion }: Role, roles: readonly Role[]): string {
-  const src = `packages/${module.split('/')[1]}/src`
+  const src = `${packageFolder(module)}/src`
   return companion !== undefined || roles.some(other => other.companion === name) ? `${src}/${name}` : src
 }
 
 /** A role without settings reads nothing from the log either, so it has neither `config.ts` nor `view.ts`. */
 const neededFiles = ({ module, settings }: Role, folder: string): string[] => [
-  `packages/${module.split('/')[1]}/README.md`, `${folder}/index.ts`,
+  `${packageFolder(module)}/README.md`, `${folder}/index.ts`,
   ...settings.length === 0 ? [] : [`${folder}/config.ts`, `${folder}/view.ts`]
 ]
 

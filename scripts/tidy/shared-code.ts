@@ -9,7 +9,7 @@ interface SharedCode {
   /** How a copy is recognised. */
   readonly copy: RegExp
   readonly use: string
-  /** Files below `packages/` that need their own. */
+  /** Files that need their own. */
   readonly except: readonly string[]
 }
 
@@ -18,32 +18,32 @@ const SHARED: readonly SharedCode[] = [
     copy: /^import (?!type )[^']*'node:child_process'|\('node:child_process'\)/m,
     use: 'run or runSync of @hivemind/system, unless the process lives on or its output is a stream',
     except: [
-      'agent/src/audit/syslog.ts',
-      'agent/src/processes/spawn.ts',
-      'agent/src/readiness.ts',
-      'cli/src/agent/offline.ts',
-      'cli/src/agent/start.ts',
-      'cli/src/commands/application/images/builder.ts',
-      'cli/src/commands/lab/fleet/ssh-clients.ts',
-      'cli/src/commands/lab/lab-console.ts',
-      'cli/src/commands/role/role-tool.ts',
-      'cli/src/console/browser.ts',
-      'db/src/crash-on-open.ts',
-      'installer/src/machine/ssh.ts',
-      'role-fleet/src/local/machine-processes.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/console.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/images/extract.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/running/check-shell.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/running/exec.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/running/output-end.ts',
-      'role-hypervisor/src/hypervisor/drivers/container/runtime.ts',
-      'role-hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
-      'role-hypervisor/src/hypervisor/holder.ts',
-      'role-hypervisor/src/hypervisor/images/source.ts',
-      'role-hypervisor/src/hypervisor/images/tools.ts',
-      'role-hypervisor/src/hypervisor/transfer/tree.ts',
-      'role-nginx/src/cache/empty-cache.ts',
-      'role-ssh-proxy/src/ssh-proxy/gate/gate.ts'
+      'packages/node/agent/src/audit/syslog.ts',
+      'packages/node/agent/src/processes/spawn.ts',
+      'packages/node/agent/src/readiness.ts',
+      'packages/node/cli/src/agent/offline.ts',
+      'packages/node/cli/src/agent/start.ts',
+      'packages/node/cli/src/commands/application/images/builder.ts',
+      'packages/node/cli/src/commands/lab/fleet/ssh-clients.ts',
+      'packages/node/cli/src/commands/lab/lab-console.ts',
+      'packages/node/cli/src/commands/role/role-tool.ts',
+      'packages/node/cli/src/console/browser.ts',
+      'packages/core/db/src/crash-on-open.ts',
+      'packages/sdk/installer/src/machine/ssh.ts',
+      'packages/roles/fleet/src/local/machine-processes.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/console.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/images/extract.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/running/check-shell.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/running/exec.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/running/output-end.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/container/runtime.ts',
+      'packages/roles/hypervisor/src/hypervisor/drivers/qemu/qemu-process.ts',
+      'packages/roles/hypervisor/src/hypervisor/holder.ts',
+      'packages/roles/hypervisor/src/hypervisor/images/source.ts',
+      'packages/roles/hypervisor/src/hypervisor/images/tools.ts',
+      'packages/roles/hypervisor/src/hypervisor/transfer/tree.ts',
+      'packages/roles/nginx/src/cache/empty-cache.ts',
+      'packages/roles/ssh-proxy/src/ssh-proxy/gate/gate.ts'
     ]
   },
   {
@@ -52,7 +52,11 @@ const SHARED: readonly SharedCode[] = [
     except: []
   },
   { copy: /\/proc\/\$\{[^}]+\}\/(?:stat|cmdline|environ)`/, use: 'processes.ts of @hivemind/system', except: [] },
-  { copy: /Math\.min\([^()]*\b2 \*\* /, use: 'backoffMs of @hivemind/base', except: ['base/src/backoff.ts'] }
+  {
+    copy: /Math\.min\([^()]*\b2 \*\* /,
+    use: 'backoffMs of @hivemind/base',
+    except: ['packages/core/base/src/backoff.ts']
+  }
 ]
 
 /** The SDK and the client are published with `base` alone. */
@@ -62,7 +66,7 @@ export function sharedCodeProblems (source: Source): Problem[] {
   const { path, packageName, folder, text } = source
   if (packageName === undefined || packageName === 'system' || folder !== 'src' || isTest(source)) return []
   return SHARED.flatMap(({ copy, use, except }) => {
-    if (except.includes(path.slice('packages/'.length))) return []
+    if (except.includes(path)) return []
     if (WITHOUT_SYSTEM.includes(packageName) && use.includes('@hivemind/system')) return []
     const at = text.search(copy)
     const reason = `use ${use} (exceptions: scripts/tidy/shared-code.ts)`

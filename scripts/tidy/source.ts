@@ -4,12 +4,13 @@
  * Pure; TypeScript parses.
  */
 import ts from '@typescript/typescript6'
+import { workspaceAt } from '../workspaces.ts'
 
 export interface Source {
   /** Path from the root of the repository. */
   readonly path: string
   readonly text: string
-  /** Its package, e.g. `raft` for `packages/raft/src/step.ts`; undefined outside `packages/`. */
+  /** Its package, e.g. `raft` for `packages/core/raft/src/step.ts`; undefined outside `packages/`. */
   readonly packageName: string | undefined
   /** First folder inside the package or the root: `src`, `test`, `scripts`; empty for a file at the top. */
   readonly folder: string
@@ -38,8 +39,8 @@ export interface Manifest {
 
 export function source (path: string, text: string): Source {
   const parts = path.split('/')
-  const packageName = parts[0] === 'packages' && parts.length > 2 ? parts[1] : undefined
-  const inner = packageName === undefined ? parts : parts.slice(2)
+  const packageName = workspaceAt(path)?.name
+  const inner = packageName === undefined ? parts : parts.slice(3)
   const folder = inner.length > 1 ? inner[0] ?? '' : ''
   let tree: ts.SourceFile | undefined
   return {

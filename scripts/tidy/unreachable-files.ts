@@ -6,6 +6,7 @@
  */
 import { posix } from 'node:path'
 import ts from '@typescript/typescript6'
+import { workspaceAt } from '../workspaces.ts'
 import { isTest, type Manifest, type Problem, type Source, walk } from './source.ts'
 
 /** @param started - files that are started from outside: by npm scripts, as examples or as benchmarks */
@@ -39,7 +40,7 @@ function reachableFrom (entries: readonly string[], files: ReadonlyMap<string, S
   return reached
 }
 
-const packageOf = (path: string): string => /^packages\/[^/]+/.exec(path)?.[0] ?? ''
+const packageOf = (path: string): string => workspaceAt(path)?.folder ?? ''
 
 /** Files that a path can mean: itself, or the source of a build result. */
 function asWritten (path: string, files: ReadonlyMap<string, Source>): string[] {

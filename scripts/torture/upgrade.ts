@@ -14,7 +14,7 @@ import { oldRelease } from '../../test/support/old-release.ts'
 import { freePort } from '../../test/support/ports.ts'
 import { keepAppending, type Ledger, logErrors, newLedger } from '../../test/support/writers.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
+const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const VOTERS = ['a', 'b', 'c'] as const
 /** A client waits this long for one write, so that a pause is measured and no write given up. */
 const DEADLINE_MS = 60_000

@@ -9,7 +9,7 @@ import {
   APPLICATION_TAG, cancelledReplacement, replacedIn, replacementRows, replacementSets, volumeLike
 } from '@hivemind/contracts'
 import t from 'tap'
-import { stepReplacements } from '../../packages/role-hypervisor/src/placement/replacements/step.ts'
+import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
 import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 40

@@ -8,11 +8,11 @@
 import { followsField, type Received, type RouteGroup, replacementSets } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { RELEASE } from '../../packages/role-deployer/src/kinds.ts'
-import type { Container, ModelNode } from '../../packages/role-deployer/test/rollout/model-node.ts'
-import { stepReplacements } from '../../packages/role-hypervisor/src/placement/replacements/step.ts'
-import { promotionOrder, promotionsFrom } from '../../packages/role-hypervisor/src/placement/standbys/promotion.ts'
-import { StandbyUpkeep } from '../../packages/role-hypervisor/src/placement/standbys/upkeep.ts'
+import { RELEASE } from '../../packages/roles/deployer/src/kinds.ts'
+import type { Container, ModelNode } from '../../packages/roles/deployer/test/rollout/model-node.ts'
+import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
+import { promotionOrder, promotionsFrom } from '../../packages/roles/hypervisor/src/placement/standbys/promotion.ts'
+import { StandbyUpkeep } from '../../packages/roles/hypervisor/src/placement/standbys/upkeep.ts'
 import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 25

@@ -16,7 +16,7 @@ import t from 'tap'
 import { run, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
+const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const root = mkdtempSync(join(tmpdir(), 'hm-process-'))
 t.teardown(() => rmSync(root, { recursive: true, force: true }))
 

@@ -3,7 +3,7 @@
  * Method: a real agent, and libp2p nodes that support one encrypter each.
  */
 import t from 'tap'
-import { noise, rawNode, tls } from '../../packages/net/test/fixtures/raw-node.ts'
+import { noise, rawNode, tls } from '../../packages/core/net/test/fixtures/raw-node.ts'
 import { Fleet } from '../support/fleet.ts'
 
 t.test('a libp2p node connects with Noise and with TLS', async t => {

@@ -10,7 +10,7 @@ import * as sdk from '@hivemind/role'
 import t from 'tap'
 
 const bundle = (name: string): string =>
-  readFileSync(new URL(`../../packages/cli/bundle/${name}.js`, import.meta.url), 'utf8')
+  readFileSync(new URL(`../../packages/node/cli/bundle/${name}.js`, import.meta.url), 'utf8')
 
 t.test('hivemind-lite contains none of the commands of hivemind', async t => {
   t.ok(bundle('main').includes('join-token create'))
@@ -24,7 +24,7 @@ t.test('no command imports node:http, which would load a WebSocket client', asyn
 
 /** The value of an expression in a role process. @param cwd - where its imports are resolved */
 function inRoleProcess (cwd: string, expression: string): unknown {
-  const folder = new URL('../../packages/role/bundle/', import.meta.url).href
+  const folder = new URL('../../packages/sdk/role/bundle/', import.meta.url).href
   const code = `const bundled = name => import('${folder}' + name + '.js')
     await bundled('main')
     process.stdout.write(JSON.stringify(${expression}), () => process.exit())`

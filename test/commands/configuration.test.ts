@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { ADA, BOB } from '../../packages/role-ssh-proxy/test/keys.ts'
+import { ADA, BOB } from '../../packages/roles/ssh-proxy/test/keys.ts'
 import { type CommandResult, expectOk, Fleet } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 

@@ -16,7 +16,7 @@ import { expectOk, Fleet } from '../support/fleet.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
 
-const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'ui', 'bundle')
+const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
 const [DESKTOP, PHONE] = [{ width: 1280, height: 800 }, { width: 360, height: 740 }]
 

@@ -11,12 +11,12 @@ import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import t, { type Test } from 'tap'
-import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/clouds/test/fake-provider.ts'
-import { checkConfig, config } from '../../packages/role-hypervisor/src/placement/config.ts'
-import { role } from '../../packages/role-hypervisor/src/placement/index.ts'
-import { factName, GUESTS, HYPERVISORS } from '../../packages/role-hypervisor/src/shared/facts.ts'
-import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/role-hypervisor/src/shared/volume.ts'
-import { OFFER } from '../../packages/role-hypervisor/test/placement-cluster.ts'
+import { checkConfig, config } from '../../packages/roles/hypervisor/src/placement/config.ts'
+import { role } from '../../packages/roles/hypervisor/src/placement/index.ts'
+import { factName, GUESTS, HYPERVISORS } from '../../packages/roles/hypervisor/src/shared/facts.ts'
+import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/roles/hypervisor/src/shared/volume.ts'
+import { OFFER } from '../../packages/roles/hypervisor/test/placement-cluster.ts'
+import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 
 /** The clock moves only when a test moves it. */
 let now = Date.now()

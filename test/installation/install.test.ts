@@ -41,7 +41,7 @@ t.test('an older Node gets one line that says what is needed', { skip: withoutOl
 
 t.test('npm ci with an older Node does not warn about the packages of the checkout', { skip: withoutOldNode }, async t => {
   const cwd = machine.newFolder('checkout')
-  const manifests = ['package.json', 'package-lock.json', ...globSync('packages/*/package.json', { cwd: ROOT })]
+  const manifests = ['package.json', 'package-lock.json', ...globSync('packages/*/*/package.json', { cwd: ROOT })]
   for (const path of manifests) cpSync(join(ROOT, path), join(cwd, path))
   const words = [join(machine.folder, 'bin/npm'), 'ci', '--dry-run', '--offline', '--ignore-scripts', '--no-audit']
   const { code, stderr } = await machine.run(oldNode ?? '', words, { cwd })

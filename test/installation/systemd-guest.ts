@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { container } from '../../packages/role-hypervisor/src/hypervisor/drivers/container/driver.ts'
-import { readRun } from '../../packages/role-hypervisor/src/hypervisor/drivers/container/run-record.ts'
-import { begin, ContainerNode, ended, shell, until } from '../../packages/role-hypervisor/test/container-node.ts'
+import { container } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/driver.ts'
+import { readRun } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/run-record.ts'
+import { begin, ContainerNode, ended, shell, until } from '../../packages/roles/hypervisor/test/container-node.ts'
 import { CACHED } from '../support/container.ts'
 
 export async function checkSystemdGuest (t: Test): Promise<void> {

@@ -11,8 +11,8 @@ import { until } from '../support/fleet.ts'
 import { BRIDGE, GATEWAY } from '../support/host-network.ts'
 import { Shell } from './shell.ts'
 
-const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
-const LITE = join(import.meta.dirname, '../../packages/cli/bin/hivemind-lite.js')
+const PROGRAM = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
+const LITE = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind-lite.js')
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt'
 /** The last byte of their addresses. */
 const MACHINES: Readonly<Record<string, number>> = { a: 1, b: 2, c: 3, d: 4, laptop: 9 }

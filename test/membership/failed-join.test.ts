@@ -5,7 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { ran } from '../../packages/cli/test/running.ts'
+import { ran } from '../../packages/node/cli/test/running.ts'
 import { expectOk, Fleet, run, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()

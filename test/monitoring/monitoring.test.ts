@@ -25,7 +25,7 @@ await fleet.join('d', 'a')
 const ran = async (line: string, node = 'a'): Promise<string> => expectOk(await fleet.run(node, line.split(' '))).stdout
 const prometheus = await startPrometheus(fleet, ['a', 'b', 'c'])
 t.teardown(prometheus.stop)
-await ran(`role enable ${pathOf('../../packages/role/test/fixtures/reporting-role.ts')} --on d`)
+await ran(`role enable ${pathOf('../../packages/sdk/role/test/fixtures/reporting-role.ts')} --on d`)
 await ran('role enable host')
 
 const notices: string[] = []
@@ -58,7 +58,7 @@ t.test('Ansible reads the inventory from a file and from a script', async t => {
   for (const node of ['a', 'd']) await shows('inventory', node, /tag_ssd/)
   const [file, script] = [join(fleet.directory, 'hosts.json'), join(fleet.directory, 'hivemind.sh')]
   writeFileSync(file, await ran('inventory'))
-  const command = `${process.execPath} ${pathOf('../../packages/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
+  const command = `${process.execPath} ${pathOf('../../packages/node/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
   writeFileSync(script, `#!/bin/sh\nexec ${command} inventory "$@"\n`, { mode: 0o755 })
   const env = { PATH: process.env['PATH'], HOME: fleet.directory, LC_ALL: 'C.UTF-8' }
   for (const source of [file, script]) {

@@ -1,7 +1,7 @@
 /** A provider that fails is asked less and less often, and not before the time that it names. */
 import t from 'tap'
-import { accountAt, FakeProvider } from '../../packages/clouds/test/fake-provider.ts'
-import { Assignments } from '../../packages/role-floating-ip/src/assignments.ts'
+import { Assignments } from '../../packages/roles/floating-ip/src/assignments.ts'
+import { accountAt, FakeProvider } from '../../packages/sdk/clouds/test/fake-provider.ts'
 
 type Keep = Parameters<Assignments['keep']>
 

@@ -2,9 +2,9 @@
 import { openServers } from '@hivemind/clouds'
 import { CONNECTIONS, KEPT_DISKS } from '@hivemind/contracts'
 import { harness } from '@hivemind/role/harness'
-import { accountAt, type FakedName, FakeProvider } from '../../packages/clouds/test/fake-provider.ts'
-import { FleetHolder } from '../../packages/role-fleet/src/holder.ts'
-import { fleetRole } from '../../packages/role-fleet/src/index.ts'
+import { FleetHolder } from '../../packages/roles/fleet/src/holder.ts'
+import { fleetRole } from '../../packages/roles/fleet/src/index.ts'
+import { accountAt, type FakedName, FakeProvider } from '../../packages/sdk/clouds/test/fake-provider.ts'
 
 type Row = Readonly<Record<string, unknown>>
 

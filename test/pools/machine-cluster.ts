@@ -9,11 +9,11 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { FakeProvider, type Machine, TOKEN } from '../../packages/clouds/test/fake-provider.ts'
+import { FakeProvider, type Machine, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
+const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 
 const USER_DATA = `exec hivemind join {{peers}} --name {{name}} --token {{token}} --listen "127.0.0.1:$PORT" --data-dir "$DIRECTORY"`
 

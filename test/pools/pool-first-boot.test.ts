@@ -1,7 +1,7 @@
 /** What machines are ordered with at each provider, and what happens between the order and their first client. */
 import t from 'tap'
-import { ATTACHED, FAKED, KEY_ONLY_IMAGE } from '../../packages/clouds/test/fake-provider.ts'
-import { withChecks } from '../../packages/role-fleet/src/machines/first-boot.ts'
+import { withChecks } from '../../packages/roles/fleet/src/machines/first-boot.ts'
+import { ATTACHED, FAKED, KEY_ONLY_IMAGE } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { freePort } from '../support/ports.ts'
 import { CloudWorld } from './cloud-world.ts'
 

@@ -1,6 +1,6 @@
 /** A pool gets its machines although the provider is sold out, limits requests or fails. */
 import t from 'tap'
-import { FAKED } from '../../packages/clouds/test/fake-provider.ts'
+import { FAKED } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { CloudWorld } from './cloud-world.ts'
 
 for (const provider of FAKED) {

@@ -7,7 +7,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { killProcesses } from '../../packages/role-fleet/src/local/machine-processes.ts'
+import { killProcesses } from '../../packages/roles/fleet/src/local/machine-processes.ts'
 import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()

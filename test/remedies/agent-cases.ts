@@ -3,16 +3,16 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { LIMITS } from '@hivemind/base'
 import { type Control, start, unseenKeyClaim } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
-import { clusterFindings } from '../../packages/agent/src/monitoring/cluster-findings.ts'
+import { clusterFindings } from '../../packages/node/agent/src/monitoring/cluster-findings.ts'
 import {
   cutOffFindings, nodeFindings, openFileFindings, relayFindings
-} from '../../packages/agent/src/monitoring/node-findings.ts'
+} from '../../packages/node/agent/src/monitoring/node-findings.ts'
 import {
   COMPARED_FILE, DROPPED_FILE, DroppedEntries, oldLogFindings, splitFindings
-} from '../../packages/agent/src/monitoring/recovery-findings.ts'
-import { RecoveryKeyCheck } from '../../packages/agent/src/monitoring/recovery-key-findings.ts'
-import { roleFindings, upgradeFindings } from '../../packages/agent/src/monitoring/role-findings.ts'
-import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/role/src/definition/problems.ts'
+} from '../../packages/node/agent/src/monitoring/recovery-findings.ts'
+import { RecoveryKeyCheck } from '../../packages/node/agent/src/monitoring/recovery-key-findings.ts'
+import { roleFindings, upgradeFindings } from '../../packages/node/agent/src/monitoring/role-findings.ts'
+import { ROLE_PROBLEMS_MAX, readProblems } from '../../packages/sdk/role/src/definition/problems.ts'
 import { casesOf, dryRun } from './case.ts'
 
 const mapOf = (entries: object): Map<string, unknown> => new Map(Object.entries(entries))

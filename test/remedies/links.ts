@@ -1,6 +1,6 @@
 /** Follows the links of problems in the console of a real agent, with Chromium. */
 import type { Browser, Page } from 'playwright-core'
-import { hrefOfProblem } from '../../packages/ui/src/model/address.ts'
+import { hrefOfProblem } from '../../packages/node/ui/src/model/address.ts'
 import { openBrowser } from '../console/browser.ts'
 import { button, heading, text, Visitor } from '../console/visitor.ts'
 import { startCommand, until } from '../support/fleet.ts'

@@ -1,5 +1,5 @@
 /** The problems after the loss of the node `b`, which has the volumes, and then of the quorum. */
-import { withheld } from '../../packages/role-hypervisor/src/placement/fencing/problems.ts'
+import { withheld } from '../../packages/roles/hypervisor/src/placement/fencing/problems.ts'
 import { type Case, dryRun } from './case.ts'
 
 const options = dryRun('app restore', 'volume promote')

@@ -1,10 +1,10 @@
 /** The problems of pools, backups and notices. */
-import { problemsOf } from '../../packages/role-backup/src/problems.ts'
-import { World } from '../../packages/role-backup/test/model.ts'
-import { fleetProblems, uncheckedProblems } from '../../packages/role-fleet/src/problems.ts'
-import { dataProblems, obstacleProblems } from '../../packages/role-fleet/src/scaling/obstacles.ts'
-import { channelProblems } from '../../packages/role-notifier/src/problems.ts'
-import { packageProblems } from '../../packages/role-package-server/src/problems.ts'
+import { problemsOf } from '../../packages/roles/backup/src/problems.ts'
+import { World } from '../../packages/roles/backup/test/model.ts'
+import { fleetProblems, uncheckedProblems } from '../../packages/roles/fleet/src/problems.ts'
+import { dataProblems, obstacleProblems } from '../../packages/roles/fleet/src/scaling/obstacles.ts'
+import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
+import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
 import { until } from '../support/fleet.ts'
 import { casesOf, dryRun } from './case.ts'
 

@@ -1,18 +1,19 @@
 /** The problems of the roles that bring clients to services. */
-import { RESERVED } from '../../packages/clouds/test/fake-account.ts'
-import { NEW } from '../../packages/role-certificates/src/certificate.ts'
-import { certificateProblems } from '../../packages/role-certificates/src/problems.ts'
-import { serverProblems } from '../../packages/role-dns/src/problems.ts'
-import { addressProblems } from '../../packages/role-floating-ip/src/problems.ts'
-import { clusterProblems } from '../../packages/role-nginx/src/clusters/figures.ts'
+
+import { NEW } from '../../packages/roles/certificates/src/certificate.ts'
+import { certificateProblems } from '../../packages/roles/certificates/src/problems.ts'
+import { serverProblems } from '../../packages/roles/dns/src/problems.ts'
+import { addressProblems } from '../../packages/roles/floating-ip/src/problems.ts'
+import { clusterProblems } from '../../packages/roles/nginx/src/clusters/figures.ts'
 import {
   idleShadowProblem, proxyProblems, type RouteSituation, routeProblem
-} from '../../packages/role-nginx/src/problems.ts'
-import { TargetGuard } from '../../packages/role-nginx/src/targets/guard.ts'
-import { instanceAt } from '../../packages/role-nginx/src/view.ts'
-import { route } from '../../packages/role-nginx/test/nginx.ts'
-import { usageProblems } from '../../packages/role-ssh-proxy/src/accounts/problems.ts'
-import { proxyProblems as sshProblems } from '../../packages/role-ssh-proxy/src/ssh-proxy/problems.ts'
+} from '../../packages/roles/nginx/src/problems.ts'
+import { TargetGuard } from '../../packages/roles/nginx/src/targets/guard.ts'
+import { instanceAt } from '../../packages/roles/nginx/src/view.ts'
+import { route } from '../../packages/roles/nginx/test/nginx.ts'
+import { usageProblems } from '../../packages/roles/ssh-proxy/src/accounts/problems.ts'
+import { proxyProblems as sshProblems } from '../../packages/roles/ssh-proxy/src/ssh-proxy/problems.ts'
+import { RESERVED } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { casesOf, dryRun } from './case.ts'
 import { SERVER_PORT } from './site.ts'
 

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { ran } from '../../packages/cli/test/running.ts'
+import { ran } from '../../packages/node/cli/test/running.ts'
 import { type CommandResult, expectOk, Fleet } from '../support/fleet.ts'
 
 const fleet = new Fleet()

@@ -17,8 +17,8 @@ import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 
 const ROLES = {
-  nginx: fileURLToPath(new URL('../../packages/role/test/fixtures/nginx.ts', import.meta.url)),
-  sshd: fileURLToPath(new URL('../../packages/role/test/fixtures/sshd.ts', import.meta.url))
+  nginx: fileURLToPath(new URL('../../packages/sdk/role/test/fixtures/nginx.ts', import.meta.url)),
+  sshd: fileURLToPath(new URL('../../packages/sdk/role/test/fixtures/sshd.ts', import.meta.url))
 } as const
 const PROGRAMS = ['/usr/sbin/nginx', '/usr/sbin/sshd', '/usr/bin/ssh']
 const isMissing = process.getuid?.() !== 0 || spawnSync('ls', PROGRAMS).status !== 0

@@ -31,7 +31,7 @@ const cutFrom = (others: readonly Agent[]): NodeJS.ProcessEnv =>
 const startCut = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, { env: cutFrom(from) })
 
 const startLiar = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, {
-  program: join(import.meta.dirname, '../../packages/agent/src/main.ts'),
+  program: join(import.meta.dirname, '../../packages/node/agent/src/main.ts'),
   env: { ...cutFrom(from), NODE_OPTIONS: `--conditions=hivemind-src ${PRELOAD}`, TEST_LIES: '1' }
 })
 

@@ -9,13 +9,13 @@ import type { Draft } from '@hivemind/control'
 import { stamp } from '@hivemind/kernel'
 import fc from 'fast-check'
 import t from 'tap'
-import { bodyOf, TYPES } from '../../packages/control/test/random-history.ts'
-import { Cluster } from '../../packages/kernel/test/cluster.ts'
-import { clusterDisk, copyOf } from '../../packages/kernel/test/disk.ts'
-import { decodeEnvelope } from '../../packages/kernel/test/json-tools.ts'
+import { bodyOf, TYPES } from '../../packages/core/control/test/random-history.ts'
+import { Cluster } from '../../packages/core/kernel/test/cluster.ts'
+import { clusterDisk, copyOf } from '../../packages/core/kernel/test/disk.ts'
+import { decodeEnvelope } from '../../packages/core/kernel/test/json-tools.ts'
 
 const BODIES = 25
-/** What a member writes for itself; the rules for their content are tested in packages/control. */
+/** What a member writes for itself; the rules for their content are tested in packages/core/control. */
 const ALLOWED: ReadonlySet<string> = new Set([
   'event-appended', 'key-claimed', 'key-released', 'resource-created', 'resource-changed', 'resource-removed'
 ])

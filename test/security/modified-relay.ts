@@ -15,7 +15,7 @@ Socket.prototype.connect = function (this: Socket, ...given: unknown[]): Socket 
 
 if (process.env['TEST_LIES'] !== undefined) {
   const { decodePull, encodePull } = await import('@hivemind/wire')
-  const { LogTransfers } = await import('../../packages/agent/src/replication/log-transfers.ts')
+  const { LogTransfers } = await import('../../packages/node/agent/src/replication/log-transfers.ts')
   const { serve } = LogTransfers.prototype
   LogTransfers.prototype.serve = function (from, frame, stream): Promise<void> {
     const { stamp, after, chain, wantState, through } = decodePull(frame)

@@ -6,8 +6,8 @@
  * Roles: nginx.
  */
 import t from 'tap'
-import { skip as lacksNginx, route } from '../../packages/role-nginx/test/nginx.ts'
-import { ShadowRig } from '../../packages/role-nginx/test/shadow-rig.ts'
+import { skip as lacksNginx, route } from '../../packages/roles/nginx/test/nginx.ts'
+import { ShadowRig } from '../../packages/roles/nginx/test/shadow-rig.ts'
 import { sourceOf } from './release.ts'
 import { RELEASES as EQUAL } from './releases/equal.ts'
 import { RELEASES as FAULTY } from './releases/faulty.ts'

@@ -11,13 +11,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Client, connect } from '@hivemind/api'
-import { agentEnvironment, HEAP_OPTION } from '../../packages/cli/src/agent/start.ts'
+import { agentEnvironment, HEAP_OPTION } from '../../packages/node/cli/src/agent/start.ts'
 import { freePort } from './ports.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
-const LITE = fileURLToPath(new URL('../../packages/cli/bin/hivemind-lite.js', import.meta.url))
+const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
+const LITE = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind-lite.js', import.meta.url))
 /** The program that users run; `scripts/testing/build.ts` builds it first. */
-const AGENT = fileURLToPath(new URL('../../packages/agent/bundle/main.js', import.meta.url))
+const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))
 
 export interface CommandResult { readonly code: number | null, readonly stdout: string, readonly stderr: string }
 

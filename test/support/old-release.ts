@@ -5,7 +5,7 @@
  * Runs git, tar and npm; writes below `tmp`, where later runs find it again. Node runs no TypeScript in node_modules.
  */
 import { type ExecFileSyncOptions, execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 
 const ROOT = join(import.meta.dirname, '../..')
@@ -31,7 +31,7 @@ export function oldRelease (commit: string): OldRelease | null {
     // Test files run side by side: one builds, and the others wait for it.
     execFileSync('flock', [`${root}.lock`, process.execPath, import.meta.filename, commit, root], { stdio: 'inherit' })
   }
-  return { root, hivemind: join(root, 'packages', 'cli', 'bin', 'hivemind.js') }
+  return { root, hivemind: join(realpathSync(join(root, 'node_modules/@hivemind/cli')), 'bin', 'hivemind.js') }
 }
 
 function build (commit: string, root: string): void {

@@ -7,13 +7,13 @@ import { createHash } from 'node:crypto'
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { APPLICATION_PACKAGES } from '../../packages/installer/src/setup/plan.ts'
+import { APPLICATION_PACKAGES } from '../../packages/sdk/installer/src/setup/plan.ts'
 import { runSystem } from './cleanup.ts'
 import { buildRoot, Container, rootOf, type Suite } from './container.ts'
 import { type CommandResult, until } from './fleet.ts'
 import { BRIDGE, GATEWAY } from './host-network.ts'
 
-const PROGRAM = join(import.meta.dirname, '../../packages/cli/bin/hivemind.js')
+const PROGRAM = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
 
 /** The machines reach no mirror, so what `setup` installs, and `more`, waits in the cache of apt. */
 export function prepareSshRoot (suite: Suite, more: readonly string[] = []): string {

@@ -7,7 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { skip } from '../../packages/role-nginx/test/nginx.ts'
+import { skip } from '../../packages/roles/nginx/test/nginx.ts'
 import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../support/balancers.ts'
 import { get } from '../support/clients.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'

@@ -18,7 +18,7 @@ import { oldRelease, RELEASES } from '../support/old-release.ts'
 import { freePort } from '../support/ports.ts'
 import { keepAppending, logErrors, newLedger } from '../support/writers.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/cli/bin/hivemind.js', import.meta.url))
+const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const { version: VERSION } =
   JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
 const old = oldRelease(RELEASES['0.1.0'])

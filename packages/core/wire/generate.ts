@@ -1,7 +1,7 @@
 /**
  * Generates src/generated/ from proto/*.proto: static code without reflection, and its types.
  *
- * Run `node packages/wire/generate.ts` after every change of a schema, and commit the result.
+ * Run `node packages/core/wire/generate.ts` after every change of a schema, and commit the result.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-const root = join(import.meta.dirname, '..', '..')
+const root = join(import.meta.dirname, '..', '..', '..')
 const out = join(import.meta.dirname, 'src', 'generated', 'messages.js')
 const names = ['raft', 'swim', 'ask', 'join', 'pull', 'envelope', 'feed', 'whereabouts', 'broadcast', 'call']
 const schemas = names.map(name => `proto/${name}.proto`)

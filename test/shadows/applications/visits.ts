@@ -1,6 +1,6 @@
 /** What a user does in one visit of each application, with a browser that keeps cookies and the last CSRF token. */
 import { randomInt } from 'node:crypto'
-import type { Answer } from '../../../packages/role-nginx/test/nginx.ts'
+import type { Answer } from '../../../packages/roles/nginx/test/nginx.ts'
 
 export const USERS = ['alice', 'bobsmith', 'carol', 'david', 'erin', 'frank', 'grace', 'heidi']
 

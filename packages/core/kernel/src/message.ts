@@ -1,7 +1,7 @@
 /**
  * Messages between agents besides those of Raft, SWIM and the feeds: requests to the leader, joining, log replication.
  *
- * Pure. `packages/wire` encodes them. Every frame carries a `Stamp`.
+ * Pure. `packages/core/wire` encodes them. Every frame carries a `Stamp`.
  */
 import type { ClusterId, Epoch, ErrorCode, ErrorDetails, Index, NodeId, Term, Ticks, WallMs } from '@hivemind/base'
 import type { Claim, Draft, TokenProof } from '@hivemind/control'

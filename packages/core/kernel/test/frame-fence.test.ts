@@ -1,6 +1,6 @@
 /**
  * Goal: failure detection ignores frames from unknown nodes, other clusters and earlier epochs. False reports of
- * members are tested in packages/sim/src/swim/forged-messages.ts.
+ * members are tested in packages/tools/sim/src/swim/forged-messages.ts.
  *
  * Method: 100,000 random frames with a wrong stamp or from an unknown node; compare the state before and after.
  */

@@ -1,6 +1,6 @@
 /**
  * A member that reaches no voter asks for a voter's signature, whatever its relay says, and gets past relays that lie
- * or withhold. The signatures themselves are tested in packages/agent.
+ * or withhold. The signatures themselves are tested in packages/node/agent.
  */
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'

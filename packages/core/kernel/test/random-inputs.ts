@@ -158,7 +158,7 @@ function swimMessage ({ swim }: Kernel, draws: Draws): SwimFrameMessage {
   }
 }
 
-/** Feed messages with small numbers, so that some fit. Forged facts are tested in packages/feed. */
+/** Feed messages with small numbers, so that some fit. Forged facts are tested in packages/core/feed. */
 function feedMessage (draws: Draws): FeedMessage {
   const heads = Array.from({ length: draws.below(4) }, () =>
     ({ origin: draws.pick(NAMES), boot: draws.below(3), seq: draws.below(3), tag: draws.below(9) }))
@@ -173,7 +173,7 @@ function feedMessage (draws: Draws): FeedMessage {
   }
 }
 
-/** Raft messages near the node's own term and log. Others are tested in packages/raft. */
+/** Raft messages near the node's own term and log. Others are tested in packages/core/raft. */
 function raftMessage ({ raft }: Kernel, draws: Draws): RaftMessage {
   const { lastIndex, lastTerm, commit, progress } = status(raft)
   const at = term(draws.near(raft.term))

@@ -1,6 +1,7 @@
 /**
  * A small simulated cluster with random faults: lost, repeated and reordered messages, slow and damaged disks, crashes,
- * membership changes, snapshots, transfers. packages/sim does the same at length; this fails fast during development.
+ * membership changes, snapshots, transfers. packages/tools/sim does the same at length; this fails fast during
+ * development.
  *
  * Pure: all randomness comes from one seed. Throws as soon as two nodes disagree on a committed entry, a term has two
  * leaders, or a read is stale.

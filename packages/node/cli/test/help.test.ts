@@ -31,7 +31,7 @@ t.test('every command has its own name in the table and in its examples', async 
 
 t.test('each command in a remedy of a shipped role exists, and can be copied', async t => {
   const all = await loadAll()
-  for (const file of globSync(join(import.meta.dirname, '../../role-*/src/**/problems.ts'))) {
+  for (const file of globSync(join(import.meta.dirname, '../../../roles/*/src/**/problems.ts'))) {
     const source = readFileSync(file, 'utf8').replace(/\$\{[^}]*\}/g, 'x').replace(/^\s*(\/?\*|\/\/).*/gm, '')
     for (const [text] of source.matchAll(/(?<=hivemind )[^`')\n]+/g)) {
       const { name = '', options = {}, operands = [] } = all.find(one => `${text} `.startsWith(`${one.name} `)) ?? {}

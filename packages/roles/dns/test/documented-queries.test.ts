@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { config } from '../src/config.ts'
 
-const root = join(import.meta.dirname, '../../..')
+const root = join(import.meta.dirname, '../../../..')
 const page = 'docs/how-to/dns.md'
 
 t.test(`dig asks the right port in ${page}`, t => {

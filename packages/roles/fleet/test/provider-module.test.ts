@@ -11,7 +11,7 @@ import { checkConfig, config } from '../src/config.ts'
 import { FleetHolder } from '../src/holder.ts'
 import { fleetRole } from '../src/index.ts'
 
-const EXAMPLE = join(import.meta.dirname, '../../../examples/providers/acme.ts')
+const EXAMPLE = join(import.meta.dirname, '../../../../examples/providers/acme.ts')
 
 t.test('a pool at the provider of the example gets a machine, at its price, and deletes it', async t => {
   const servers: object[] = []

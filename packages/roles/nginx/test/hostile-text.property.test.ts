@@ -79,7 +79,7 @@ t.test('directives are split and quoted as nginx reads them', async t => {
 })
 
 t.test('the manual lists all directives that are allowed', async t => {
-  const manual = readFileSync(new URL('../../../docs/reference/routes.md', import.meta.url), 'utf8')
+  const manual = readFileSync(new URL('../../../../docs/reference/routes.md', import.meta.url), 'utf8')
   t.same([...ALLOWED_DIRECTIVES].filter(name => !manual.includes(`\`${name}\``)), [])
 })
 

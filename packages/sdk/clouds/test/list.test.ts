@@ -5,17 +5,17 @@ import t from 'tap'
 import * as z from 'zod'
 import { accountSettings, CLOUD_NAMES, openServers } from '../src/index.ts'
 
-const PACKAGES = join(import.meta.dirname, '..', '..')
+const PACKAGES = join(import.meta.dirname, '..', '..', '..')
 /** It recognises hypervisors by the vendors in their firmware, whether or not we have a client for them. */
-const VENDOR_NAMES = 'agent/src/facts/host-and-os.ts'
+const VENDOR_NAMES = 'node/agent/src/facts/host-and-os.ts'
 
 t.test('only its own file and the list name a provider', async t => {
-  const sources = globSync('*/src/**/*.ts', { cwd: PACKAGES, exclude: ['**/generated/**'] })
+  const sources = globSync('*/*/src/**/*.ts', { cwd: PACKAGES, exclude: ['**/generated/**'] })
     .filter(path => path !== VENDOR_NAMES)
     .map(path => ({ path, text: readFileSync(join(PACKAGES, path), 'utf8').toLowerCase() }))
   for (const name of CLOUD_NAMES) {
     const naming = sources.filter(({ text }) => new RegExp(`(?<![a-z])${name}`).test(text)).map(({ path }) => path)
-    t.strictSame(naming.sort(), [`clouds/src/providers/${name}.ts`, 'clouds/src/providers/index.ts'].sort())
+    t.strictSame(naming.sort(), [`sdk/clouds/src/providers/${name}.ts`, 'sdk/clouds/src/providers/index.ts'].sort())
   }
 })
 

@@ -41,7 +41,7 @@ t.test('the end of a long log is read, across its rotation', async t => {
 })
 
 t.test('every known message is one that an agent writes', async t => {
-  const files = globSync(join(import.meta.dirname, '../../{agent,kernel,net}/src/**/*.ts'))
+  const files = globSync(join(import.meta.dirname, '../../../{node/agent,core/kernel,core/net}/src/**/*.ts'))
   const sources = files.map(file => readFileSync(file, 'utf8')).join('').replaceAll('\\\'', '\'')
   const isComposed = (message: string): boolean => /^(member|peer) /.test(message)
   t.same(KNOWN_MESSAGES.filter(message => !isComposed(message) && !sources.includes(message)), [])

@@ -15,7 +15,7 @@ type Row =
 /**
  * Run an operation and return its result.
  *
- * @param request - as packages/agent/src/offline.ts takes it
+ * @param request - as packages/node/agent/src/offline.ts takes it
  * @throws {HivemindError} the error of the operation; HIVE_CLI_AGENT_DIED without a result; HIVE_CLI_INTERRUPTED
  */
 export async function runOffline<Answer> (context: Pick<Context, 'progress' | 'io'>, request: object): Promise<Answer> {

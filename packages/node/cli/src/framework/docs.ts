@@ -12,7 +12,7 @@ export async function cliPage (): Promise<string> {
   const sections = Map.groupBy((await loadAll()).filter(isListed), ({ name }) => nounOf(name))
   return `${[
     '# Command line',
-    '<!-- Made by `npm run docs -- --fix` from packages/cli/src/commands and the roles; edit there. -->',
+    '<!-- Made by `npm run docs -- --fix` from packages/node/cli/src/commands and the roles; edit there. -->',
     INTRODUCTION,
     `## Commands\n\n${table('noun | commands | purpose', [...sections].map(([noun, members]) => [
       `[${noun}](#${noun})`, members.map(({ name }) => linkTo(name, noun)).join(', '), aboutOf(noun, members)

@@ -21,7 +21,7 @@ export interface PackedRole {
 
 interface FoundFile extends ArchiveEntry { readonly bytes: number }
 
-/** The files that a role can start with; see `entryOf` in packages/role. */
+/** The files that a role can start with; see `entryOf` in packages/sdk/role. */
 const ENTRIES = ['index.ts', 'index.js', 'index.mjs']
 const FOLDERS_NAMED = 5
 

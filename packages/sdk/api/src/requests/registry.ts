@@ -1,4 +1,4 @@
-/** Resources, their kinds and unique keys. These schemas limit sizes; packages/control validates the rest. */
+/** Resources, their kinds and unique keys. These schemas limit sizes; packages/core/control validates the rest. */
 import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { API_LIMITS } from '../limits.ts'

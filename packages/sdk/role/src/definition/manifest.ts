@@ -1,7 +1,7 @@
 /**
  * The manifest: what a role declares about itself.
  *
- * The log checks it again (packages/control). The check here tells the author which field is invalid.
+ * The log checks it again (packages/core/control). The check here tells the author which field is invalid.
  */
 import { type ErrorDetails, LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'

@@ -1,8 +1,8 @@
 /**
  * Process templates in a manifest, from which `hivemind process add` creates processes.
  *
- * The log checks them again (packages/control). The check here names the invalid field, and also finds mistakes that
- * the log accepts: an unknown endpoint, or a placeholder that stands for nothing.
+ * The log checks them again (packages/core/control). The check here names the invalid field, and also finds mistakes
+ * that the log accepts: an unknown endpoint, or a placeholder that stands for nothing.
  */
 import { LIMITS, NAMES } from '@hivemind/base'
 import * as z from 'zod'

@@ -2,8 +2,8 @@
  * Connects members and the log: members report failures to the leader, the leader decides, and members apply its
  * entries.
  *
- * The decisions are those of `packages/swim`. A member applies an entry 20 to 60 ms after it is committed, or when the
- * leader can reach it again.
+ * The decisions are those of `packages/core/swim`. A member applies an entry 20 to 60 ms after it is committed, or when
+ * the leader can reach it again.
  *
  * Pure.
  */

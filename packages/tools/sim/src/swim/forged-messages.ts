@@ -2,7 +2,8 @@
  * A malicious member sends forged failure reports about others at any incarnation, replays their messages, and answers
  * probes that it never got.
  *
- * Pure. Messages from another cluster or an older epoch are dropped earlier: packages/kernel/test/frame-fence.test.ts.
+ * Pure. Messages from another cluster or an older epoch are dropped earlier:
+ * packages/core/kernel/test/frame-fence.test.ts.
  */
 import { draw } from '@hivemind/base'
 import { INCARNATION_MAX, type SwimMessage, UPDATES_MAX, type Update } from '@hivemind/swim'

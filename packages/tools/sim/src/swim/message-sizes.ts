@@ -1,5 +1,6 @@
 /**
- * Measures messages as encoded by `packages/wire`, including headers of the layers below, and the memory of a member.
+ * Measures messages as encoded by `packages/core/wire`, including headers of the layers below, and the memory of a
+ * member.
  *
  * Pure.
  */
@@ -10,7 +11,7 @@ import type { Swim } from '@hivemind/swim'
 import { encodeFrame } from '@hivemind/wire'
 import type { Body } from './simulation.ts'
 
-/** Length prefix of each frame (`packages/net`). */
+/** Length prefix of each frame (`packages/core/net`). */
 const HEADER_BYTES = 4
 
 /** Headers of a frame that is sent alone: yamux 12, TLS 1.3 record 22, TCP with time stamps and IPv4 52. */

@@ -3,7 +3,7 @@
  *
  * A message needs an open connection, takes a tick or two, and may be lost, which is harsher than the real transport
  * with its retransmissions. A connection with a silent end is closed after nine to twelve seconds, as by the keepalives
- * of `packages/net`, and dialled again until it succeeds.
+ * of `packages/core/net`, and dialled again until it succeeds.
  *
  * Pure.
  */
@@ -13,7 +13,7 @@ import { percent } from '../random.ts'
 import { handleIncarnation, handleReport } from './membership-log.ts'
 import { type Body, type Member, type Packet, type SwimSimulation, schedule } from './simulation.ts'
 
-/** Three missed keepalives of `packages/net`, three seconds each. */
+/** Three missed keepalives of `packages/core/net`, three seconds each. */
 const KEEPALIVE_TIMEOUT_TICKS = 450
 const KEEPALIVE_TICKS = 150
 /** Longest pause between two dials of one peer. */

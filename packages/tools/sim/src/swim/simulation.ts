@@ -1,5 +1,5 @@
 /**
- * A cluster whose members run the real SWIM state machine of `packages/swim`. Start here.
+ * A cluster whose members run the real SWIM state machine of `packages/core/swim`. Start here.
  *
  * Real: probes, suspicion, probe sets, reports and the leader's decisions. Simulated: the network (network.ts) and what
  * happens to members (member-lifecycle.ts). Assumed: a log that works (membership-log.ts). The leader never fails; an
