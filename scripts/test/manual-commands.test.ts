@@ -1,10 +1,9 @@
 /** Gives every `hivemind` command line of the manual to the parser of the program. No command is run. */
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
+import { globalOptions, type OptionTable, readOptions } from '@hivemind/command'
 import t from 'tap'
-import type { OptionTable } from '../../packages/node/cli/src/framework/command.ts'
 import { findCommand } from '../../packages/node/cli/src/framework/command-lookup.ts'
-import { globalOptions, readOptions } from '../../packages/node/cli/src/framework/options.ts'
 import { checkOperands } from '../../packages/node/cli/src/framework/run.ts'
 import { callsIn, codeByPage } from '../../test/upgrade/manual.ts'
 

@@ -21,7 +21,7 @@ const SHARED: readonly SharedCode[] = [
       'packages/node/agent/src/audit/syslog.ts',
       'packages/node/agent/src/processes/spawn.ts',
       'packages/node/agent/src/readiness.ts',
-      'packages/node/cli/src/agent/offline.ts',
+      'packages/sdk/command/src/local-agent/offline.ts',
       'packages/node/cli/src/agent/start.ts',
       'packages/node/cli/src/commands/application/images/builder.ts',
       'packages/node/cli/src/commands/lab/fleet/ssh-clients.ts',

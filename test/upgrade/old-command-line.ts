@@ -1,9 +1,7 @@
 /** The command line and the shipped roles of an earlier release, loaded from its sources into this process. */
 import { join } from 'node:path'
+import type { AnyCommand, CommandIo, globalOptions, readOptions } from '@hivemind/command'
 import type { Role } from '@hivemind/role'
-import type { AnyCommand } from '../../packages/node/cli/src/framework/command.ts'
-import type { CommandIo } from '../../packages/node/cli/src/framework/context.ts'
-import type { globalOptions, readOptions } from '../../packages/node/cli/src/framework/options.ts'
 import type { ran, ranLite } from '../../packages/node/cli/test/running.ts'
 import { codeInManual } from './manual.ts'
 

@@ -1,5 +1,5 @@
+import { answerTextOf } from '@hivemind/command/roles'
 import t from 'tap'
-import { answerTextOf } from '../src/framework/roles/answer-text.ts'
 
 const shown = (answer: unknown): string =>
   answerTextOf({ name: 'app show', columns: [] }).whole(answer, { colour: false, width: null, ascii: true })

@@ -4,10 +4,10 @@
  * Roles: all.
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { globalOptions, readOptions } from '@hivemind/command'
 import t from 'tap'
 import { loadAll } from '../src/framework/catalogue.ts'
 import { completionScript } from '../src/framework/completion.ts'
-import { globalOptions, readOptions } from '../src/framework/options.ts'
 import { commandName } from '../src/framework/roles/commands.ts'
 import { problem, role } from './answering.ts'
 import { ran } from './running.ts'

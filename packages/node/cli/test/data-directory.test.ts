@@ -3,12 +3,11 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import t from 'tap'
 import {
-  type AgentSettings, isAgentOf, lastError, removeSettings, runningPid, writeSettings
-} from '../src/agent/data-directory.ts'
-import { stopAgents } from '../src/agent/stop.ts'
-import { Progress } from '../src/output/progress.ts'
+  type AgentSettings, isAgentOf, lastError, removeSettings, runningPid, stopAgents, writeSettings
+} from '@hivemind/command/local-agent'
+import { Progress } from '@hivemind/command/output'
+import t from 'tap'
 import { directory } from './directory.ts'
 import { ran } from './running.ts'
 

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { findAgent } from '@hivemind/command'
 import t from 'tap'
-import { findAgent } from '../src/agent/discovery.ts'
 
 const NONE = { 'data-dir': undefined, addr: undefined }
 const env = { HOME: '/nonexistent' }

@@ -44,7 +44,7 @@ t.test('each command in a remedy of a shipped role exists, and can be copied', a
 })
 
 t.test('no option shadows a global one, except --output with more formats', async t => {
-  const { globalOptions } = await import('../src/framework/options.ts')
+  const { globalOptions } = await import('@hivemind/command')
   const letters = Object.values(globalOptions).flatMap(row => 'short' in row ? [row.short as string] : [])
   for (const { name, options } of await loadAll()) {
     for (const [option, row] of Object.entries(options)) {

@@ -4,9 +4,8 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { RoleRequest } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import { type Context, usageError } from '@hivemind/command'
 import t from 'tap'
-import type { Context } from '../src/framework/context.ts'
-import { usageError } from '../src/framework/options.ts'
 import { importByUpload } from '../src/framework/roles/image-upload.ts'
 
 const [NODE, LAPTOP] = ['unix:/agent.sock', 'https://node']

@@ -1,7 +1,7 @@
 import type { Joining, JoinTokenText } from '@hivemind/api'
+import { Progress } from '@hivemind/command/output'
 import t from 'tap'
 import { JoinSteps } from '../src/commands/cluster/join-steps.ts'
-import { Progress } from '../src/output/progress.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -1,7 +1,7 @@
 /** JSON files in the encodings that editors and shells write. */
 import { join } from 'node:path'
+import { parseJsonObject } from '@hivemind/command/input'
 import t from 'tap'
-import { parseJsonObject } from '../src/framework/input.ts'
 
 const TEXT = '{"city":"Zürich"}'
 const wide = Buffer.from(`\ufeff${TEXT}`, 'utf16le')

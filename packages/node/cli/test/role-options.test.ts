@@ -1,7 +1,7 @@
 /** What users type for a command of a role, and the input that the role gets. */
+import { readOptions } from '@hivemind/command'
 import fc from 'fast-check'
 import t from 'tap'
-import { readOptions } from '../src/framework/options.ts'
 import { type Field, inputOf, listedOptions, nameOptions, unlistedOptions } from '../src/framework/roles/options.ts'
 import { teamRole } from './answering.ts'
 import { withAgent } from './with-agent.ts'

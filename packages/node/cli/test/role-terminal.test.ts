@@ -1,8 +1,8 @@
 /** Commands of roles that take over the terminal, such as `hivemind vm console`. */
 import { PassThrough } from 'node:stream'
+import { TerminalModes } from '@hivemind/command/output'
 import t, { type Test } from 'tap'
 import { run } from '../src/index.ts'
-import { TerminalModes } from '../src/output/terminal-modes.ts'
 import { answering, teamRole } from './answering.ts'
 
 const CONSOLE = {

@@ -1,6 +1,5 @@
+import { paint, printable, renderTable, sign, styleOf, terminalText } from '@hivemind/command/output'
 import t from 'tap'
-import { renderTable } from '../src/output/table.ts'
-import { paint, printable, sign, styleOf, terminalText } from '../src/output/terminal.ts'
 
 const sink = (isTTY: boolean) => ({ write: () => true, isTTY, columns: 40 })
 const style = (isTTY: boolean, env: Record<string, string> = {}, noColor = false) =>

@@ -1,5 +1,5 @@
+import { formatCount, formatDuration } from '@hivemind/command/output'
 import t from 'tap'
-import { formatCount, formatDuration } from '../src/output/units.ts'
 
 t.test('durations and counts are formatted briefly', async t => {
   t.equal(formatDuration(340.4), '340 ms')

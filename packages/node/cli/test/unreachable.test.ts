@@ -1,7 +1,7 @@
 /** The hint for an agent that does not answer. */
 import { errorFactory, HivemindError, sharedErrors } from '@hivemind/base'
+import type { AgentLocation } from '@hivemind/command'
 import t from 'tap'
-import type { AgentLocation } from '../src/agent/discovery.ts'
 import { explainUnreachable } from '../src/agent/unreachable.ts'
 
 t.test('a context whose node is silent is named, unless a write may have arrived', async t => {

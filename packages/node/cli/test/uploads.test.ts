@@ -1,8 +1,8 @@
 /** What a role may read of the machine of its caller. */
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
+import { findOffered } from '@hivemind/command/uploads'
 import t from 'tap'
-import { findOffered } from '../src/framework/roles/uploads.ts'
 
 t.test('a role reads the files that were named, and those inside a directory that was', async t => {
   const directory = realpathSync(t.testdir({

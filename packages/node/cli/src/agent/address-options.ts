@@ -4,8 +4,8 @@ import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { DEFAULT_PORT, hostAddress } from '@hivemind/api/host-address'
 import { LIMITS, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
-import { parsedBy, usageError } from '../framework/options.ts'
-import type { AgentSettings } from './data-directory.ts'
+import { parsedBy, usageError } from '@hivemind/command'
+import type { AgentSettings } from '@hivemind/command/local-agent'
 
 const LOOPBACK = /^(127\.|\[::1\]:|localhost:)/
 

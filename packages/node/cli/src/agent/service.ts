@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { HivemindError } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
+import { lastError, runningPid } from '@hivemind/command/local-agent'
 import { run } from '@hivemind/system'
-import { errorOf } from '../errors.ts'
-import { lastError, runningPid } from './data-directory.ts'
 
 const UNIT = 'hivemind.service'
 const CHECK_MS = 50

@@ -1,7 +1,6 @@
 /** Signs in with a login from a link. The secret of the new token never leaves this machine. */
 import { type Client, newAccessToken, readLogin } from '@hivemind/api'
-import { type Context, throwIfInterrupted } from '../framework/context.ts'
-import { usageError } from '../framework/options.ts'
+import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
 
 export interface SignedIn {
   readonly token: string

@@ -4,8 +4,8 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ErrorDetails, MALLOC_SETTINGS } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
-import { type AgentSettings, isAgentOf, lastError, waitingPid, writeSettings } from './data-directory.ts'
+import { errorOf } from '@hivemind/command'
+import { type AgentSettings, isAgentOf, lastError, waitingPid, writeSettings } from '@hivemind/command/local-agent'
 import { hasService, startService } from './service.ts'
 
 /** How often to check a process that is not a child of this one. */

@@ -1,7 +1,6 @@
 /** Explains why an agent is unreachable, by its data directory or its context. */
 import { EXIT, HivemindError } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
-import { type AgentLocation, isLocal } from './discovery.ts'
+import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
 
 /** Replace HIVE_AGENT_UNREACHABLE when the agent runs, but is on standby or waits for its address, or is remote. */
 export async function explainUnreachable (error: unknown, location: AgentLocation): Promise<unknown> {
@@ -16,7 +15,7 @@ export async function explainUnreachable (error: unknown, location: AgentLocatio
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable || !isLocal(location)) return error
-  const { lastError, runningPid, waitingPid } = await import('./data-directory.ts')
+  const { lastError, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {
     const standby = errorOf('HIVE_CLI_WAITING', `the agent in ${dataDir} is on standby and has no cluster yet`)

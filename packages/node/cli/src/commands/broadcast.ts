@@ -1,9 +1,8 @@
 /** `hivemind broadcast` and `broadcast watch`. */
 import type { CallArguments } from '@hivemind/api'
 import { EXIT, parseJson } from '@hivemind/base'
-import { defineCommand } from '../framework/command.ts'
-import { resultOf } from '../output/reply.ts'
-import { printable } from '../output/terminal.ts'
+import { defineCommand } from '@hivemind/command'
+import { printable, resultOf } from '@hivemind/command/output'
 
 const topic = { name: 'TOPIC', about: 'Topic: lower-case letters, digits and dashes, such as purge.' } as const
 

@@ -1,7 +1,6 @@
 /** `hivemind completion bash|zsh|fish`. */
 import { didYouMean, EXIT } from '@hivemind/base'
-import { defineCommand } from '../framework/command.ts'
-import { alternatives, usageError } from '../framework/options.ts'
+import { alternatives, defineCommand, usageError } from '@hivemind/command'
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const
 

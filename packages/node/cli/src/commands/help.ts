@@ -1,8 +1,7 @@
 /** `hivemind help [COMMAND]`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../framework/command.ts'
+import { defineCommand, usageError } from '@hivemind/command'
 import { findCommand } from '../framework/command-lookup.ts'
-import { usageError } from '../framework/options.ts'
 
 export const help = defineCommand({
   name: 'help',

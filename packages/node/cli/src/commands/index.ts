@@ -1,5 +1,5 @@
 /** The commands that run in the client. A command's module is loaded when the command runs. */
-import type { AnyCommand, Command, OptionTable } from '../framework/command.ts'
+import type { AnyCommand, Command, OptionTable } from '@hivemind/command'
 
 /** Drop the type of a command's options. `run` only receives values that its own table produced. */
 const any = <Table extends OptionTable>(command: Command<Table>): AnyCommand => command as unknown as AnyCommand

@@ -6,9 +6,7 @@
  */
 import { once } from 'node:events'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { credentialsFor } from '../agent/credentials.ts'
-import { defineCommand } from '../framework/command.ts'
-import { usageError } from '../framework/options.ts'
+import { credentialsFor, defineCommand, usageError } from '@hivemind/command'
 
 const PORT_MAX = 65_535
 
@@ -28,7 +26,7 @@ export const ui = defineCommand({
   async run ({ options: { write: writes, port, 'no-open': isOnlyPrinted } }, context) {
     const { location, io, output, progress } = context
     if (port > PORT_MAX) throw usageError(`--port must be 0 to ${PORT_MAX}; found ${port}`)
-    const { ConsoleProxy } = await import('../console/proxy.ts')
+    const { ConsoleProxy } = await import('@hivemind/command/console')
     const { item: { node, actor } } = await (await context.client())
       .call('access-show', { query: { route: 'change-follow' } }).catch(explainOldAgent)
     const credentials = credentialsFor(location, io.env)
@@ -49,5 +47,5 @@ export const ui = defineCommand({
 /** An agent without a console does not know the route in the question. */
 async function explainOldAgent (error: unknown): Promise<never> {
   const isOld = error instanceof HivemindError && ['HIVE_API_BAD_REQUEST', 'HIVE_API_NO_ROUTE'].includes(error.code)
-  throw isOld ? (await import('../console/upstream.ts')).noConsole() : error
+  throw isOld ? (await import('@hivemind/command/console')).noConsole() : error
 }

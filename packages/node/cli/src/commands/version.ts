@@ -1,6 +1,6 @@
 /** `hivemind version`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { VERSION } from '../version.ts'
 
 export const version = defineCommand({

@@ -3,8 +3,7 @@ import { spawn } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import type { Context } from '../framework/context.ts'
-import { temporaryDirectory } from '../framework/temporary-directory.ts'
+import { type Context, temporaryDirectory } from '@hivemind/command'
 
 /** Other accounts can read the arguments of a program, so the browser gets a private file that leads to the link. */
 export function openInBrowser ({ io: { env }, closing }: Pick<Context, 'io' | 'closing'>, link: string): void {

@@ -3,9 +3,9 @@
  * answer (@hivemind/catalogue). None needs an agent to be found.
  */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import type { AnyCommand } from '@hivemind/command'
 import { commands } from '../commands/index.ts'
 import { byUse, NOUNS, SUPERSEDED } from '../commands/menu.ts'
-import type { AnyCommand } from './command.ts'
 import { commandName, commandOf } from './roles/commands.ts'
 
 type Entry = readonly [name: string, load: () => Promise<AnyCommand>]

@@ -1,9 +1,7 @@
 /** Finds the command that a command line names, with aliases and global options in front of it. */
 import { BUILT_IN_COMMANDS, didYouMean } from '@hivemind/base'
+import { type AnyCommand, type CommandIo, globalOptions, usageError } from '@hivemind/command'
 import { type CommandName, commands } from '../commands/index.ts'
-import type { AnyCommand } from './command.ts'
-import type { CommandIo } from './context.ts'
-import { globalOptions, usageError } from './options.ts'
 import type { Location } from './roles/team-commands.ts'
 
 /** Aliases of nouns. */

@@ -1,6 +1,5 @@
 /** Completion scripts for bash, zsh and fish, made from the tables of the commands. */
-import type { AnyCommand, OptionTable } from './command.ts'
-import { globalOptions } from './options.ts'
+import { type AnyCommand, globalOptions, type OptionTable } from '@hivemind/command'
 
 export type Shell = 'bash' | 'zsh' | 'fish'
 

@@ -1,11 +1,10 @@
 /** Makes docs/reference/cli.md from the tables of the commands. Run as a program, it prints the page. */
 
+import { type AnyCommand, globalOptions, type OptionTable, usageOf } from '@hivemind/command'
 import { LITE_COMMANDS, liteOptions } from '../lite/commands.ts'
 import { aboutWord, commandNames, firstWords, isListed, loadAll } from './catalogue.ts'
-import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
 import { EXIT_CODES, roleNote } from './help.ts'
 import { aboutOption } from './help-layout.ts'
-import { globalOptions } from './options.ts'
 
 /** The whole page: an index by noun, then a section for each noun. */
 export async function cliPage (): Promise<string> {

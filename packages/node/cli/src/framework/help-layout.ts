@@ -1,5 +1,5 @@
 /** Rows, columns and line breaks of help texts. It imports no command, so that `hivemind-lite` stays small. */
-import type { OptionRow, OptionTable } from './command.ts'
+import type { OptionRow, OptionTable } from '@hivemind/command'
 
 /** What an option does, with its choices unless the text names them. */
 export function aboutOption ({ about, choices = [], repeats }: OptionRow): string {

@@ -1,13 +1,11 @@
 /** Help texts, made from the tables of the commands. */
 import { EXIT } from '@hivemind/base'
 import { enableCommandOf, permissionText } from '@hivemind/catalogue'
+import { type AnyCommand, type CommandIo, globalOptions, type OptionTable, usageOf } from '@hivemind/command'
 import { SECTIONS, SUPERSEDED } from '../commands/menu.ts'
 import { aboutWord, commandsUnder, firstWordOf, isListed, loadAll, successorOf } from './catalogue.ts'
-import { type AnyCommand, type OptionTable, usageOf } from './command.ts'
 import type { Found } from './command-lookup.ts'
-import type { CommandIo } from './context.ts'
 import { columns, optionRows, WIDTH, wrap } from './help-layout.ts'
-import { globalOptions } from './options.ts'
 import { allTeamCommands, type Location } from './roles/team-commands.ts'
 
 /** What each exit code means. */

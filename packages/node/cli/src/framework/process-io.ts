@@ -1,5 +1,5 @@
 /** Connects a command to this process: its streams, signals and exit code. */
-import type { CommandIo } from './context.ts'
+import type { CommandIo } from '@hivemind/command'
 
 /** The first Ctrl-C asks the command to stop. Another one, at least a second later, ends the process. */
 export function processIo (): CommandIo {

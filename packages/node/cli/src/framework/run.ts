@@ -1,14 +1,12 @@
 /** Runs one command line of `hivemind`, prints its error and returns its exit code. */
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import {
+  type AnyCommand, type CommandIo, contextOf, errorOf, globalOptions, type GlobalValues, readOptions, rejectSingleDash,
+  usageError, usageOf
+} from '@hivemind/command'
+import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'
 import { explainUnreachable } from '../agent/unreachable.ts'
-import { errorOf } from '../errors.ts'
-import { errorJson, errorText } from '../output/progress.ts'
-import { styleOf, terminalText } from '../output/terminal.ts'
-import type { AnyCommand } from './command.ts'
-import { usageOf } from './command.ts'
 import { type Found, findCommand } from './command-lookup.ts'
-import { type CommandIo, contextOf } from './context.ts'
-import { type GlobalValues, globalOptions, readOptions, rejectSingleDash, usageError } from './options.ts'
 
 /** Run one command line, without the program's own name. Never rejects. */
 export async function run (argv: readonly string[], io: CommandIo): Promise<ExitCode> {

@@ -1,5 +1,5 @@
 /** The commands and options of `hivemind-lite`. */
-import type { OptionTable } from '../framework/command.ts'
+import type { OptionTable } from '@hivemind/command'
 
 export const LITE_COMMANDS = {
   'status': 'Show a summary of the cluster. This is the default.',

@@ -6,8 +6,7 @@
  */
 import type { Args, Client, PATHS, Reply } from '@hivemind/api'
 import type { LiteSummary } from '@hivemind/api/health'
-import { credentialsFor } from '../agent/credentials.ts'
-import type { AgentLocation, Environment } from '../agent/discovery.ts'
+import { type AgentLocation, credentialsFor, type Environment } from '@hivemind/command'
 import { liteSocketFor, readSummary } from './summary.ts'
 
 /** The read-only routes that are used here. */

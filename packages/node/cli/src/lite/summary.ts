@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import type { LiteSummary } from '@hivemind/api/health'
 import { HivemindError, LITE_SOCKET_VARIABLE, SYSTEM_DATA_DIRECTORY, SYSTEM_LITE_SOCKET } from '@hivemind/base'
-import { type AgentLocation, type Environment, isLocal } from '../agent/discovery.ts'
+import { type AgentLocation, type Environment, isLocal } from '@hivemind/command'
 
 /** @returns the socket for every account; null if this account has an agent of its own, or has chosen another one */
 export function liteSocketFor (location: AgentLocation, env: Environment): string | null {

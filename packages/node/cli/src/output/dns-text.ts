@@ -1,7 +1,6 @@
 /** DNS records and answers of the name server as text. */
-import type { DnsAnswer, RecordRow } from '../agent/role-queries.ts'
-import { renderTable } from './table.ts'
-import { paint, type Style } from './terminal.ts'
+import { paint, renderTable, type Style } from '@hivemind/command/output'
+import type { DnsAnswer, RecordRow } from '@hivemind/command/roles'
 
 export const recordTable = (rows: readonly RecordRow[], style: Style, empty = 'no records'): string => renderTable({
   columns: [{ title: 'NAME' }, { title: 'TTL', right: true }, { title: 'TYPE' }, { title: 'VALUE', cut: true }],

@@ -7,7 +7,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { errorOf } from '../errors.ts'
+import { errorOf } from '@hivemind/command'
 
 export interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>

@@ -1,10 +1,8 @@
 /** `hivemind access-token create NAME`. */
 import { newAccessToken } from '@hivemind/api'
 import { EXIT, ipFamily } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { chosen, usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showReply } from '../../output/reply.ts'
-import { formatDuration } from '../../output/units.ts'
+import { chosen, defineCommand, usageError } from '@hivemind/command'
+import { formatDuration, reasonOf, reasonOption, showReply } from '@hivemind/command/output'
 import { tokenPermissionOption } from './permission.ts'
 import { requireUpgrade, scopeIn, scopeOptions, scopeText } from './scope.ts'
 

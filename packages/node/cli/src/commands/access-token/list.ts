@@ -1,9 +1,7 @@
 /** `hivemind access-token list`. */
 import { readScope } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const accessTokenList = defineCommand({
   name: 'access-token list',

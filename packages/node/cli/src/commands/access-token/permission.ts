@@ -1,6 +1,6 @@
 /** The option for a permission. */
 import type { RoutePermission } from '@hivemind/api'
-import { chosen } from '../../framework/options.ts'
+import { chosen } from '@hivemind/command'
 
 const CHOICES = ['viewer', 'operator', 'admin'] as const satisfies readonly RoutePermission[]
 

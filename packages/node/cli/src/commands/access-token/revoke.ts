@@ -1,10 +1,8 @@
 /** `hivemind access-token revoke NAME`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { type Context, defineCommand, usageError } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const accessTokenRevoke = defineCommand({
   name: 'access-token revoke',

@@ -4,9 +4,7 @@ import {
   formatExactSize, HivemindError, isAppPattern, isHostPattern, parseSize, SCOPE_GRANTS, SCOPE_PATTERNS_MAX,
   type TokenScope
 } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import type { OptionTable, Values } from '../../framework/command.ts'
-import { chosen, usageError } from '../../framework/options.ts'
+import { chosen, errorOf, type OptionTable, usageError, type Values } from '@hivemind/command'
 
 const MIB = 1_048_576
 const QUOTA = { memory: '8GiB', disk: '64GiB' } as const

@@ -2,11 +2,8 @@
 import { resolve } from 'node:path'
 import type { Https } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { chosen, usageError } from '../../framework/options.ts'
-import { fields, showReply } from '../../output/reply.ts'
-import type { Style } from '../../output/terminal.ts'
+import { chosen, type Context, defineCommand, usageError } from '@hivemind/command'
+import { fields, showReply, type Style } from '@hivemind/command/output'
 
 export const agentHttps = defineCommand({
   name: 'agent https',

@@ -2,11 +2,10 @@
 import { existsSync, mkdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { newArchive, runningPid, waitingPid } from '../../agent/data-directory.ts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { yesOption } from '../../output/reply.ts'
+import { defineCommand, errorOf } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { newArchive, runningPid, waitingPid } from '@hivemind/command/local-agent'
+import { yesOption } from '@hivemind/command/output'
 
 /**
  * What makes a data directory that of one member. Without `agent.json` no agent starts, and with `member.json` no new

@@ -1,8 +1,7 @@
 /** `hivemind agent run`. */
-import { assertNotRemoved, readSettings } from '../../agent/data-directory.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { assertNotRemoved, readSettings } from '@hivemind/command/local-agent'
 import { runAgent } from '../../agent/start.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
 
 export const agentRun = defineCommand({
   name: 'agent run',

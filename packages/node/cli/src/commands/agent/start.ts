@@ -1,20 +1,12 @@
 /** `hivemind agent start`. */
 import { EXIT, HivemindError } from '@hivemind/base'
-import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
+import { type Context, defineCommand, errorOf } from '@hivemind/command'
 import {
-  type AgentSettings,
-  addPeers,
-  assertNotRemoved,
-  changeAddresses,
-  readSettings,
-  rejoinIfStale,
-  runningPid
-} from '../../agent/data-directory.ts'
+  addPeers, type AgentSettings, assertNotRemoved, changeAddresses, readSettings, rejoinIfStale, runningPid
+} from '@hivemind/command/local-agent'
+import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
 import { waitUntilAnswering } from '../../agent/first-start.ts'
 import { startAgent } from '../../agent/start.ts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
 
 export const agentStart = defineCommand({
   name: 'agent start',

@@ -1,13 +1,8 @@
 /** `hivemind agent stop`. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { runningPid } from '../../agent/data-directory.ts'
-import { isLocal } from '../../agent/discovery.ts'
+import { type Context, defineCommand, isLocal, usageError } from '@hivemind/command'
+import { runningPid, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { shutDownGuests } from '../../agent/guests.ts'
-import { runOffline } from '../../agent/offline.ts'
-import { stopAgents } from '../../agent/stop.ts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
 
 export const agentStop = defineCommand({
   name: 'agent stop',

@@ -1,7 +1,7 @@
 /** `hivemind apply`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOption } from '@hivemind/command/output'
 import { findConfiguration, pruneOption } from '../configuration/detect.ts'
 import { composeOptions, readComposeProject } from './compose-options.ts'
 import { followOptions, followRollout } from './follow.ts'

@@ -1,10 +1,9 @@
 /** `hivemind app check`. */
 import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { renderTable, type Style } from '@hivemind/command/output'
 import type { Project, ProjectService } from '@hivemind/compose'
 import { exposuresOf, needsAdmin } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
 import { composeOptions, readComposeProject } from './compose-options.ts'
 
 export const appCheck = defineCommand({

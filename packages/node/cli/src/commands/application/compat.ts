@@ -1,9 +1,8 @@
 /** Fits a project to a cluster whose upgrade from release 0.1.2 is not finished. */
 import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf } from '@hivemind/command'
 import type { Project, ProjectService } from '@hivemind/compose'
 import { formerlyRefused, newResourceOptions, RUNTIME_OPTIONS } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import type { Context } from '../../framework/context.ts'
 
 /**
  * Every service runs as under Docker, once the cluster can do that. Until then, what 0.1.2 ignored is left out.

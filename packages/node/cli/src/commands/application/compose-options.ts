@@ -1,7 +1,6 @@
 /** The options that name the Compose files of an application. The reader and its YAML library load only when used. */
+import type { Context, OptionTable, Values } from '@hivemind/command'
 import type { Project } from '@hivemind/compose'
-import type { OptionTable, Values } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
 
 export const composeOptions = {
   'file': {

@@ -1,9 +1,8 @@
 /** Requests to the role that rolls out applications, and to others with one holder. */
 import type { RoleRequest } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
+import { type Context, errorOf } from '@hivemind/command'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import type { Context } from '../../framework/context.ts'
 
 /** An order writes a revision and a secret for each of up to 256 services. */
 const ORDER_MS = 60_000

@@ -1,11 +1,10 @@
 /** The roles that an application needs, and how `apply` enables them on a new cluster. */
 import type { Role } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, errorOf } from '@hivemind/command'
+import { agrees } from '@hivemind/command/input'
+import { awaitReady } from '@hivemind/command/roles'
 import { DEPLOYER, type ServiceDraft } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import { agrees } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
-import { awaitReady } from '../role/readiness.ts'
 
 const READY_MS = 120_000
 const TERMS = 'https://letsencrypt.org/repository/'

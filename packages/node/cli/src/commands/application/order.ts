@@ -1,12 +1,10 @@
 /** Sends a compiled application to the deployer: for its plan, and as an order. */
 import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf, usageError } from '@hivemind/command'
+import { canAsk, confirm } from '@hivemind/command/input'
+import { printable } from '@hivemind/command/output'
 import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, type Plan, PREVIEW_SECONDS_MAX } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import { canAsk, confirm } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { printable } from '../../output/terminal.ts'
 import { askDeployer } from './deployer.ts'
 import { NOT_ORDERED, withRetries } from './retry.ts'
 

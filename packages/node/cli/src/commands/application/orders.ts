@@ -1,15 +1,12 @@
 /** `hivemind app scale`, `restart`, `rollback`, `promote` and `remove`: each gives an order, and follows it. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import {
+  type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError, type Values
+} from '@hivemind/command'
+import { confirmOnTerminal } from '@hivemind/command/input'
+import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { DEPLOYER, type Plan } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand, type Values } from '../../framework/command.ts'
-import { confirmOnTerminal } from '../../framework/confirm.ts'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { checkOption, reasonOf, reasonOption, yesOption } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
 import { askDeployer, statusOf } from './deployer.ts'
 import { followOptions, followRollout } from './follow.ts'
 import { showPlan } from './plan-text.ts'

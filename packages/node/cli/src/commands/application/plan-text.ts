@@ -1,8 +1,7 @@
 /** Shows what an order changes in an application. */
+import type { Context } from '@hivemind/command'
+import { type Paint, paint, printable, renderTable, sign, type Style } from '@hivemind/command/output'
 import type { Plan, ServiceChange } from '@hivemind/contracts'
-import type { Context } from '../../framework/context.ts'
-import { renderTable } from '../../output/table.ts'
-import { type Paint, paint, printable, type Style, sign } from '../../output/terminal.ts'
 
 const PAINTS: Readonly<Record<ServiceChange['action'], Paint>> =
   { add: 'green', change: 'yellow', scale: 'yellow', run: 'yellow', keep: 'dim', remove: 'red' }

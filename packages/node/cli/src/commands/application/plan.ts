@@ -1,9 +1,8 @@
 /** `hivemind plan`. */
 import { EXIT } from '@hivemind/base'
+import { type Context, defineCommand } from '@hivemind/command'
 import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
 import { hypervisorWarnings } from '../cluster/hypervisor-warnings.ts'
 import { findConfiguration, pruneOption } from '../configuration/detect.ts'
 import { composeOptions, readComposeProject } from './compose-options.ts'

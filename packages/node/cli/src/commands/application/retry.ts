@@ -1,6 +1,6 @@
 /** Repeats a request while the cluster changes its leader or the holder of a role, or the agent starts again. */
 import { HivemindError } from '@hivemind/base'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
+import { type Context, pause, throwIfInterrupted } from '@hivemind/command'
 
 /** Many times what an election and a new holder take. */
 const PATIENCE_MS = 60_000

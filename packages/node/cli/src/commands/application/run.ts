@@ -1,12 +1,10 @@
 /** `hivemind app run`: the deployer makes a new container, and its hypervisor connects this process with it. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { reasonOf, reasonOption } from '@hivemind/command/output'
+import { runPipe } from '@hivemind/command/roles'
 import { DEPLOYER, isOpenRun, type OrderedRun, type RunStatus } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { runPipe } from '../../framework/roles/pipe.ts'
-import { reasonOf, reasonOption } from '../../output/reply.ts'
 import { askDeployer } from './deployer.ts'
 import { withRetries } from './retry.ts'
 

@@ -1,7 +1,6 @@
 /** The options with which `plan` and `apply` try a release as a shadow first. */
+import { usageError, type Values } from '@hivemind/command'
 import { type ApplyRequest, applyRequest } from '@hivemind/contracts'
-import type { Values } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
 
 export const shadowOptions = {
   shadow: {

@@ -2,12 +2,10 @@
 import { type CallerAccess, type Client, PATHS, type RouteName } from '@hivemind/api'
 import { BUILT_IN_COMMANDS, EXIT, type HivemindError } from '@hivemind/base'
 import { permissionText } from '@hivemind/catalogue'
+import { type AnyCommand, type Context, defineCommand, usageError } from '@hivemind/command'
+import { ageText, fields, showReply } from '@hivemind/command/output'
 import { commandsUnder } from '../../framework/catalogue.ts'
-import { type AnyCommand, defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
 import { allTeamCommands } from '../../framework/roles/team-commands.ts'
-import { ageText, fields, showReply } from '../../output/reply.ts'
 import { scopeText } from '../access-token/scope.ts'
 
 export const authWhoami = defineCommand({

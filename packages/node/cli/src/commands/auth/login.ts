@@ -1,12 +1,9 @@
 /** `hivemind auth login` and `hivemind auth logout`. */
 import { parseLoginLink, readAccessToken, readLogin } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
-import { keepToken } from '../../agent/credentials.ts'
+import { type Context, defineCommand, keepToken, usageError } from '@hivemind/command'
+import { readSecretValue } from '@hivemind/command/input'
 import { signIn, signOn } from '../../agent/sign-in.ts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { readSecretValue } from '../secret/secret-input.ts'
 
 export const authLogin = defineCommand({
   name: 'auth login',

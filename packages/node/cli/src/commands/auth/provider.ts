@@ -1,8 +1,7 @@
 /** `hivemind auth provider`. */
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { chosen, usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { chosen, defineCommand, usageError } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 const NAME = 'sign-on-provider'
 

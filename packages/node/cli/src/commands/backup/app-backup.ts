@@ -1,7 +1,7 @@
 /** `hivemind app backup`. */
 import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
 import { BACKUP_ROLE } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
 import { hasMoved, withRetries } from '../application/retry.ts'
 import { followBackup, summaryOf } from './backup-role.ts'
 

@@ -1,11 +1,10 @@
 /** Requests to the role that makes backups. */
 import type { RoleReply, RoleRequest } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
+import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
+import { formatCount } from '@hivemind/command/output'
+import { valueIn } from '@hivemind/command/roles'
 import { BACKUP_ROLE, type BackupEntry, type BackupProgress } from '@hivemind/contracts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { valueIn } from '../../framework/roles/session.ts'
-import { formatCount } from '../../output/units.ts'
 
 type Request = Pick<RoleRequest, 'ask' | 'input' | 'reads' | 'reason'>
 

@@ -1,11 +1,9 @@
 /** Checks a backup file and shows its contents. */
 
 import { formatSize } from '@hivemind/base'
-import { runOffline } from '../../agent/offline.ts'
-import type { Context } from '../../framework/context.ts'
-import { fields } from '../../output/reply.ts'
-import type { Style } from '../../output/terminal.ts'
-import { formatCount } from '../../output/units.ts'
+import type { Context } from '@hivemind/command'
+import { runOffline } from '@hivemind/command/local-agent'
+import { fields, formatCount, type Style } from '@hivemind/command/output'
 
 export interface BackupCheck {
   readonly meta: {

@@ -1,11 +1,9 @@
 /** `hivemind backup enable`. */
 import { EXIT, isOlder } from '@hivemind/base'
+import { defineCommand, usageError } from '@hivemind/command'
+import { reasonOf, reasonOption } from '@hivemind/command/output'
+import { awaitReady, outdatedRoles } from '@hivemind/command/roles'
 import { BACKUP_ROLE } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption } from '../../output/reply.ts'
-import { awaitReady } from '../role/readiness.ts'
-import { outdatedRoles } from '../upgrade/finish.ts'
 import { followBackup, hasBackupRole, summaryOf } from './backup-role.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
 

@@ -1,7 +1,7 @@
 /** `hivemind backup inspect`. */
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { backupText, checkBackup } from './backup-text.ts'
 
 export const backupInspect = defineCommand({

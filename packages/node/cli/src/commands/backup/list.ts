@@ -1,10 +1,8 @@
 /** `hivemind backup list`. */
 import { formatSize } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { formatCount, renderTable, showOrWatch } from '@hivemind/command/output'
 import type { BackupEntry } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { renderTable } from '../../output/table.ts'
-import { formatCount } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
 import { askBackupRole, contentOf } from './backup-role.ts'
 
 export const backupList = defineCommand({

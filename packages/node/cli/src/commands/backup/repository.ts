@@ -2,11 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { encodeRecoveryKey, parseRecoveryKey } from '@hivemind/api'
 import { decodeText } from '@hivemind/base'
+import { type Context, usageError } from '@hivemind/command'
+import { readRecoveryKey } from '@hivemind/command/input'
 import { backupLocation } from '@hivemind/contracts'
 import { accessProblem, S3_VARIABLES } from '@hivemind/system/restic'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { readRecoveryKey } from '../secret/secret-input.ts'
 
 export interface Repository { readonly location: string, readonly keys: Readonly<Record<string, string>> }
 

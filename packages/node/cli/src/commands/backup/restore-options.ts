@@ -1,15 +1,14 @@
 /** Options and output of `backup restore` and `state import`. */
+import type { Context } from '@hivemind/command'
+import { readRecoveryKey } from '@hivemind/command/input'
+import { operator, runOffline, waitingPid } from '@hivemind/command/local-agent'
+import { fields, reasonOption } from '@hivemind/command/output'
 import { addressOptions, addressSettings } from '../../agent/address-options.ts'
-import { waitingPid } from '../../agent/data-directory.ts'
 import { checkedName, defaultName, waitUntilAnswering, waitUntilLeading } from '../../agent/first-start.ts'
-import { operator, runOffline } from '../../agent/offline.ts'
 import { startAgent, watchProcess } from '../../agent/start.ts'
-import type { Context } from '../../framework/context.ts'
-import { fields, reasonOption } from '../../output/reply.ts'
 import { explainRevoked } from '../person/login.ts'
 import { dryRunOption } from '../process/process-options.ts'
 import type { ForcedEntry } from '../recover/apply.ts'
-import { readRecoveryKey } from '../secret/secret-input.ts'
 
 export interface Restored {
   readonly id: string

@@ -4,16 +4,12 @@ import { join } from 'node:path'
 import type { Status } from '@hivemind/api'
 import { type Verdict, verdictOf } from '@hivemind/api/health'
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { readContexts } from '../../agent/contexts.ts'
-import { type Credentials, credentialsFor } from '../../agent/credentials.ts'
-import { defaultDataDir, type Environment, findAgent } from '../../agent/discovery.ts'
-import { type Context, dial, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { exitOfStatus, STATE_PAINTS } from '../../output/health.ts'
-import type { Result } from '../../output/output.ts'
-import { type Cell, renderTable } from '../../output/table.ts'
-import type { Paint, Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import {
+  type Context, type Credentials, credentialsFor, defaultDataDir, dial, type Environment, findAgent, pause,
+  readContexts, throwIfInterrupted, usageError
+} from '@hivemind/command'
+import { exitOfStatus, STATE_PAINTS } from '@hivemind/command/health'
+import { type Cell, type Paint, renderTable, type Result, showOrWatch, type Style } from '@hivemind/command/output'
 
 /** Clusters that answer within this time are shown together, in their order. */
 const TOGETHER_MS = 1_000

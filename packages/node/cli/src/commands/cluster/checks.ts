@@ -4,34 +4,15 @@ import { join } from 'node:path'
 import type { Meta, Status } from '@hivemind/api'
 import { hasNoQuorum, type Reason, verdictOf } from '@hivemind/api/health'
 import { formatSize, HivemindError } from '@hivemind/base'
-import { lastError, readSettings, runningPid } from '../../agent/data-directory.ts'
-import { formatDuration } from '../../output/units.ts'
+import { check, type Check, type Row, type Verdict } from '@hivemind/command/health'
+import { lastError, readSettings, runningPid } from '@hivemind/command/local-agent'
+import { formatDuration } from '@hivemind/command/output'
 import { VERSION } from '../../version.ts'
 import { joinRemedy, quorumRemedy } from './remedies.ts'
-
-export type Verdict = 'ok' | 'warning' | 'failing'
-export interface Check {
-  readonly scope: 'local' | 'cluster' | 'peer'
-  /** host:port of the peer, in a check of a peer. */
-  readonly peer?: string
-  readonly name: string
-  readonly verdict: Verdict
-  readonly found: string
-  readonly remedy: string
-}
 
 const FREE_DISK_MIN = 512 * 1024 * 1024
 const LOOP_DELAY_MAX_MS = 200
 const LAG_MAX = 1_000
-
-export type Row = readonly [name: string, verdict: Verdict, found: string, remedy?: string]
-export const check = (scope: Check['scope'], [name, verdict, found, remedy = '']: Row): Check => ({
-  scope,
-  name,
-  verdict,
-  found,
-  remedy: verdict === 'ok' ? '' : remedy
-})
 
 /** Check the data directory and the agent process. */
 export function localChecks (dataDir: string): Check[] {

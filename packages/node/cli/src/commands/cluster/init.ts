@@ -1,8 +1,9 @@
 /** `hivemind init`. */
 import { EXIT, type ExitCode } from '@hivemind/base'
+import { type Context, defaultDataDir, defineCommand } from '@hivemind/command'
+import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
+import { formatDuration } from '@hivemind/command/output'
 import { checkFree, defaultAddress } from '../../agent/address-options.ts'
-import { type AgentSettings, writeSettings } from '../../agent/data-directory.ts'
-import { defaultDataDir } from '../../agent/discovery.ts'
 import {
   checkedName,
   cleanUpAndThrow,
@@ -13,9 +14,6 @@ import {
   waitUntilLeading
 } from '../../agent/first-start.ts'
 import { runAgent } from '../../agent/start.ts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { formatDuration } from '../../output/units.ts'
 import { showRecoveryKey } from '../secret/secret-text.ts'
 
 export const init = defineCommand({

@@ -1,10 +1,9 @@
 /** `hivemind inventory`: the nodes in Ansible's two JSON formats, that of a file and that of a script. */
 import type { Member, Role } from '@hivemind/api'
 import { parsePeerAddress, parseSelector, selects } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { warnIfStale } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { showOrWatch, warnIfStale } from '@hivemind/command/output'
 
 type Variables = Readonly<Record<string, unknown>>
 

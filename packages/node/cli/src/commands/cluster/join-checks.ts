@@ -1,9 +1,9 @@
 /** `hivemind join --explain`: turns the join preflight of the agent into checks for each peer. */
 import type { JoinTokenText } from '@hivemind/api'
 import { areCompatible, type ErrorDetails, EXIT, type ExitCode } from '@hivemind/base'
-import { formatDuration } from '../../output/units.ts'
+import { type Check, check, type Row } from '@hivemind/command/health'
+import { formatDuration } from '@hivemind/command/output'
 import { VERSION } from '../../version.ts'
-import { type Check, check, type Row } from './checks.ts'
 
 /** A wrong clock does not prevent a join, because the leader checks the token. It does make logs misleading. */
 const SKEW_MOST_MS = 1_000

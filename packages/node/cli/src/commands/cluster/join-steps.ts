@@ -1,9 +1,7 @@
 /** Shows the progress of a join, step by step. */
 import type { Joining, JoinTokenText } from '@hivemind/api'
-import type { Progress } from '../../output/progress.ts'
-import { capabilities, missingText } from '../../output/status-text.ts'
-import { bar } from '../../output/terminal.ts'
-import { formatCount, formatDuration } from '../../output/units.ts'
+import { capabilities, missingText } from '@hivemind/command/health'
+import { bar, formatCount, formatDuration, type Progress } from '@hivemind/command/output'
 
 const STEPS = ['reach', 'cluster', 'approval', 'catch-up', 'requires', 'ready'] as const
 type Step = (typeof STEPS)[number]

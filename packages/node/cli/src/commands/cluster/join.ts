@@ -1,22 +1,16 @@
 /** `hivemind join PEER`. */
 import type { Client, JoinTokenText, Status } from '@hivemind/api'
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError, isSignedToken } from '@hivemind/base'
+import { type Context, defineCommand, errorOf, pause, throwIfInterrupted, usageError } from '@hivemind/command'
+import { checksText, missingText } from '@hivemind/command/health'
+import { readText } from '@hivemind/command/input'
+import { removeSettings, runOffline, stopAgents } from '@hivemind/command/local-agent'
+import { errorFromProblem, formatDuration } from '@hivemind/command/output'
 import { addressSettings, assertReachable, checkedAddresses } from '../../agent/address-options.ts'
-import { removeSettings } from '../../agent/data-directory.ts'
 import {checkedName, cleanUpAndThrow, defaultName, newAgentOptions, settingsFrom,
   startNewAgent, waitUntilAnswering
 } from '../../agent/first-start.ts'
 import { exitError, type StartedAgent } from '../../agent/start.ts'
-import { stopAgents } from '../../agent/stop.ts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { readText } from '../../framework/input.ts'
-import { usageError } from '../../framework/options.ts'
-import { checksText } from '../../output/checks-text.ts'
-import { errorFromProblem } from '../../output/reply.ts'
-import { missingText } from '../../output/status-text.ts'
-import { formatDuration } from '../../output/units.ts'
 import { waitForVoterChange } from '../cp/voter-wait.ts'
 import { exitOf, type PeerProbe, peerChecks } from './join-checks.ts'
 import { JoinSteps } from './join-steps.ts'
@@ -113,7 +107,6 @@ async function checkJoin (
   }
 ): Promise<ExitCode> {
   const claim = { name: checkedName(name ?? defaultName()), ...addressSettings({ listen, advertise }) }
-  const { runOffline } = await import('../../agent/offline.ts') // Loaded lazily, to keep a normal join fast.
   const request = { type: 'look', peers, ...claim, voter, replaces, token: text }
   const probes = await runOffline<readonly PeerProbe[]>(context, request)
   const groups = probes.map(probe => peerChecks(probe, { token, voter }))

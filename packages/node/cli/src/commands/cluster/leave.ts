@@ -1,12 +1,10 @@
 /** `hivemind leave`. */
 import type { Client, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { lastError, runningPid } from '../../agent/data-directory.ts'
-import { isLocal } from '../../agent/discovery.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { type Context, pause } from '../../framework/context.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { type Context, defineCommand, isLocal, pause } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { lastError, runningPid } from '@hivemind/command/local-agent'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { waitForVoterChange } from '../cp/voter-wait.ts'
 import { checkNoData } from '../node/node-data.ts'
 

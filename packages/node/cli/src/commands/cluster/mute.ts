@@ -1,11 +1,8 @@
 /** `hivemind problems mute` and `unmute`. */
 import { type ClusterProblem, errorOf } from '@hivemind/api'
 import { didYouMean, EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { formatDuration, printable, reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 const objectOperand = { name: 'OBJECT', about: 'What the problem is about, as hivemind problems shows it.' } as const
 const choiceOptions = {

@@ -1,6 +1,6 @@
 /** Whether the name servers of the cluster answer everybody, as they did by default in 0.1.0. */
 import type { Role } from '@hivemind/api'
-import type { Row } from './checks.ts'
+import type { Row } from '@hivemind/command/health'
 
 /** All addresses of a node: `0.0.0.0:53`, `[::]:53`. */
 const ANY = /^(?:0\.0\.0\.0|\[::\]):\d+$/

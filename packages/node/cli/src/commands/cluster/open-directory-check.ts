@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { openPlaces } from '@hivemind/api/open-permissions'
-import type { Row } from './checks.ts'
+import type { Row } from '@hivemind/command/health'
 
 export function openDirectoryRows (dataDir: string): readonly Row[] {
   if (!existsSync(dataDir)) return []

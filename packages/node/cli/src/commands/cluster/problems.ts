@@ -1,13 +1,9 @@
 /** `hivemind problems`. */
 import { INCOMPLETE, verdictOf } from '@hivemind/api/health'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { timeIn } from '../../framework/options.ts'
-import { endedText } from '../../output/ended-problems.ts'
-import { problemsText, reasonText } from '../../output/problems-text.ts'
-import { resultOf } from '../../output/reply.ts'
-import type { Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand, timeIn } from '@hivemind/command'
+import { endedText, problemsText, reasonText } from '@hivemind/command/health'
+import { resultOf, showOrWatch, type Style } from '@hivemind/command/output'
 
 export const problems = defineCommand({
   name: 'problems',

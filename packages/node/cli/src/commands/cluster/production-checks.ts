@@ -4,8 +4,8 @@
  */
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import type { Row } from '@hivemind/command/health'
 import { BACKUP_ROLE, DEPLOYER } from '@hivemind/contracts'
-import type { Row } from './checks.ts'
 
 const NOTIFIER_ROLE = 'hivemind-notifier'
 const NAMES_SHOWN = 8

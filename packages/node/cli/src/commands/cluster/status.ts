@@ -1,12 +1,8 @@
 /** `hivemind status`. */
-import { verdictOf } from '@hivemind/api/health'
-import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, isWide } from '../../framework/context.ts'
-import { exitOfStatus } from '../../output/health.ts'
-import type { Result } from '../../output/output.ts'
-import { statusText } from '../../output/status-text.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { EXIT, type ExitCode } from '@hivemind/base'
+import { defineCommand, isWide } from '@hivemind/command'
+import { readStatus } from '@hivemind/command/health'
+import { showOrWatch } from '@hivemind/command/output'
 
 export const status = defineCommand({
   name: 'status',
@@ -35,32 +31,3 @@ export const status = defineCommand({
     }, () => exit)
   }
 })
-
-/** @param all - include the distribution of nodes over the voters */
-export async function readStatus (
-  context: Pick<Context, 'client'>, all = false
-): Promise<{ shown: Result, exit: ExitCode }> {
-  const client = await context.client()
-  const [reply, peers, load] = await Promise.all([
-    client.call('status'), rowsOrNone(() => client.call('control-plane-list')),
-    all ? rowsOrNone(() => client.call('control-plane-load')) : []
-  ])
-  const verdict = verdictOf(reply.item, reply.meta)
-  const shown: Result = {
-    kind: reply.kind,
-    item: { ...reply.item, verdict, controlPlane: peers, ...all ? { controlPlaneLoad: load } : {} },
-    meta: reply.meta,
-    text: style => statusText(reply.item, peers, reply.meta, style, load)
-  }
-  return { shown, exit: exitOfStatus(verdict) }
-}
-
-/** The rows, or none while the agent has not joined and knows no control plane. */
-async function rowsOrNone<Row> (ask: () => Promise<{ readonly items: readonly Row[] }>): Promise<readonly Row[]> {
-  try {
-    return (await ask()).items
-  } catch (error) {
-    if (error instanceof HivemindError && error.details.exit !== EXIT.unreachable) return []
-    throw error
-  }
-}

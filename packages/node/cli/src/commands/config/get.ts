@@ -1,9 +1,6 @@
 /** `hivemind config get [KEY]`. */
-import { defineCommand } from '../../framework/command.ts'
-import { alternatives, usageError } from '../../framework/options.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { alternatives, defineCommand, usageError } from '@hivemind/command'
+import { ageText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const configGet = defineCommand({
   name: 'config get',

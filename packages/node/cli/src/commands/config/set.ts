@@ -1,7 +1,7 @@
 /** `hivemind config set` and `unset`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 const keyOperand = { name: 'KEY', about: 'Name of a setting from hivemind config get.' } as const
 

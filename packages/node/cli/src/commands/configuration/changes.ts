@@ -1,6 +1,6 @@
 /** Compares a configuration with a cluster, and makes the document that describes a cluster. Pure. */
+import { isRow } from '@hivemind/command/roles'
 import type { Remark } from '@hivemind/compose'
-import { isRow } from '../../framework/roles/answer-text.ts'
 import { type Configuration, errorAbout, FORMAT } from './file.ts'
 import { hide, restore } from './hidden.ts'
 import { type Change, type Cluster, type Entry, isSame, type Present, type Section, type Spec } from './section.ts'

@@ -1,7 +1,7 @@
 /** Reads what a configuration is compared with. */
 import type { Client } from '@hivemind/api'
-import type { Context } from '../../framework/context.ts'
-import { warnIfStale } from '../../output/reply.ts'
+import type { Context } from '@hivemind/command'
+import { warnIfStale } from '@hivemind/command/output'
 import type { Cluster, Section } from './section.ts'
 
 export async function readCluster (context: Context, client: Client, sections: readonly Section[]): Promise<Cluster> {

@@ -1,7 +1,7 @@
 /** Tells whether `plan` and `apply` are about the configuration of a cluster, or about a Compose file. */
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { readText } from '../../framework/input.ts'
-import { usageError } from '../../framework/options.ts'
+import { usageError } from '@hivemind/command'
+import { readText } from '@hivemind/command/input'
 
 const DEFAULT_FILES = ['hivemind.yaml', 'hivemind.yml']
 const COMPOSE_FILE = /^(docker-)?compose\.ya?ml$/

@@ -1,8 +1,7 @@
 /** `hivemind export`. */
 import { EXIT, parseName } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { parsedBy, usageError } from '../../framework/options.ts'
-import { splitWords } from '../../framework/resource-options.ts'
+import { defineCommand, parsedBy, usageError } from '@hivemind/command'
+import { splitWords } from '@hivemind/command/input'
 import { readCluster } from './cluster.ts'
 
 export const exportConfiguration = defineCommand({

@@ -1,8 +1,8 @@
 /** Reads configuration files, and checks what needs no cluster. Pure. See docs/how-to/configuration.md. */
 import { didYouMean, NAMES } from '@hivemind/base'
+import { isRow } from '@hivemind/command/roles'
 import { RefusedFile, type Remark, readYaml } from '@hivemind/compose'
 import type * as z from 'zod'
-import { isRow } from '../../framework/roles/answer-text.ts'
 import type { Entry, Place, Section, Spec } from './section.ts'
 import { sectionsWith } from './sections/index.ts'
 import { isTeamKind, RESOURCES } from './sections/team-kinds.ts'

@@ -1,10 +1,8 @@
 /** `hivemind plan` and `hivemind apply` for the configuration of a cluster. See docs/how-to/configuration.md. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, errorOf, usageError } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
 import { readText } from '@hivemind/compose'
-import { errorOf } from '../../errors.ts'
-import { confirm } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
 import { compare } from './changes.ts'
 import { readCluster } from './cluster.ts'
 import { FILE_LIMITS, readConfiguration } from './file.ts'

@@ -1,6 +1,5 @@
 /** Shows a plan, and what has become of it. Pure. */
-import type { Result } from '../../output/output.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
+import { paint, printable, type Result, type Style } from '@hivemind/command/output'
 import { fieldsOf } from './changes.ts'
 import { type Step, titleOf } from './plan.ts'
 import type { Change } from './section.ts'

@@ -8,8 +8,8 @@
  */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { errorOf } from '@hivemind/command'
 import type { Remark } from '@hivemind/compose'
-import { errorOf } from '../../errors.ts'
 import { errorAbout } from './file.ts'
 import {
   ANY_ROLE, type Change, isPassing, isSame, type Outcome, pickFields, type Report, type Session, type Spec

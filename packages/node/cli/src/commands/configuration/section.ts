@@ -1,9 +1,9 @@
 /** A section of a configuration file, such as `routes`: how its entries are read, compared, checked and written. */
 import type { Client, CronJob, Kind, Resource, Role } from '@hivemind/api'
 import { canonical, HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
 import type { Remark } from '@hivemind/compose'
 import * as z from 'zod'
-import type { Context } from '../../framework/context.ts'
 
 /** The fields of an entry, without defaults. Two that mean the same are equal. */
 export type Spec = Resource['definition']

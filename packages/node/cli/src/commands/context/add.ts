@@ -2,12 +2,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { changeContexts, readContexts, type SavedContext } from '../../agent/contexts.ts'
-import { defaultDataDir, type Environment } from '../../agent/discovery.ts'
+import {
+  changeContexts, defaultDataDir, defineCommand, dial, type Environment, readContexts, type SavedContext, usageError
+} from '@hivemind/command'
 import { signIn } from '../../agent/sign-in.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { dial } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
 
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
 

@@ -1,9 +1,8 @@
 /** `hivemind context list`. */
 import { readAccessToken } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
-import { readContexts } from '../../agent/contexts.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { renderTable } from '../../output/table.ts'
+import { defineCommand, readContexts } from '@hivemind/command'
+import { renderTable } from '@hivemind/command/output'
 
 export const contextList = defineCommand({
   name: 'context list',

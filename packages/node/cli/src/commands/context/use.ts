@@ -1,8 +1,6 @@
 /** `hivemind context use NAME` and `hivemind context remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { changeContexts, contextNamed } from '../../agent/contexts.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
+import { changeContexts, contextNamed, defineCommand, usageError } from '@hivemind/command'
 
 export const contextUse = defineCommand({
   name: 'context use',

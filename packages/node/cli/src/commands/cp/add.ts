@@ -1,7 +1,7 @@
 /** `hivemind cp add NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { waitForVoterChange } from './voter-wait.ts'
 
 export const cpAdd = defineCommand({

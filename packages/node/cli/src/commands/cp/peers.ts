@@ -1,11 +1,7 @@
 /** `hivemind cp peers`. */
 import type { ControlPlanePeer } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { conditionWord, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { formatCount } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { conditionWord, formatCount, renderTable, resultOf, showOrWatch, type Style } from '@hivemind/command/output'
 import { membershipText } from '../node/list.ts'
 
 export const cpPeers = defineCommand({

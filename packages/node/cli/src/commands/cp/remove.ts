@@ -1,8 +1,8 @@
 /** `hivemind cp remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { waitForVoterChange } from './voter-wait.ts'
 
 export const cpRemove = defineCommand({

@@ -1,9 +1,9 @@
 /** `hivemind cp replace OLD NEW`. */
 import type { Client, Member } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { waitForVoterChange } from './voter-wait.ts'
 
 export const cpReplace = defineCommand({

@@ -1,7 +1,7 @@
 /** `hivemind cp transfer [NAME]`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { showReply } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
 
 export const cpTransfer = defineCommand({
   name: 'cp transfer',

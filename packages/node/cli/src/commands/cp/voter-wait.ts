@@ -1,9 +1,8 @@
 /** Waits until a node starts or stops voting. */
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { formatCount, formatDuration } from '../../output/units.ts'
+import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { formatCount, formatDuration } from '@hivemind/command/output'
 
 const POLL_MS = 150
 

@@ -1,7 +1,7 @@
 /** `hivemind cron add NAME SCHEDULE ROLE ACTION`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { taskOf, taskOptions } from '../task/task-options.ts'
 import { localTime } from './cron-text.ts'
 

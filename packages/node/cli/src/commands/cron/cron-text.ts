@@ -1,9 +1,6 @@
 /** Scheduled jobs as text. */
 import type { CronJob } from '@hivemind/api'
-import { ageText, fields } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { printable, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import { ageText, fields, formatDuration, printable, renderTable, type Style } from '@hivemind/command/output'
 
 const CATCH_UP: Readonly<Record<CronJob['catchUp'], string>> = {
   skip: 'skip', last: 'run once', all: 'run all'

@@ -1,7 +1,6 @@
 /** `hivemind cron history NAME`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { ticksTable } from './cron-text.ts'
 
 export const cronHistory = defineCommand({

@@ -1,8 +1,7 @@
 /** `hivemind cron pause` and `resume`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { type Context, defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const cronPause = defineCommand({
   name: 'cron pause',

@@ -1,7 +1,7 @@
 /** `hivemind cron remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const cronRemove = defineCommand({
   name: 'cron remove',

@@ -1,7 +1,6 @@
 /** `hivemind cron show NAME`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { jobText } from './cron-text.ts'
 
 export const cronShow = defineCommand({

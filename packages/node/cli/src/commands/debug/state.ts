@@ -1,7 +1,6 @@
 /** `hivemind debug state`. */
-import { defineCommand } from '../../framework/command.ts'
-import { fields, resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { fields, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const debugState = defineCommand({
   name: 'debug state',

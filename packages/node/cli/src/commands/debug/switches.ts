@@ -1,11 +1,8 @@
 /** `hivemind debug log-level` and `debug trace`. */
 import type { Args, DebugSettings } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand, type Values } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { ageText, fields, reasonOf, resultOf } from '../../output/reply.ts'
-import { printable, type Style } from '../../output/terminal.ts'
+import { type Context, defineCommand, usageError, type Values } from '@hivemind/command'
+import { ageText, fields, printable, reasonOf, resultOf, type Style } from '@hivemind/command/output'
 
 const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'reset'] as const
 const FOR_MS = { standard: 3_600_000, max: 7 * 24 * 3_600_000 } as const

@@ -1,10 +1,8 @@
 /** `hivemind dns check`. */
 import { EXIT } from '@hivemind/base'
-import { type DnsCheck, type DnsDriver, queryRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, showReply } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, paint, printable, renderTable, showReply, type Style } from '@hivemind/command/output'
+import { type DnsCheck, type DnsDriver, queryRole } from '@hivemind/command/roles'
 
 export const dnsCheck = defineCommand({
   name: 'dns check',

@@ -1,10 +1,10 @@
 /** `hivemind dns delete NAME TYPE`. */
 
 import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { DNS_RECORD } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
 import { recordFrom, resourceName } from './record.ts'
 
 export const dnsDelete = defineCommand({

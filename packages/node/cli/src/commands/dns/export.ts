@@ -1,8 +1,8 @@
 /** `hivemind dns export`. */
 import { EXIT } from '@hivemind/base'
-import { type DnsExport, queryRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { showReply } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
+import { type DnsExport, queryRole } from '@hivemind/command/roles'
 
 export const dnsExport = defineCommand({
   name: 'dns export',

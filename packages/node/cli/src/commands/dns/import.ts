@@ -2,13 +2,10 @@
 
 import type { Client, ResourceOutcome } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, parseDomainName } from '@hivemind/base'
+import { type Context, defineCommand, parsedBy, usageError } from '@hivemind/command'
+import { readText } from '@hivemind/command/input'
+import { checkOption, dryRunOf, paint, printable, reasonOf, reasonOption, type Style } from '@hivemind/command/output'
 import { DNS_RECORD } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { readText } from '../../framework/input.ts'
-import { parsedBy, usageError } from '../../framework/options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption } from '../../output/reply.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
 import { definitionOf, resourceName } from './record.ts'
 import { FILE_FORMATS, type RecordFile, type RecordSet, readRecordFile } from './record-file.ts'
 

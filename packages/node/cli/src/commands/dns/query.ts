@@ -1,9 +1,9 @@
 /** `hivemind dns query NAME [TYPE]`. */
 import { EXIT } from '@hivemind/base'
-import { type DnsAnswer, queryRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
+import { type DnsAnswer, queryRole } from '@hivemind/command/roles'
 import { dnsAnswerText } from '../../output/dns-text.ts'
-import { showReply } from '../../output/reply.ts'
 
 export const dnsQuery = defineCommand({
   name: 'dns query',

@@ -3,8 +3,8 @@
 import { hash } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { NAMES, parseDomainName } from '@hivemind/base'
+import { alternatives, parsedBy, usageError } from '@hivemind/command'
 import type { DNS_RECORD, InputOf } from '@hivemind/contracts'
-import { alternatives, parsedBy, usageError } from '../../framework/options.ts'
 
 /** The value format of each record type. */
 const FORMS: Readonly<Record<string, { readonly form: string, readonly fits: (text: string) => boolean }>> = {

@@ -1,10 +1,9 @@
 /** `hivemind dns records [NAME]`. */
 
-import { type DnsRecords, queryRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
+import { type DnsRecords, queryRole } from '@hivemind/command/roles'
 import { recordTable } from '../../output/dns-text.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
 
 export const dnsRecords = defineCommand({
   name: 'dns records',

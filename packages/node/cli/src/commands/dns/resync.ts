@@ -1,9 +1,9 @@
 /** `hivemind dns resync`. */
 import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { askRole, type DnsZones } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { showReply } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
+import { askRole, type DnsZones } from '@hivemind/command/roles'
 
 export const dnsResync = defineCommand({
   name: 'dns resync',

@@ -1,10 +1,9 @@
 /** `hivemind dns set NAME TYPE VALUE...`. */
 
 import { EXIT, HivemindError } from '@hivemind/base'
+import { alternatives, defineCommand, usageError } from '@hivemind/command'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { DNS_RECORD } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { alternatives, usageError } from '../../framework/options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
 import { definitionOf, RECORD_TYPES, recordFrom, resourceName } from './record.ts'
 
 export const dnsSet = defineCommand({

@@ -1,11 +1,8 @@
 /** `hivemind dns zones`. */
 
-import { type DnsZones, queryRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { renderTable, resultOf, showOrWatch, type Style } from '@hivemind/command/output'
+import { type DnsZones, queryRole } from '@hivemind/command/roles'
 
 export const dnsZones = defineCommand({
   name: 'dns zones',

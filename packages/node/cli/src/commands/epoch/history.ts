@@ -1,10 +1,7 @@
 /** `hivemind epoch history`. */
 import type { EpochState } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, renderTable, resultOf, showOrWatch, type Style } from '@hivemind/command/output'
 
 export const epochHistory = defineCommand({
   name: 'epoch history',

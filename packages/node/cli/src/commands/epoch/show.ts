@@ -1,7 +1,6 @@
 /** `hivemind epoch show`. */
-import { defineCommand } from '../../framework/command.ts'
-import { fields, resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { fields, resultOf, showOrWatch } from '@hivemind/command/output'
 import { historyTable } from './history.ts'
 
 export const epochShow = defineCommand({

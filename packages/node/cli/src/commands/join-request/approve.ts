@@ -1,9 +1,8 @@
 /** `hivemind join-request approve` and `deny`. */
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { canAsk, confirmOnTerminal } from '../../framework/confirm.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { canAsk, confirmOnTerminal } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { requestIdOf, requestOperand } from './lookup.ts'
 import { replacementText } from './replacement-text.ts'
 

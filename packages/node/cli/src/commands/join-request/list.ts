@@ -1,8 +1,6 @@
 /** `hivemind join-request list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, emptyText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const joinRequestList = defineCommand({
   name: 'join-request list',

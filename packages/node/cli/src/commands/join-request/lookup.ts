@@ -1,6 +1,6 @@
 /** Finds a join request by its ID, or by the name of the node that waits. */
 import type { Client } from '@hivemind/api'
-import { usageError } from '../../framework/options.ts'
+import { usageError } from '@hivemind/command'
 
 export const requestOperand = {
   name: 'ID', about: 'ID of a request from hivemind join-request list, or the name of a node that waits.'

@@ -1,8 +1,6 @@
 /** `hivemind join-request show ID`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, fields, resultOf } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, fields, printable, resultOf, showOrWatch } from '@hivemind/command/output'
 import { requestIdOf, requestOperand } from './lookup.ts'
 import { replacementText } from './replacement-text.ts'
 

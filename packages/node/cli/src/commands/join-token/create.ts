@@ -1,9 +1,8 @@
 /** `hivemind join-token create`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { parseTags, splitWords } from '../../framework/resource-options.ts'
-import { reasonOf, reasonOption, showReply } from '../../output/reply.ts'
-import { formatDuration } from '../../output/units.ts'
+import { defineCommand } from '@hivemind/command'
+import { parseTags, splitWords } from '@hivemind/command/input'
+import { formatDuration, reasonOf, reasonOption, showReply } from '@hivemind/command/output'
 
 export const joinTokenCreate = defineCommand({
   name: 'join-token create',

@@ -1,8 +1,8 @@
 /** `hivemind join-token revoke ID`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 
 export const joinTokenRevoke = defineCommand({
   name: 'join-token revoke',

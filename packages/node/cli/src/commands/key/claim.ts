@@ -1,8 +1,7 @@
 /** `hivemind key claim` and `release`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 const keyOperand = { name: 'KEY', about: 'Key as FAMILY-VALUE, such as ip-10.0.0.5.' } as const
 

@@ -1,9 +1,7 @@
 /** `hivemind key list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { ageText, emptyText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const keyList = defineCommand({
   name: 'key list',

@@ -1,8 +1,8 @@
 /** `hivemind kind define KIND SCHEMA`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { parseJsonObject } from '../../framework/input.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { parseJsonObject } from '@hivemind/command/input'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const kindDefine = defineCommand({
   name: 'kind define',

@@ -1,8 +1,6 @@
 /** `hivemind kind list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const kindList = defineCommand({
   name: 'kind list',

@@ -1,11 +1,7 @@
 /** `hivemind lab app`. */
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { socketAddr } from '../../agent/discovery.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, dial, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { paint } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import { type Context, defineCommand, dial, pause, socketAddr, throwIfInterrupted, usageError } from '@hivemind/command'
+import { formatDuration, paint } from '@hivemind/command/output'
 import { type Rollout, rolloutText } from '../application/follow.ts'
 import { BUSYBOX, composeFileOf, HOST, IMAGE, writeImage, writeVersion } from './app/shop.ts'
 import { explainCreated, lastExplained } from './demo/explanations.ts'

@@ -1,7 +1,7 @@
 /** `hivemind lab down`. */
 import { EXIT } from '@hivemind/base'
-import { stopAgents } from '../../agent/stop.ts'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
+import { stopAgents } from '@hivemind/command/local-agent'
 import { deleteLab, labDirOf, requireLab, runningOf } from './lab-file.ts'
 
 const STOP_MS = 10_000

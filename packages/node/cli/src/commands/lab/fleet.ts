@@ -1,9 +1,7 @@
 /** `hivemind lab fleet`. */
 import { Resolver } from 'node:dns/promises'
 import { EXIT, type ExitCode, LIMITS } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
+import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { lastExplained } from './demo/explanations.ts'
 import { countOrphans } from './demo/machines.ts'
 import { requirePrograms } from './demo/programs.ts'

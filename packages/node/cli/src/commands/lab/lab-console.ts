@@ -2,8 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { Server } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { socketAddr } from '../../agent/discovery.ts'
-import type { Context } from '../../framework/context.ts'
+import { type Context, socketAddr } from '@hivemind/command'
 import { isOwnNetwork } from './fleet/own-network.ts'
 
 /** Opens a port, hands the socket to its parent, and ends. */
@@ -21,7 +20,7 @@ export async function openLabConsole (context: Context, dataDir: string): Promis
 async function open ({ closing }: Context, dataDir: string): Promise<string> {
   const listen = isOwnNetwork(networkInterfaces()) ? await listenOutside() : 0
   if (listen === null) return `Console, in another terminal: hivemind ui --data-dir ${dataDir}`
-  const { ConsoleProxy } = await import('../../console/proxy.ts')
+  const { ConsoleProxy } = await import('@hivemind/command/console')
   const proxy = await ConsoleProxy.open({ addr: socketAddr(dataDir), credentials: {}, writes: false, listen })
   closing.push(() => proxy.close())
   return `Console: ${proxy.link}`

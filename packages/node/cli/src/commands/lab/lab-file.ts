@@ -3,11 +3,9 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { defaultLabDir, type Environment, errorOf } from '@hivemind/command'
+import { type RunningAgent, runningPid } from '@hivemind/command/local-agent'
 import { replaceFileSync } from '@hivemind/system'
-import { runningPid } from '../../agent/data-directory.ts'
-import { defaultLabDir, type Environment } from '../../agent/discovery.ts'
-import type { RunningAgent } from '../../agent/stop.ts'
-import { errorOf } from '../../errors.ts'
 
 export interface LabAgent {
   readonly name: string

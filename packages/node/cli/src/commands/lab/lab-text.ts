@@ -1,12 +1,9 @@
 /** Shows a lab: its agents, its status, and commands to try. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { runningPid } from '../../agent/data-directory.ts'
-import { defaultLabDir, socketAddr } from '../../agent/discovery.ts'
-import { type Context, dial } from '../../framework/context.ts'
-import type { Result } from '../../output/output.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { readStatus } from '../cluster/status.ts'
+import { type Context, defaultLabDir, dial, socketAddr } from '@hivemind/command'
+import { readStatus } from '@hivemind/command/health'
+import { runningPid } from '@hivemind/command/local-agent'
+import { renderTable, type Result, type Style } from '@hivemind/command/output'
 import type { Lab } from './lab-file.ts'
 
 const DEADLINE_MS = 2_000

@@ -1,8 +1,7 @@
 /** Starts a lab with the same commands that a user would type, and prints them. */
 import { type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import type { CommandIo, Context } from '../../framework/context.ts'
-import { paint } from '../../output/terminal.ts'
+import { type CommandIo, type Context, errorOf } from '@hivemind/command'
+import { paint } from '@hivemind/command/output'
 import { type Lab, type LabAgent, writeLab } from './lab-file.ts'
 
 /** Many agents start at once, perhaps on a small computer. */

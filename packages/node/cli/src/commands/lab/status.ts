@@ -1,7 +1,7 @@
 /** `hivemind lab status`. */
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { showOrWatch } from '@hivemind/command/output'
 import { labDirOf, requireLab } from './lab-file.ts'
 import { showLab } from './lab-text.ts'
 

@@ -1,14 +1,10 @@
 /** `hivemind lab vm`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { socketAddr } from '../../agent/discovery.ts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, dial, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import {
+  type Context, defineCommand, dial, errorOf, pause, socketAddr, throwIfInterrupted, usageError
+} from '@hivemind/command'
+import { formatDuration, renderTable, type Style } from '@hivemind/command/output'
 import { explainCreated, lastExplained } from './demo/explanations.ts'
 import { requirePrograms } from './demo/programs.ts'
 import { inDemoDirectory } from './demo/run-demo.ts'

@@ -1,10 +1,7 @@
 /** `hivemind lab web`. */
 import { EXIT, type ExitCode, LIMITS } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, pause } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { paint, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import { type Context, defineCommand, pause, usageError } from '@hivemind/command'
+import { formatDuration, paint, type Style } from '@hivemind/command/output'
 import { lastExplained } from './demo/explanations.ts'
 import { replayDecisions } from './demo/machines.ts'
 import { requirePrograms } from './demo/programs.ts'

@@ -2,11 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import type { AppendResult, Client, NewEvent } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, parseJson } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { jsonArgument, textLines } from '../../framework/input.ts'
-import { usageError } from '../../framework/options.ts'
-import { errorFromProblem, logPositionText, reasonOf, reasonOption } from '../../output/reply.ts'
+import { type Context, defineCommand, usageError } from '@hivemind/command'
+import { jsonArgument, textLines } from '@hivemind/command/input'
+import { errorFromProblem, logPositionText, reasonOf, reasonOption } from '@hivemind/command/output'
 
 /** Events in one request. */
 const BATCH = 256

@@ -1,8 +1,8 @@
 /** `hivemind log export`. */
 import { once } from 'node:events'
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { terminalText } from '../../output/terminal.ts'
+import { defineCommand } from '@hivemind/command'
+import { terminalText } from '@hivemind/command/output'
 
 export const logExport = defineCommand({
   name: 'log export',

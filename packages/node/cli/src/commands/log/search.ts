@@ -1,11 +1,9 @@
 /** `hivemind log search`. */
 import { type Client, isActor, isObject, type LogRow, resourceIn, textsIn } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { timeIn } from '../../framework/options.ts'
+import { type Context, defineCommand, timeIn } from '@hivemind/command'
+import { resultOf } from '@hivemind/command/output'
 import { rowText } from '../../output/log-text.ts'
-import { resultOf } from '../../output/reply.ts'
 
 const PAGE = 1_000
 /** Leaders' clocks may differ, so the times of the log are not quite in order. */

@@ -1,9 +1,7 @@
 /** `hivemind log show N`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { ageText, fields, showReply } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { ageText, fields, printable, showReply } from '@hivemind/command/output'
 
 export const logShow = defineCommand({
   name: 'log show',

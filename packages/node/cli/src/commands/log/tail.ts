@@ -1,10 +1,9 @@
 /** `hivemind log tail`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
+import { type Context, defineCommand } from '@hivemind/command'
+import { resultOf, warnIfStale } from '@hivemind/command/output'
 import { rowText } from '../../output/log-text.ts'
-import { resultOf, warnIfStale } from '../../output/reply.ts'
 
 export const logTail = defineCommand({
   name: 'log tail',

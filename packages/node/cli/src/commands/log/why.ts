@@ -2,13 +2,11 @@
 import { hash } from 'node:crypto'
 import type { Client, Explanation, Reply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
+import { type Context, defineCommand } from '@hivemind/command'
+import { type Answer, explanationsText, localZone } from '@hivemind/command/health'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { parseMatch, routeKey, routeName } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
 import { loggedErrors } from '../application/logs/logged-errors.ts'
-import { type Answer, explanationsText, localZone } from './why-text.ts'
 
 const PATH_PARTS_MAX = 4
 

@@ -1,10 +1,7 @@
 /** `hivemind member list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { conditionWord, resultOf } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import { formatDuration } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { conditionWord, emptyText, formatDuration, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const memberList = defineCommand({
   name: 'member list',

@@ -1,11 +1,9 @@
 /** `hivemind member why NAME`. */
 import type { MemberWhy } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, conditionWord, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import {
+  ageText, conditionWord, formatDuration, paint, printable, renderTable, resultOf, showOrWatch, type Style
+} from '@hivemind/command/output'
 
 export const memberWhy = defineCommand({
   name: 'member why',

@@ -1,10 +1,8 @@
 /** `hivemind node drain NAME`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, pause } from '../../framework/context.ts'
-import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
+import { type Context, defineCommand, errorOf, pause } from '@hivemind/command'
+import { reasonOf, reasonOption, resultOf } from '@hivemind/command/output'
 import { dryRunOption, processPositionText } from '../process/process-options.ts'
 import { dataMoved, drainForecast } from './node-data.ts'
 

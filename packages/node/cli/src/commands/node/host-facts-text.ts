@@ -1,8 +1,7 @@
 /** Facts about the host of a node as text. All values come from that node and are not trusted. */
 import type { HostFacts, Seen } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
-import { ageText } from '../../output/reply.ts'
-import { printable, type Style } from '../../output/terminal.ts'
+import { ageText, printable, type Style } from '@hivemind/command/output'
 
 type Row = readonly [name: string, value: string]
 

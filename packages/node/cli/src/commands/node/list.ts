@@ -1,11 +1,10 @@
 /** `hivemind node list`. */
 import type { Member } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { ageText, conditionWord, resultOf } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import {
+  ageText, conditionWord, emptyText, renderTable, resultOf, showOrWatch, type Style
+} from '@hivemind/command/output'
 
 export const nodeList = defineCommand({
   name: 'node list',

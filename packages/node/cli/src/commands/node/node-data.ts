@@ -1,7 +1,7 @@
 /** Data on a node, such as guests: it prevents a removal, and a drain waits until it has moved. */
 import type { Client, MemberShown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { type Context, pause } from '../../framework/context.ts'
+import { type Context, pause } from '@hivemind/command'
 
 const POLL_MS = 500
 /** A problem that lasts so long does not go away by itself. */

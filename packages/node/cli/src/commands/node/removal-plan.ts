@@ -4,7 +4,7 @@
  */
 import type { Client, MemberShown, Process } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import type { Context } from '../../framework/context.ts'
+import type { Context } from '@hivemind/command'
 import { waitForProcesses } from '../process/process-options.ts'
 
 export interface RemovalStep {

@@ -1,9 +1,8 @@
 /** `hivemind node remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '@hivemind/command/output'
 import { dryRunOption } from '../process/process-options.ts'
 import { checkNoData, listNames } from './node-data.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal-plan.ts'

@@ -1,8 +1,8 @@
 /** `hivemind node rename NAME NEW`. */
 import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { checkedName } from '../../agent/first-start.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
 
 export const nodeRename = defineCommand({
   name: 'node rename',

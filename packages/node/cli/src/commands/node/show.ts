@@ -1,9 +1,6 @@
 /** `hivemind node show NAME`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, fields, resultOf } from '../../output/reply.ts'
-import { paint, printable } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, fields, formatDuration, paint, printable, resultOf, showOrWatch } from '@hivemind/command/output'
 import { factRows, seenRows } from './host-facts-text.ts'
 import { membershipText, nodeState, tagsText } from './list.ts'
 

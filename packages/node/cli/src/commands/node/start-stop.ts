@@ -1,9 +1,8 @@
 /** `hivemind node start` and `node stop`: all managed processes of a node. */
 import type { Process } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { reasonOf } from '../../output/reply.ts'
+import { type Context, defineCommand } from '@hivemind/command'
+import { reasonOf } from '@hivemind/command/output'
 import { hasSettled, type StateOptions, stateOptions, waitForProcesses } from '../process/process-options.ts'
 
 const operands = [{ name: 'NAME', about: 'Name or ID of a node.' }] as const

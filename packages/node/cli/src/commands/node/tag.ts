@@ -1,8 +1,8 @@
 /** `hivemind node tag NAME TAG...`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { parseTags } from '../../framework/resource-options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { parseTags } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const nodeTag = defineCommand({
   name: 'node tag',

@@ -1,7 +1,6 @@
 /** Nodes and resources as a tree. */
 import type { Member, Resource } from '@hivemind/api'
-import { conditionWord } from '../../output/reply.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
+import { conditionWord, paint, printable, type Style } from '@hivemind/command/output'
 
 interface Branch { readonly line: string, readonly above: string, readonly id: string }
 

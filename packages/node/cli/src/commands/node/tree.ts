@@ -1,8 +1,7 @@
 /** `hivemind node tree`. */
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { treeText, withParents } from './tree-text.ts'
 
 export const nodeTree = defineCommand({

@@ -1,8 +1,7 @@
 /** `hivemind person change NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { permissionIn, permissionOption } from '../access-token/permission.ts'
 
 const { default: _viewer, ...required } = permissionOption

@@ -1,6 +1,6 @@
 /** `hivemind person link NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { createLogin, explainLogin, tokenTtlOption } from './login.ts'
 
 export const personLink = defineCommand({

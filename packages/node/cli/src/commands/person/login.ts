@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { type Client, loginLink, newLogin } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import type { Context } from '../../framework/context.ts'
+import type { Context } from '@hivemind/command'
 
 const VALID_MS = 10 * 60_000
 

@@ -1,7 +1,7 @@
 /** `hivemind process add ROLE`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, resultOf } from '@hivemind/command/output'
 import { configurationText } from './configuration-text.ts'
 import { dryRunOption, processPositionText, settingsOf, waitForProcesses, waitOptions } from './process-options.ts'
 import { processTable } from './process-text.ts'

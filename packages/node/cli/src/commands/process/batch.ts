@@ -4,8 +4,8 @@
  */
 import type { Client, Process } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { renderTable } from '../../output/table.ts'
+import { type Context, pause, throwIfInterrupted } from '@hivemind/command'
+import { renderTable } from '@hivemind/command/output'
 import { dependenciesOf, stagesOf } from './dependency-order.ts'
 import { hasSettled, type StateOptions } from './process-options.ts'
 import { stateCell } from './process-text.ts'

@@ -1,6 +1,6 @@
 /** The configuration of a process as environment variables, JSON or a systemd unit, exactly as its agent starts it. */
 import type { Process } from '@hivemind/api'
-import { usageError } from '../../framework/options.ts'
+import { usageError } from '@hivemind/command'
 
 export const CONFIGURATION_FORMS = ['env', 'json', 'systemd'] as const
 export type ConfigurationForm = (typeof CONFIGURATION_FORMS)[number]

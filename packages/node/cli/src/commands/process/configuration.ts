@@ -1,6 +1,6 @@
 /** `hivemind process configuration NAME...`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { configurationOf, configurationText } from './configuration-text.ts'
 
 export const processConfiguration = defineCommand({

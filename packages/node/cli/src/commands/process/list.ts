@@ -1,7 +1,6 @@
 /** `hivemind process list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { processTable } from './process-text.ts'
 
 export const processList = defineCommand({

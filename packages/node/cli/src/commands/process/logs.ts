@@ -1,9 +1,7 @@
 /** `hivemind process logs NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { pause } from '../../framework/context.ts'
-import { resultOf } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
+import { defineCommand, pause } from '@hivemind/command'
+import { printable, resultOf } from '@hivemind/command/output'
 import { processOperand } from './process-options.ts'
 
 const POLL_MS = 500

@@ -1,11 +1,9 @@
 /** Options of the process commands, and waiting for a process to reach its desired state. */
 import type { Process, ProcessWritten, Written } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import { type Context, pause } from '../../framework/context.ts'
-import { parsePairs, splitWords } from '../../framework/resource-options.ts'
-import { type Envelope, logPositionText, reasonOf, reasonOption, resultOf } from '../../output/reply.ts'
-import type { Style } from '../../output/terminal.ts'
+import { type Context, errorOf, pause } from '@hivemind/command'
+import { parsePairs, splitWords } from '@hivemind/command/input'
+import { type Envelope, logPositionText, reasonOf, reasonOption, resultOf, type Style } from '@hivemind/command/output'
 
 export const dryRunOption = {
   kind: 'flag', about: 'Show what would happen, without changing anything.'

@@ -1,9 +1,8 @@
 /** Processes as text. */
 import type { Process, ProcessState } from '@hivemind/api'
-import { ageText, fields } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import { type Paint, paint, printable, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import {
+  ageText, emptyText, fields, formatDuration, type Paint, paint, printable, renderTable, type Style
+} from '@hivemind/command/output'
 
 const COLOURS: Readonly<Record<ProcessState, Paint | null>> = {
   STARTING: 'yellow', ONLINE: 'green', STOPPING: 'yellow', OFFLINE: 'dim', FAILED: 'red', UNKNOWN: 'dim'

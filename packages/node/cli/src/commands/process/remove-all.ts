@@ -1,9 +1,8 @@
 /** `hivemind process remove --all --on NODE`: stop and remove the processes of a node, which stays a member. */
 import type { Client, Process } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
-import { confirm } from '../../framework/confirm.ts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
+import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
 import { changeProcesses, isIncomplete, type Outcome, outcome, showOutcomes, unreachableNodes } from './batch.ts'
 import type { StateOptions } from './process-options.ts'
 import { type Selection, selectProcesses } from './selection.ts'

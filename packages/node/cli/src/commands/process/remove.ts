@@ -1,9 +1,8 @@
 /** `hivemind process remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, yesOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { dryRunOption, showProcessWritten, waitForProcesses, waitOptions } from './process-options.ts'
 import { removeAll } from './remove-all.ts'
 import { nameOrAll, optionalProcessOperand, selectionOptions } from './selection.ts'

@@ -1,6 +1,6 @@
 /** `hivemind process reset`. */
 import type { Process } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { changeProcesses, type Outcome, outcome, showOutcomes } from './batch.ts'
 import { stateOptions } from './process-options.ts'
 import { nameOrAll, optionalProcessOperand, selectionOptions, selectProcesses } from './selection.ts'

@@ -1,7 +1,6 @@
 /** `--all` and its filters: which processes a command is about. */
 import type { Client, Process } from '@hivemind/api'
-import type { Values } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
+import { usageError, type Values } from '@hivemind/command'
 
 export const selectionOptions = {
   all: { kind: 'flag', about: 'All processes of the cluster, or all that the filters select, instead of NAME.' },

@@ -1,8 +1,8 @@
 /** `hivemind process stop --all` and `process start --all`. */
 import type { Client, Process } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
-import { confirm } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
+import type { Context } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
 import { changeProcesses, type Outcome, outcome, showOutcomes } from './batch.ts'
 import type { StateOptions } from './process-options.ts'
 import { type Selection, selectProcesses } from './selection.ts'

@@ -1,7 +1,6 @@
 /** `hivemind process start`, `stop` and `restart`. */
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { yesOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { yesOption } from '@hivemind/command/output'
 import { changeProcessState, processOperand, stateOptions } from './process-options.ts'
 import { nameOrAll, optionalProcessOperand, selectionOptions } from './selection.ts'
 import { startAll, stopAll } from './start-stop-all.ts'

@@ -1,11 +1,10 @@
 /** `hivemind recover apply`. */
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { operator, runOffline } from '../../agent/offline.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOption, yesOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { operator, runOffline } from '@hivemind/command/local-agent'
+import { reasonOption, yesOption } from '@hivemind/command/output'
 import { explainRevoked } from '../person/login.ts'
 
 /** The entry with which a recovery or a restore begins, and how many tokens it has ended. */

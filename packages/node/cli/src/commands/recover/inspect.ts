@@ -1,9 +1,9 @@
 /** `hivemind recover inspect`. */
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { runOffline } from '../../agent/offline.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { fields } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { runOffline } from '@hivemind/command/local-agent'
+import { fields } from '@hivemind/command/output'
 
 interface Report {
   readonly name: string

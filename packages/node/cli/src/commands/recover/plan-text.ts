@@ -1,8 +1,6 @@
 /** The text form of a recovery plan: who continues, who is excluded, and which data may be lost. */
 
-import { fields } from '../../output/reply.ts'
-import { paint, type Style } from '../../output/terminal.ts'
-import { formatCount } from '../../output/units.ts'
+import { fields, formatCount, paint, type Style } from '@hivemind/command/output'
 
 interface Named {
   readonly id: string

@@ -1,8 +1,8 @@
 /** `hivemind recover plan`. */
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { runOffline } from '../../agent/offline.ts'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
+import { runOffline } from '@hivemind/command/local-agent'
 import { type NamedPlan, nextStep, planText } from './plan-text.ts'
 
 export const recoverPlan = defineCommand({

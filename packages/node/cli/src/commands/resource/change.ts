@@ -2,10 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Client, Resource } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { resourceFieldsOf, resourceOptions } from '../../framework/resource-options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { resourceFieldsOf, resourceOptions } from '@hivemind/command/input'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const resourceChange = defineCommand({
   name: 'resource change',

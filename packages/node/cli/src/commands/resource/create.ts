@@ -1,8 +1,8 @@
 /** `hivemind resource create KIND NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { resourceFieldsOf, resourceOptions } from '../../framework/resource-options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { resourceFieldsOf, resourceOptions } from '@hivemind/command/input'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 
 export const resourceCreate = defineCommand({
   name: 'resource create',

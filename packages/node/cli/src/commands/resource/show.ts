@@ -1,9 +1,7 @@
 /** `hivemind resource show NAME`. */
 import type { Observation } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, fields, resultOf } from '../../output/reply.ts'
-import { printable, type Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, fields, printable, resultOf, showOrWatch, type Style } from '@hivemind/command/output'
 
 export const resourceShow = defineCommand({
   name: 'resource show',

@@ -1,8 +1,8 @@
 /** `hivemind role ask NAME ASK [JSON]`. */
-import { defineCommand } from '../../framework/command.ts'
-import { parseJsonObject } from '../../framework/input.ts'
-import { onOption, showAnswer } from '../../framework/roles/answers.ts'
-import { checkOption, reasonOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { parseJsonObject } from '@hivemind/command/input'
+import { checkOption, reasonOption } from '@hivemind/command/output'
+import { onOption, showAnswer } from '@hivemind/command/roles'
 
 export const roleAsk = defineCommand({
   name: 'role ask',

@@ -1,10 +1,9 @@
 /** `hivemind role doctor NAME`. */
 import type { Role, RoleNode } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { checksText } from '../../output/checks-text.ts'
-import { look } from './readiness.ts'
+import { type Context, defineCommand } from '@hivemind/command'
+import { checksText } from '@hivemind/command/health'
+import { look } from '@hivemind/command/roles'
 import { type Examined, isFailing, problemCheck, roleChecks } from './role-checks.ts'
 
 export const roleDoctor = defineCommand({

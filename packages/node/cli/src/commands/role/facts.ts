@@ -1,9 +1,6 @@
 /** `hivemind role facts NAME`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { formatDuration } from '../../output/units.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { formatDuration, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const roleFacts = defineCommand({
   name: 'role facts',

@@ -1,8 +1,6 @@
 /** `hivemind role list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 import { countText, hereText, holdersText } from './role-text.ts'
 
 export const roleList = defineCommand({

@@ -1,9 +1,7 @@
 /** `hivemind role logs NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { printable, resultOf, showOrWatch } from '@hivemind/command/output'
 
 export const roleLogs = defineCommand({
   name: 'role logs',

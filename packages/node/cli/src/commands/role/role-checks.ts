@@ -1,9 +1,8 @@
 /** Health checks of a role for `hivemind role doctor`. */
 import type { ClusterProblem, Reply, Role, RoleNode, Status } from '@hivemind/api'
 import { formatSize, type HivemindError } from '@hivemind/base'
-import { causeText } from '../../output/problems-text.ts'
-import { formatDuration } from '../../output/units.ts'
-import { type Check, check, type Row } from '../cluster/checks.ts'
+import { causeText, type Check, check, type Row } from '@hivemind/command/health'
+import { formatDuration } from '@hivemind/command/output'
 
 export type Examined = Reply<'role-describe'>['item'] | HivemindError
 

@@ -3,9 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
 import { formatSize, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import type { Context } from '../../framework/context.ts'
-import { throwIfInterrupted } from '../../framework/context.ts'
+import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { PackedRole } from '../../packing/pack-role.ts'
 
 export type RoleSource = Role['source']

@@ -1,10 +1,9 @@
 /** Roles as text. */
 import type { Role, RoleHere, RoleNode } from '@hivemind/api'
 import { formatSize } from '@hivemind/base'
-import { ageText, fields } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { type Paint, printable, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
+import {
+  ageText, fields, formatDuration, type Paint, printable, renderTable, type Style
+} from '@hivemind/command/output'
 
 /** Consecutive crashes that count as a crash loop. */
 const CRASH_LOOP = 3

@@ -1,6 +1,6 @@
 /** `hivemind role scaffold NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { roleTool } from './role-tool.ts'
 
 interface ScaffoldResult { readonly name: string, readonly directory: string, readonly files: readonly string[] }

@@ -2,12 +2,9 @@
 import type { Role } from '@hivemind/api'
 import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { canAsk, confirm } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
-import { parseJsonObject } from '../../framework/input.ts'
-import { parsedBy, usageError } from '../../framework/options.ts'
-import { parsePairs, splitWords } from '../../framework/resource-options.ts'
-import { isRow } from '../../framework/roles/answer-text.ts'
+import { type Context, parsedBy, usageError } from '@hivemind/command'
+import { canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
+import { isRow } from '@hivemind/command/roles'
 import { amountOf } from '../../framework/roles/options.ts'
 
 type Settings = Role['config']

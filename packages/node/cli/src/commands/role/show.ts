@@ -1,9 +1,8 @@
 /** `hivemind role show NAME`. */
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { nodesText, roleText } from './role-text.ts'
 
 export const roleShow = defineCommand({

@@ -2,9 +2,8 @@
 import { rmSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { temporaryDirectory } from '../../framework/temporary-directory.ts'
-import { renderTable } from '../../output/table.ts'
+import { defineCommand, temporaryDirectory } from '@hivemind/command'
+import { renderTable } from '@hivemind/command/output'
 import { DECLARE, undeclaredText } from './role-checks.ts'
 import { roleTool } from './role-tool.ts'
 

@@ -3,20 +3,15 @@ import { existsSync } from 'node:fs'
 import type { Client, Role } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { selectorOption, splitWords } from '../../framework/resource-options.ts'
-import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { type Context, defineCommand, errorOf, usageError } from '@hivemind/command'
+import { confirm, selectorOption, splitWords } from '@hivemind/command/input'
+import { checkOption, dryRunOf, reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
+import { awaitReady, codeNote, followUpdate } from '@hivemind/command/roles'
 import { earlierSettings } from './earlier-settings.ts'
-import { awaitReady } from './readiness.ts'
 import {
   distributeSource, ignorePermissionsOption, inPlaceOption, type RoleSource, type SourceOptions
 } from './role-source.ts'
 import { setOption, settingsOf, writeSettings } from './settings.ts'
-import { codeNote, followUpdate } from './update-progress.ts'
 
 const READY_MS = 120_000
 

@@ -1,13 +1,10 @@
 /** `hivemind route calibrate`: has a balancer find the load that one instance carries, with requests of a file. */
 import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { defineCommand, usageError } from '@hivemind/command'
+import { fields, printable, reasonOption, renderTable, type Style } from '@hivemind/command/output'
+import { lastValue, sendCommand } from '@hivemind/command/roles'
 import { CALIBRATION_REQUESTS_MAX, type Calibration, type RecordedRequest, SAFE_METHODS } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { lastValue, sendCommand } from '../../framework/roles/requests.ts'
-import { fields, reasonOption } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { printable, type Style } from '../../output/terminal.ts'
 import { fileOptions, filesFor, numberOption } from './request-files.ts'
 
 const REQUEST = { name: 'route calibrate', ask: 'route-calibrate', reads: false, fields: [] } as const

@@ -2,12 +2,9 @@
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, usageError } from '@hivemind/command'
+import { errorFromProblem, showFileResult, standardOutput, STDOUT, type WriteContent } from '@hivemind/command/output'
 import type { RecordingValue } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { errorFromProblem } from '../../output/reply.ts'
-import { STDOUT, showFileResult, standardOutput, type WriteContent } from '../../output/standard-output.ts'
 
 const [ROLE, ASK] = ['nginx', 'route-record']
 const LONGEST_MS = 7 * 86_400_000

@@ -2,17 +2,12 @@
 import { existsSync } from 'node:fs'
 import { EXIT, HivemindError, parseDuration } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
+import { fields, formatDuration, printable, type Style } from '@hivemind/command/output'
+import { valueIn } from '@hivemind/command/roles'
 import {
   REPLAY_PART_REQUESTS_MAX, type RecordedRequest, type ReplayProgress, type ReplaySummary
 } from '@hivemind/contracts'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { valueIn } from '../../framework/roles/session.ts'
-import { fields } from '../../output/reply.ts'
-import { printable, type Style } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
 import { countsText, fileOptions, filesFor, numberOption } from './request-files.ts'
 import { overlay } from './timeline.ts'
 

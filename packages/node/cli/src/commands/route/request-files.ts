@@ -1,10 +1,9 @@
 /** Reads the requests of one route from recordings and access logs, and keeps count of the lines that it leaves out. */
 import { createReadStream } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
+import { type Context, throwIfInterrupted, usageError } from '@hivemind/command'
+import { queryRole } from '@hivemind/command/roles'
 import { type RecordedRequest, recordedRequest } from '@hivemind/contracts'
-import { queryRole } from '../../agent/role-queries.ts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
 import { parseEntry } from './log-entry.ts'
 import { linesOf } from './log-lines.ts'
 import { TimeSorter } from './timeline.ts'

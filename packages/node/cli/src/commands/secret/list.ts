@@ -1,8 +1,6 @@
 /** `hivemind secret list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, resultOf } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, renderTable, resultOf, showOrWatch } from '@hivemind/command/output'
 import { readableText } from './secret-text.ts'
 
 export const secretList = defineCommand({

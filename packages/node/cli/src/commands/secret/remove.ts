@@ -1,8 +1,8 @@
 /** `hivemind secret remove NAME`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { confirmOnTerminal } from '../../framework/confirm.ts'
-import { reasonOf, reasonOption, showWritten, yesOption } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { confirmOnTerminal } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 
 export const secretRemove = defineCommand({
   name: 'secret remove',

@@ -1,9 +1,8 @@
 /** `hivemind secret rotate`. */
 import { type Client, newRecoveryKey } from '@hivemind/api'
 import { EXIT, HivemindError, isOlder } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { reasonOf, reasonOption, showReply } from '../../output/reply.ts'
+import { type Context, defineCommand } from '@hivemind/command'
+import { reasonOf, reasonOption, showReply } from '@hivemind/command/output'
 import { followBackup, hasBackupRole } from '../backup/backup-role.ts'
 import { showRecoveryKey } from './secret-text.ts'
 

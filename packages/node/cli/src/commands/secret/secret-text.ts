@@ -1,7 +1,6 @@
 /** Texts that the commands about secrets share. */
 import type { Secret } from '@hivemind/api'
-import type { Context } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
+import { type Context, usageError } from '@hivemind/command'
 
 export const readableText = ({ readable, needsOldKey }: Pick<Secret, 'readable' | 'needsOldKey'>): string =>
   readable === null ? 'unknown' : !readable ? 'no: its key is lost' : needsOldKey ? 'yes, with an older key' : 'yes'

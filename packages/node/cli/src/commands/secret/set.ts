@@ -1,10 +1,9 @@
 /** `hivemind secret set NAME`. */
 import type { Client } from '@hivemind/api'
 import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { reasonOf, reasonOption, showWritten } from '../../output/reply.ts'
-import { readSecretValue } from './secret-input.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { readSecretValue } from '@hivemind/command/input'
+import { reasonOf, reasonOption, showWritten } from '@hivemind/command/output'
 import { parseRoles, showRecoveryKey } from './secret-text.ts'
 
 export const secretSet = defineCommand({

@@ -1,7 +1,6 @@
 /** `hivemind secret show NAME`. */
-import { defineCommand } from '../../framework/command.ts'
-import { ageText, fields, resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { ageText, fields, resultOf, showOrWatch } from '@hivemind/command/output'
 import { readableText } from './secret-text.ts'
 
 export const secretShow = defineCommand({

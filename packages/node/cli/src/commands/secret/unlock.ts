@@ -1,8 +1,8 @@
 /** `hivemind secret unlock`. */
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
-import { showReply } from '../../output/reply.ts'
-import { readRecoveryKey } from './secret-input.ts'
+import { defineCommand } from '@hivemind/command'
+import { readRecoveryKey } from '@hivemind/command/input'
+import { showReply } from '@hivemind/command/output'
 
 export const secretUnlock = defineCommand({
   name: 'secret unlock',

@@ -1,9 +1,9 @@
 /** `hivemind service deregister NAME`. */
 import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
-import { askRole } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { showReply } from '../../output/reply.ts'
+import { defineCommand } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
+import { askRole } from '@hivemind/command/roles'
 
 export const serviceDeregister = defineCommand({
   name: 'service deregister',

@@ -2,13 +2,10 @@
 
 import type { Client } from '@hivemind/api'
 import { EXIT, HivemindError, parseSelector, selects } from '@hivemind/base'
-import type { ServiceList } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { ageText } from '../../output/reply.ts'
-import { emptyText, renderTable } from '../../output/table.ts'
-import type { Paint } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { ageText, emptyText, type Paint, renderTable, showOrWatch } from '@hivemind/command/output'
+import type { ServiceList } from '@hivemind/command/roles'
 
 const PAINTS: Readonly<Record<string, Paint>> = { passing: 'green', failing: 'red', unknown: 'yellow' }
 

@@ -1,11 +1,10 @@
 /** `hivemind service register NAME`. */
 import { EXIT, parseJson } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { defineCommand, parsedBy, usageError } from '@hivemind/command'
+import { showReply } from '@hivemind/command/output'
+import { askRole, type CheckDefinition } from '@hivemind/command/roles'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
-import { askRole, type CheckDefinition } from '../../agent/role-queries.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { parsedBy, usageError } from '../../framework/options.ts'
-import { showReply } from '../../output/reply.ts'
 
 /** Release 0.1.2 does not say what it has dropped. */
 interface Registered { readonly replaced: boolean, readonly dropped?: readonly string[] }

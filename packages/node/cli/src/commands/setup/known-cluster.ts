@@ -5,12 +5,11 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import {
+  type AgentLocation, type Context, credentialsFor, dial, type Environment, findAgent, isLocal, readContexts,
+  readPrivate, writePrivate
+} from '@hivemind/command'
 import type { KnownCluster } from '@hivemind/installer'
-import { readContexts } from '../../agent/contexts.ts'
-import { credentialsFor } from '../../agent/credentials.ts'
-import { type AgentLocation, type Environment, findAgent, isLocal } from '../../agent/discovery.ts'
-import { readPrivate, writePrivate } from '../../agent/private-file.ts'
-import { type Context, dial } from '../../framework/context.ts'
 
 export interface SetupRecord {
   /** Random. It is written before the cluster is created, so that a run after an interruption recognises that. */

@@ -2,10 +2,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
+import { agrees, canAsk } from '@hivemind/command/input'
 import { type Reporter, Ssh } from '@hivemind/installer'
-import { errorOf } from '../../errors.ts'
-import { agrees, canAsk } from '../../framework/confirm.ts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
 import { PACKAGE_DIRECTORY, VERSION } from '../../version.ts'
 
 /** The checkout from which this command runs; null if it is installed. */

@@ -1,11 +1,9 @@
 /** `hivemind setup MACHINE...`. */
 import { EXIT, parseName } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { chosen, type Context, defineCommand, parsedBy } from '@hivemind/command'
+import { checkOption, yesOption } from '@hivemind/command/output'
 import { performSetup, prepareSetup, type SetupKeeper, setupPlanText } from '@hivemind/installer'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { chosen, parsedBy } from '../../framework/options.ts'
-import { checkOption, yesOption } from '../../output/reply.ts'
 import { contextUseText, saveContext } from '../context/add.ts'
 import { showRecoveryKey } from '../secret/secret-text.ts'
 import { askCluster, changeRecord, findTarget, locateContext, type Target } from './known-cluster.ts'

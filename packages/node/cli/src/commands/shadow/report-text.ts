@@ -1,7 +1,6 @@
 /** The report of a shadow as text. Pure. */
+import { paint, printable, renderTable, type Style } from '@hivemind/command/output'
 import type { ShadowExample, ShadowReport, ShadowTimes } from '@hivemind/contracts'
-import { renderTable } from '../../output/table.ts'
-import { paint, printable, type Style } from '../../output/terminal.ts'
 
 const COLOURS = { 'same': 'green', 'different': 'red', 'too little traffic': 'yellow' } as const
 const NOISE_SHOWN = 8

@@ -1,11 +1,10 @@
 /** `hivemind shadow report`: what all balancers have found, and on request examples from each of them. */
 import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand } from '@hivemind/command'
+import { errorFromProblem } from '@hivemind/command/output'
+import { lastValue } from '@hivemind/command/roles'
 import type { ShadowExample, ShadowReport, ShadowSummary } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import type { Context } from '../../framework/context.ts'
-import { lastValue } from '../../framework/roles/requests.ts'
-import { errorFromProblem } from '../../output/reply.ts'
 import { exampleText, shadowReportText } from './report-text.ts'
 
 const ROLE = 'nginx'

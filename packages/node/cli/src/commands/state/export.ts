@@ -2,10 +2,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { runningPid } from '../../agent/data-directory.ts'
-import { runOffline } from '../../agent/offline.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { API_VERSION } from '../../output/output.ts'
+import { defineCommand } from '@hivemind/command'
+import { runningPid, runOffline } from '@hivemind/command/local-agent'
+import { API_VERSION } from '@hivemind/command/output'
 
 export const stateExport = defineCommand({
   name: 'state export',

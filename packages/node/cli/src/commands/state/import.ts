@@ -1,7 +1,7 @@
 /** `hivemind state import`. */
 import { resolve } from 'node:path'
 import { EXIT } from '@hivemind/base'
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { restoreHere, restoreOptions, showRestored } from '../backup/restore-options.ts'
 
 export const stateImport = defineCommand({

@@ -1,7 +1,6 @@
 /** `hivemind task ledger`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { ledgerTable } from './task-text.ts'
 
 export const taskLedger = defineCommand({

@@ -1,9 +1,7 @@
 /** `hivemind task list`. */
-import { defineCommand } from '../../framework/command.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
-import { resultOf } from '../../output/reply.ts'
-import { emptyText } from '../../output/table.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { selectorOption } from '@hivemind/command/input'
+import { emptyText, resultOf, showOrWatch } from '@hivemind/command/output'
 import { tasksTable } from './task-text.ts'
 
 export const taskList = defineCommand({

@@ -1,7 +1,6 @@
 /** `hivemind task show ID`. */
-import { defineCommand } from '../../framework/command.ts'
-import { resultOf } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand } from '@hivemind/command'
+import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { taskText } from './task-text.ts'
 
 export const taskShow = defineCommand({

@@ -1,8 +1,7 @@
 /** Options that describe a task, for `task run` and `cron add`. */
 import type { CallArguments } from '@hivemind/api'
-import type { Values } from '../../framework/command.ts'
-import { parseJsonObject } from '../../framework/input.ts'
-import { selectorOption } from '../../framework/resource-options.ts'
+import type { Values } from '@hivemind/command'
+import { parseJsonObject, selectorOption } from '@hivemind/command/input'
 
 export const taskOptions = {
   selector: { ...selectorOption, about: 'Run it only on nodes with these tags.' },

@@ -1,9 +1,7 @@
 /** Tasks as text. */
 import type { LedgerRow, TargetState, Task } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
-import { ageText, fields } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import { type Paint, printable, type Style } from '../../output/terminal.ts'
+import { ageText, fields, type Paint, printable, renderTable, type Style } from '@hivemind/command/output'
 
 const COLOURS: Readonly<Record<TargetState | Task['state'], Paint | null>> = {
   open: 'yellow', waiting: 'dim', begun: 'yellow', done: 'green', failed: 'red', gone: 'red', cancelled: 'dim'

@@ -1,9 +1,8 @@
 /** Waits until a task completes, by long polling. */
 import type { TaskShown } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
-import { errorOf } from '../../errors.ts'
-import { type Context, pause } from '../../framework/context.ts'
-import { type Envelope, resultOf } from '../../output/reply.ts'
+import { type Context, errorOf, pause } from '@hivemind/command'
+import { type Envelope, resultOf } from '@hivemind/command/output'
 import { countsText, exitOf, taskText } from './task-text.ts'
 
 /** Timeout of one long poll. */

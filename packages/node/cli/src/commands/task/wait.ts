@@ -1,5 +1,5 @@
 /** `hivemind task wait ID`. */
-import { defineCommand } from '../../framework/command.ts'
+import { defineCommand } from '@hivemind/command'
 import { waitForTask } from './wait-for-task.ts'
 
 export const taskWait = defineCommand({

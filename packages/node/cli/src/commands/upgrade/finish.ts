@@ -1,11 +1,9 @@
 /** `hivemind upgrade finish`. */
-import type { Client, Member, Role } from '@hivemind/api'
+import type { Member } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { shippedRoleOf } from '@hivemind/catalogue'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { checkOption, dryRunOf, reasonOption } from '../../output/reply.ts'
-import { followUpdate } from '../role/update-progress.ts'
+import { defineCommand, errorOf } from '@hivemind/command'
+import { checkOption, dryRunOf, reasonOption } from '@hivemind/command/output'
+import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion } from './plan.ts'
 
 export const upgradeFinish = defineCommand({
@@ -53,14 +51,3 @@ function commonVersion (members: readonly Member[]): string {
   )
 }
 const NAMES_SHOWN = 5
-
-/** New defaults of settings apply without an update. One role at a time, since each needs a process. */
-export async function outdatedRoles (client: Client): Promise<readonly Role[]> {
-  const { items } = await client.call('role-list')
-  const outdated: Role[] = []
-  for (const role of items.filter(({ name, source }) => shippedRoleOf(name, source) !== undefined)) {
-    const { item: { differs } } = await client.call('role-describe', { params: { name: role.name } })
-    if (differs.some(part => part !== 'config')) outdated.push(role)
-  }
-  return outdated
-}

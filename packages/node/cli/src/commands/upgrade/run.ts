@@ -1,8 +1,8 @@
 /** `hivemind upgrade run`. */
 import { EXIT } from '@hivemind/base'
+import { defineCommand } from '@hivemind/command'
+import { checkOption, yesOption } from '@hivemind/command/output'
 import { performUpgrade, prepareUpgrade, upgradePlanText } from '@hivemind/installer'
-import { defineCommand } from '../../framework/command.ts'
-import { checkOption, yesOption } from '../../output/reply.ts'
 import { findTarget } from '../setup/known-cluster.ts'
 import { confirmPlan, findCheckout, overSsh } from '../setup/over-ssh.ts'
 

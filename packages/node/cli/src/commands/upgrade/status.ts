@@ -1,11 +1,7 @@
 /** `hivemind upgrade status`. */
 import type { Status } from '@hivemind/api'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { fields } from '../../output/reply.ts'
-import { renderTable } from '../../output/table.ts'
-import type { Style } from '../../output/terminal.ts'
-import { showOrWatch } from '../../output/watch.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { fields, renderTable, showOrWatch, type Style } from '@hivemind/command/output'
 import { planUpgrade, type UpgradePlan } from './plan.ts'
 
 export const upgradeStatus = defineCommand({

@@ -6,15 +6,10 @@ import { dirname } from 'node:path'
 import type { RoleReply } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
+import { errorFromProblem, showFileResult, standardOutput, STDOUT, type WriteContent } from '@hivemind/command/output'
+import { isRow, sendCommand } from '@hivemind/command/roles'
 import { formatSize, syncDirectory } from '@hivemind/system'
-import { errorOf } from '../../errors.ts'
-import { defineCommand } from '../../framework/command.ts'
-import { type Context, throwIfInterrupted } from '../../framework/context.ts'
-import { usageError } from '../../framework/options.ts'
-import { isRow } from '../../framework/roles/answer-text.ts'
-import { sendCommand } from '../../framework/roles/requests.ts'
-import { errorFromProblem } from '../../output/reply.ts'
-import { STDOUT, showFileResult, standardOutput, type WriteContent } from '../../output/standard-output.ts'
 
 const REQUEST = {
   name: 'vm export',

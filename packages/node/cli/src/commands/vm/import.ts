@@ -1,12 +1,9 @@
 /** `hivemind vm import`: sends an archive of this machine to a hypervisor, and has `placement` define its guest. */
 import { statSync } from 'node:fs'
 import { shippedPermission } from '@hivemind/catalogue'
-import { defineCommand } from '../../framework/command.ts'
-import { usageError } from '../../framework/options.ts'
-import { answerTextOf } from '../../framework/roles/answer-text.ts'
-import { showAnswer } from '../../framework/roles/answers.ts'
-import { sendCommand } from '../../framework/roles/requests.ts'
-import { reasonOption } from '../../output/reply.ts'
+import { defineCommand, usageError } from '@hivemind/command'
+import { reasonOption } from '@hivemind/command/output'
+import { answerTextOf, sendCommand, showAnswer } from '@hivemind/command/roles'
 
 const REQUEST = {
   name: 'vm import',

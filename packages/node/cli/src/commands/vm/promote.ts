@@ -1,13 +1,10 @@
 /** `hivemind volume promote`: shows what would be lost, asks, gives the order, and follows it. */
 import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
-import { defineCommand } from '../../framework/command.ts'
-import { confirm } from '../../framework/confirm.ts'
-import { type Context, pause, throwIfInterrupted } from '../../framework/context.ts'
-import { checkOption, reasonOf, reasonOption, yesOption } from '../../output/reply.ts'
-import { printable } from '../../output/terminal.ts'
-import { formatDuration } from '../../output/units.ts'
 import { askHolder } from '../application/deployer.ts'
 import { withRetries } from '../application/retry.ts'
 

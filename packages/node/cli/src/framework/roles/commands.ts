@@ -2,19 +2,15 @@
 import type { RoleCommands, RoleReply } from '@hivemind/api'
 import { EXIT, type ExitCode } from '@hivemind/base'
 import { commandPermission } from '@hivemind/catalogue'
-import { checkOption, reasonOption, yesOption } from '../../output/reply.ts'
-import { showOrWatch } from '../../output/watch.ts'
-import type { AnyCommand, Operand, OptionTable } from '../command.ts'
-import { confirmOnTerminal } from '../confirm.ts'
-import type { Context } from '../context.ts'
-import { usageError } from '../options.ts'
-import { answerTextOf, refusedIn } from './answer-text.ts'
-import { answerResult, fromLogNote, onOption, showAnswer } from './answers.ts'
+import { type AnyCommand, type Context, type Operand, type OptionTable, usageError } from '@hivemind/command'
+import { confirmOnTerminal } from '@hivemind/command/input'
+import { checkOption, reasonOption, showOrWatch, yesOption } from '@hivemind/command/output'
+import {
+  answerResult, answerTextOf, fromLogNote, onOption, refusedIn, runPipe, runTerminal, sendCommand, type SendOptions,
+  showAnswer
+} from '@hivemind/command/roles'
 import { withExplanation } from './explanation.ts'
 import { type Field, inputOf, inTermsOfOptions, listedOptions, nameOptions, unlistedOptions } from './options.ts'
-import { runPipe } from './pipe.ts'
-import { type SendOptions, sendCommand } from './requests.ts'
-import { runTerminal } from './terminal.ts'
 
 export type RoleCommand = RoleCommands['commands'][number]
 

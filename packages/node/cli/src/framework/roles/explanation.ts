@@ -4,9 +4,8 @@
  */
 import type { RoleAnswerRow, RoleCommands, RoleReply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import type { Context } from '../context.ts'
-import { isRow, outputLine } from './answer-text.ts'
-import { requestIn } from './requests.ts'
+import type { Context } from '@hivemind/command'
+import { isRow, outputLine, requestIn } from '@hivemind/command/roles'
 
 const EXPLAINED_MAX = 3
 

@@ -7,10 +7,8 @@ import { pipeline } from 'node:stream/promises'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
 import type { RoleReply } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import type { Context } from '../context.ts'
-import { usageError } from '../options.ts'
-import { temporaryDirectory } from '../temporary-directory.ts'
-import { type SendOptions, sendCommand } from './requests.ts'
+import { type Context, temporaryDirectory, usageError } from '@hivemind/command'
+import { sendCommand, type SendOptions } from '@hivemind/command/roles'
 
 export interface LocalImage {
   readonly name: string

@@ -4,14 +4,9 @@
  */
 import { didYouMean, HivemindError } from '@hivemind/base'
 import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
-import { readContexts } from '../../agent/contexts.ts'
-import type { Environment } from '../../agent/discovery.ts'
-import { errorOf } from '../../errors.ts'
+import { type AnyCommand, type CommandIo, type Environment, errorOf, readContexts, usageError } from '@hivemind/command'
 import { commandsUnder, firstCommandOf, firstWords } from '../catalogue.ts'
-import type { AnyCommand } from '../command.ts'
 import { commandWords, type Found, VERBS } from '../command-lookup.ts'
-import type { CommandIo } from '../context.ts'
-import { usageError } from '../options.ts'
 import {
   type Enabled,
   type Location,

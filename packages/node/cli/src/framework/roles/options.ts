@@ -6,11 +6,9 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { RoleCommands } from '@hivemind/api'
 import { HivemindError, parseDuration, parseSize } from '@hivemind/base'
-import type { Sink } from '../../output/terminal.ts'
-import type { OptionRow, OptionTable } from '../command.ts'
-import { jsonArgument, readText } from '../input.ts'
-import { globalOptions, parsedBy, usageError } from '../options.ts'
-import { parsePairs, splitWords } from '../resource-options.ts'
+import { globalOptions, type OptionRow, type OptionTable, parsedBy, usageError } from '@hivemind/command'
+import { jsonArgument, parsePairs, readText, splitWords } from '@hivemind/command/input'
+import type { Sink } from '@hivemind/command/output'
 
 export type Field = RoleCommands['commands'][number]['fields'][number]
 type Given = Readonly<Record<string, unknown>>

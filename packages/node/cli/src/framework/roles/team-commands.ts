@@ -3,11 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { credentialsFor } from '../../agent/credentials.ts'
-import { findAgent } from '../../agent/discovery.ts'
-import type { AnyCommand } from '../command.ts'
-import { type CommandIo, dial } from '../context.ts'
-import type { GlobalValues } from '../options.ts'
+import { type AnyCommand, type CommandIo, credentialsFor, dial, findAgent, type GlobalValues } from '@hivemind/command'
 import { commandOf } from './commands.ts'
 
 /** An agent on this node connects at once, or there is none. */

@@ -4,10 +4,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { Build } from '@hivemind/compose'
 import { findProgram } from '@hivemind/system'
-import { errorOf } from '../../../errors.ts'
-import { type Context, throwIfInterrupted } from '../../../framework/context.ts'
 import { NOT_ORDERED } from '../retry.ts'
 
 /** In the order of preference: a docker may be a client without an engine, and the others need none. */

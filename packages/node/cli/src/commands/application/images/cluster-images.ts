@@ -1,9 +1,8 @@
 /** Brings images of an application into the cluster. Their names follow from their contents, so these never change. */
+import type { Context } from '@hivemind/command'
+import { lastValue, receiveImage, sendCommand } from '@hivemind/command/roles'
+import type { OfferedFiles } from '@hivemind/command/uploads'
 import { imageNameOf } from '@hivemind/contracts'
-import type { Context } from '../../../framework/context.ts'
-import { receiveImage } from '../../../framework/roles/image-receivers.ts'
-import { lastValue, sendCommand } from '../../../framework/roles/requests.ts'
-import type { OfferedFiles } from '../../../framework/roles/uploads.ts'
 import { NOT_ORDERED, withRetries } from '../retry.ts'
 
 /** What a hypervisor says about an image that it has received. */

@@ -9,9 +9,9 @@ import {
 } from 'node:fs'
 import { join, posix } from 'node:path'
 import { formatSize, HivemindError } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
 import type { PackedPath } from '@hivemind/compose'
 import { Header, Pax } from 'tar'
-import { errorOf } from '../../../errors.ts'
 
 const ENTRIES_MAX = 200_000
 const BYTES_MAX = 1_073_741_824

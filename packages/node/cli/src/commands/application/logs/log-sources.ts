@@ -1,11 +1,9 @@
 /** The streams from which `hivemind app logs` reads: one for each node, or for each replica in release 0.1.2. */
 import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf, usageError } from '@hivemind/command'
+import { valueIn } from '@hivemind/command/roles'
 import type { CaughtUp, LogLine, LogPlaces, LogRequest, PlacedReplica } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
-import { errorOf } from '../../../errors.ts'
-import type { Context } from '../../../framework/context.ts'
-import { usageError } from '../../../framework/options.ts'
-import { valueIn } from '../../../framework/roles/session.ts'
 import { askDeployer } from '../deployer.ts'
 
 /** A node serves 32 streams at a time, also those of other people. */

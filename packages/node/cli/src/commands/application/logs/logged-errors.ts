@@ -3,9 +3,9 @@
  * looks healthy from outside, so only the logs have the cause. They are read with the rights of the caller.
  */
 import { HivemindError } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
 import { APPLICATION_TAG, type LogLine } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
-import type { Context } from '../../../framework/context.ts'
 import { findSources } from './log-sources.ts'
 
 const RECENT_MS = 300_000

@@ -1,13 +1,11 @@
 /** `hivemind app logs`: the output of many replicas, merged by time from the hypervisors of their nodes. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { type Context, defineCommand, pause, timeIn, usageError } from '@hivemind/command'
+import { paint, printable } from '@hivemind/command/output'
+import { outputLine } from '@hivemind/command/roles'
 import { DEPLOYER, type LogLine } from '@hivemind/contracts'
 import { logTime, mergeByTime } from '@hivemind/system'
-import { defineCommand } from '../../../framework/command.ts'
-import { type Context, pause } from '../../../framework/context.ts'
-import { timeIn, usageError } from '../../../framework/options.ts'
-import { outputLine } from '../../../framework/roles/answer-text.ts'
-import { paint, printable } from '../../../output/terminal.ts'
 import { findSources, type Query, type Rows, type Source } from './log-sources.ts'
 
 const POLL_MS = 1_000

@@ -1,11 +1,9 @@
 /** Shows a restore until its services work. The cluster drives it, so the end of this command changes nothing. */
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
+import { formatDuration, paint, printable, sign, type Style } from '@hivemind/command/output'
 import { type AppStatus, type RestorePlan, restoreText, stallWatch } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { errorOf } from '../../../errors.ts'
-import { type Context, pause, throwIfInterrupted } from '../../../framework/context.ts'
-import { paint, printable, type Style, sign } from '../../../output/terminal.ts'
-import { formatDuration } from '../../../output/units.ts'
 import { statusOf } from '../deployer.ts'
 import { lastLinesOf } from '../follow.ts'
 import { planText } from '../plan-text.ts'

@@ -1,10 +1,10 @@
 /** `hivemind app restore`: shows which backup it takes, asks, gives the order, and follows it. */
 import { EXIT } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
+import { defineCommand } from '@hivemind/command'
+import { confirm } from '@hivemind/command/input'
+import { checkOption, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { DEPLOYER, type RestorePlan } from '@hivemind/contracts'
-import { defineCommand } from '../../../framework/command.ts'
-import { confirm } from '../../../framework/confirm.ts'
-import { checkOption, reasonOf, reasonOption, yesOption } from '../../../output/reply.ts'
 import { askDeployer } from '../deployer.ts'
 import { throwIfRefused } from '../order.ts'
 import { withRetries } from '../retry.ts'

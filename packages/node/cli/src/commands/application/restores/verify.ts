@@ -1,8 +1,8 @@
 /** `hivemind backup verify --app`: the newest backup must bring up an isolated copy of its application. */
 import { randomBytes } from 'node:crypto'
 import type { ExitCode } from '@hivemind/base'
+import type { Context } from '@hivemind/command'
 import { APPLICATION_LIMITS, type RestorePlan, type RestoreRequest } from '@hivemind/contracts'
-import type { Context } from '../../../framework/context.ts'
 import { askDeployer } from '../deployer.ts'
 import { withRetries } from '../retry.ts'
 import { awaitRestore, restorePlanText, showEnding } from './follow.ts'

@@ -4,9 +4,9 @@
  */
 import type { CronJob } from '@hivemind/api'
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
+import { dryRunOf } from '@hivemind/command/output'
 import * as z from 'zod'
-import { errorOf } from '../../../errors.ts'
-import { dryRunOf } from '../../../output/reply.ts'
 import {
   type Change, isSame, jsonObject, nameOf, type Outcome, oneByOne, pickFields, type Section, type Session, type Spec
 } from '../section.ts'

@@ -1,7 +1,7 @@
 /** The field `nodes` of roles and cron jobs. */
 import { HivemindError } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
 import * as z from 'zod'
-import { errorOf } from '../../../errors.ts'
 import type { Cluster, Spec } from '../section.ts'
 
 export const nodesField = z.array(z.string().min(1).max(128)).max(1_000).default([])

@@ -1,9 +1,9 @@
 /** The section `pools`: pools of the role `fleet`. Amounts are as in its commands; the log has cents. */
 import type { Resource } from '@hivemind/api'
 import { HivemindError, NAMES } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
 import { POOL } from '@hivemind/contracts'
 import * as z from 'zod'
-import { errorOf } from '../../../errors.ts'
 import {
   type Change,
   type Cluster,

@@ -4,7 +4,7 @@
  */
 import type { Resource } from '@hivemind/api'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import { dryRunOf } from '../../../output/reply.ts'
+import { dryRunOf } from '@hivemind/command/output'
 import type { Change, Cluster, Outcome, Present, Session, Spec } from '../section.ts'
 
 /** Its value is the name of the source that created a resource. */

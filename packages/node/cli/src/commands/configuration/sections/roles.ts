@@ -3,13 +3,10 @@ import { dirname, isAbsolute, resolve } from 'node:path'
 import type { Role } from '@hivemind/api'
 import { didYouMean, EXIT, HivemindError, NAMES } from '@hivemind/base'
 import { type Property, SHIPPED_ROLES, shippedRoleOf } from '@hivemind/catalogue'
+import { errorOf, usageError } from '@hivemind/command'
+import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
 import * as z from 'zod'
-import { errorOf } from '../../../errors.ts'
-import { usageError } from '../../../framework/options.ts'
-import { isRow } from '../../../framework/roles/answer-text.ts'
-import { awaitReady } from '../../role/readiness.ts'
 import { distributeSource, type RoleSource } from '../../role/role-source.ts'
-import { followUpdate } from '../../role/update-progress.ts'
 import {
   type Change, type Cluster, type Entry, isSame, jsonObject, nameOf, type Outcome, oneByOne, pickFields, type Section,
   type Session, type Spec

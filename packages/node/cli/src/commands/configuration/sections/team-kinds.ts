@@ -1,8 +1,8 @@
 /** The sections below `resources`: resources of a team's own kinds, each with its definition. */
 import { NAMES } from '@hivemind/base'
 import { SHIPPED_ROLES, shippedRoleOf } from '@hivemind/catalogue'
-import { usageError } from '../../../framework/options.ts'
-import { isRow } from '../../../framework/roles/answer-text.ts'
+import { usageError } from '@hivemind/command'
+import { isRow } from '@hivemind/command/roles'
 import { ANY_ROLE, type Cluster, jsonObject, nameOf, oneByOne, type Section, type Spec } from '../section.ts'
 import { presentOf, removeResource, writeResource } from './resources.ts'
 

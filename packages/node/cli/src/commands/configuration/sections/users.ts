@@ -1,7 +1,7 @@
 /** The section `users`: users of the ssh proxies. The role `accounts` checks and writes thousands in one request. */
 import { HivemindError } from '@hivemind/base'
+import { errorOf } from '@hivemind/command'
 import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
-import { errorOf } from '../../../errors.ts'
 import {
   type Change, nameOf, outcomeOf, pickFields, type Report, repeated, type Section, type Session, type Spec
 } from '../section.ts'

@@ -1,7 +1,7 @@
 /** What `hivemind why` tells of the machines and guests of a demo, before their cluster is deleted. */
 import { type Client, type Explanation, resourceIn } from '@hivemind/api'
-import type { Style } from '../../../output/terminal.ts'
-import { explanationText, localZone } from '../../log/why-text.ts'
+import { explanationText, localZone } from '@hivemind/command/health'
+import type { Style } from '@hivemind/command/output'
 
 const ENTRIES_MAX = 10_000
 const OBJECTS_MAX = 100

@@ -1,8 +1,6 @@
 /** A voter and two machines with networks of their own, which are all hypervisors. */
 import { HivemindError } from '@hivemind/base'
-import { socketAddr } from '../../../agent/discovery.ts'
-import { errorOf } from '../../../errors.ts'
-import { type Context, dial, pause, throwIfInterrupted } from '../../../framework/context.ts'
+import { type Context, dial, errorOf, pause, socketAddr, throwIfInterrupted } from '@hivemind/command'
 import { choosePorts, planLab } from '../lab-file.ts'
 import { runCommand, startLab } from '../start-lab.ts'
 import { poolOptions } from './pool-options.ts'

@@ -1,8 +1,7 @@
 /** The machines of the role fleet, as a table with their load. */
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { renderTable } from '../../../output/table.ts'
-import { bar, paint, printable, type Style } from '../../../output/terminal.ts'
+import { bar, paint, printable, renderTable, type Style } from '@hivemind/command/output'
 import type { Decision } from './decisions.ts'
 
 /** A row of `hivemind fleet list`. */

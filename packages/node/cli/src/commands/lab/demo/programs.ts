@@ -1,7 +1,7 @@
 /** Programs that a demo needs besides hivemind. */
 import { existsSync } from 'node:fs'
 import { HivemindError } from '@hivemind/base'
-import { errorOf } from '../../../errors.ts'
+import { errorOf } from '@hivemind/command'
 
 /** A file, and the Debian package with it. */
 export type Program = readonly [path: string, name: string]

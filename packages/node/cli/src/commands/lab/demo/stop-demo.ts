@@ -2,11 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
+import { type Context, errorOf } from '@hivemind/command'
+import { runOffline, stopAgents } from '@hivemind/command/local-agent'
 import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
-import { runOffline } from '../../../agent/offline.ts'
-import { stopAgents } from '../../../agent/stop.ts'
-import { errorOf } from '../../../errors.ts'
-import type { Context } from '../../../framework/context.ts'
 import { deleteLab, readLab, runningOf } from '../lab-file.ts'
 import { endGuests, networksOf } from './guest-remains.ts'
 

@@ -1,6 +1,5 @@
 /** Shows the clients of the demo. */
-import { paint, type Style } from '../../../output/terminal.ts'
-import { formatDuration } from '../../../output/units.ts'
+import { formatDuration, paint, type Style } from '@hivemind/command/output'
 import type { ClientFigures } from './ssh-clients.ts'
 
 export function clientsText ({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {

@@ -3,8 +3,8 @@
  * of this computer stays as it is, its firewall is not in the way, and the new one goes with its last process.
  */
 import { networkInterfaces } from 'node:os'
+import { usageError } from '@hivemind/command'
 import { runSync } from '@hivemind/system'
-import { usageError } from '../../../framework/options.ts'
 
 export const ISOLATIONS = ['auto', 'namespaces', 'processes'] as const
 export type IsolationOption = typeof ISOLATIONS[number]

@@ -1,6 +1,6 @@
 /** The cluster of the demo: a voter and two machines, which are all hypervisors, and two guests. */
 
-import type { Context } from '../../../framework/context.ts'
+import type { Context } from '@hivemind/command'
 import { startHosts } from '../demo/hosts.ts'
 import type { Program } from '../demo/programs.ts'
 import { runCommand } from '../start-lab.ts'

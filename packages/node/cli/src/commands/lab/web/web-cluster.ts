@@ -1,6 +1,6 @@
 /** The cluster of the demo: voters with nginx, and a pool of machines with a web service. */
 
-import type { Context } from '../../../framework/context.ts'
+import type { Context } from '@hivemind/command'
 import { poolOptions } from '../demo/pool-options.ts'
 import type { Program } from '../demo/programs.ts'
 import { machinesOf } from '../demo/stop-demo.ts'

@@ -1,0 +1,104 @@
+/** What a command works with: the streams, the global options, the agent's location and its client. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { CallRecord } from './call-record.ts'
+import { type Credentials, credentialsFor } from './discovery/credentials.ts'
+import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
+import { errorOf } from './errors.ts'
+import { type GlobalValues, outputFormat } from './options.ts'
+import { type Form, type Output, outputTo } from './terminal/output.ts'
+import { Progress } from './terminal/progress.ts'
+import { type Sink, styleOf } from './terminal/style.ts'
+
+/** Streams, environment and Ctrl-C, from the process or from a test. */
+export interface CommandIo {
+  readonly stdout: Sink
+  readonly stderr: Sink
+  readonly stdin: NodeJS.ReadableStream & {
+    readonly isTTY?: boolean
+    /** Whether keys arrive at once and unchanged, also Ctrl-C. */
+    readonly setRawMode?: (isRaw: boolean) => unknown
+  }
+  readonly env: Environment
+  /** Aborted by Ctrl-C. */
+  readonly stop: AbortSignal
+  /**
+   * Set by a command that must clean up, such as stop agents that it started: when the reader of its output is gone, it
+   * is then stopped like by Ctrl-C. Any other command ends at once.
+   */
+  cleansUp?: boolean
+}
+
+export interface Context {
+  readonly io: CommandIo
+  readonly globals: GlobalValues
+  readonly location: AgentLocation
+  readonly output: Output
+  readonly progress: Progress
+  /** Connects on the first call and returns the same client afterwards. */
+  readonly client: () => Promise<Client>
+  readonly calls: CallRecord
+  /** Called when the command ends. */
+  readonly closing: Array<() => unknown>
+}
+
+export function contextOf (io: CommandIo, globals: GlobalValues): Context {
+  const { env } = io
+  const styleOptions = { noColor: globals['no-color'], ascii: globals.ascii, env }
+  const form = formOf(globals, env)
+  const progress = new Progress(io.stderr, form, styleOf(io.stderr, styleOptions))
+  const closing: Array<() => unknown> = []
+  let client: Promise<Client> | null = null
+  let found: AgentLocation | null = null
+  // Commands that change contexts work even when the chosen one is gone.
+  const locate = (): AgentLocation => found ??= findAgent(globals, env)
+  const calls = new CallRecord()
+  const open = async (location: AgentLocation): Promise<Client> => {
+    const credentials = credentialsFor(location, env)
+    const connected = await dial(location.addr, globals.timeout, credentials)
+    closing.push(() => connected.close())
+    const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
+    return await calls.watch(connected, await import('@hivemind/api'), showsToken)
+  }
+  const connectOnce = async (): Promise<Client> => {
+    const location = locate()
+    if (client === null && location.from === 'lab') progress.hint(`(using the lab agent at ${location.addr})`)
+    client ??= open(location)
+    return await client
+  }
+  return {
+    io,
+    globals,
+    get location () { return locate() },
+    output: outputTo(io.stdout, form, styleOf(io.stdout, styleOptions)),
+    progress,
+    client: connectOnce,
+    calls,
+    closing
+  }
+}
+
+/** Connect to an agent's API. */
+export async function dial (addr: string, deadlineMs: number, credentials: Credentials = {}): Promise<Client> {
+  const { connect } = await import('@hivemind/api')
+  return await connect({ addr, deadlineMs, ...credentials })
+}
+
+function formOf (globals: GlobalValues, env: Environment): Form {
+  const format = outputFormat(globals, env)
+  return format === 'wide' ? 'table' : format
+}
+
+/** Whether to show more than fits a normal screen. JSON output always has everything. */
+export const isWide = ({ globals, io: { env } }: Pick<Context, 'globals' | 'io'>): boolean =>
+  outputFormat(globals, env) !== 'table'
+
+/** Throw HIVE_CLI_INTERRUPTED after Ctrl-C. */
+export function throwIfInterrupted (stop: AbortSignal, hint: string): void {
+  if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'stopped waiting', { hint }))
+}
+
+/** Sleep; Ctrl-C ends it early. */
+export const pause = (ms: number, stop: AbortSignal): Promise<void> =>
+  sleep(ms, undefined, { signal: stop }).catch(() => {})

@@ -1,0 +1,75 @@
+/** The problems of the cluster as text: current ones under their causes, and ended ones in local time. */
+import type { ClusterProblem, EndedProblem } from '@hivemind/api'
+import { type Reason, underCauses } from '@hivemind/api/health'
+import { ageText } from '../output/reply.ts'
+import { type Paint, paint, printable, sign, type Style } from '../terminal/style.ts'
+
+const PAINTS: Readonly<Record<ClusterProblem['severity'], Paint>> = { critical: 'red', warning: 'yellow', info: 'dim' }
+const NAMES_SHOWN = 3
+
+/** `on a, b, c and 4 more`; empty for a problem that follows from the log. */
+export function placeText ({ nodes, nodeCount }: ClusterProblem): string {
+  const more = nodeCount > NAMES_SHOWN ? ` and ${nodeCount - NAMES_SHOWN} more` : ''
+  return nodeCount === 0 ? '' : `on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
+}
+
+/** The cause, with a mark if the problem is muted. */
+export const causeText = ({ cause, muted }: ClusterProblem): string => muted === undefined ? cause : `muted: ${cause}`
+
+/** The object and the cause, with the nodes that report it. */
+export const problemLine = (problem: ClusterProblem): string =>
+  `${problem.object}: ${causeText(problem)}${problem.nodeCount === 0 ? '' : ` (${placeText(problem)})`}`
+
+export const severityText = ({ severity }: Pick<ClusterProblem, 'severity'>, style: Style): string =>
+  paint(style, PAINTS[severity], severity.padEnd(8))
+
+const INDENT = ' '.repeat(10)
+
+/** Each problem that has no known cause, and below it what follows from it. */
+export const problemsText = (problems: readonly ClusterProblem[], style: Style): string => underCauses(problems)
+  .flatMap(({ problem, effects }) => [...problemLines(problem, style), ...effectLines(effects, style)]).join('\n')
+
+/** Three lines: what and where, why, and what to do. A fourth tells of a mute. */
+function problemLines (problem: ClusterProblem, style: Style): readonly string[] {
+  const { role, type, object, cause, remedy, since, muted } = problem
+  const facts = [role === '' ? type : `${type} of role ${role}`, placeText(problem), `since ${ageText(style, since)}`]
+  return [
+    `${severityText(problem, style)}  ${paint(style, 'bold', printable(object))}  ` +
+      paint(style, 'dim', printable(facts.filter(fact => fact !== '').join(', '))),
+    `${INDENT}${printable(cause)}`,
+    remedyLine(remedy, style),
+    ...muted ? [`${INDENT}${muted.severity}, but muted until ${muted.until}: ${printable(muted.reason)}`] : []
+  ]
+}
+
+/** A critical effect keeps its remedy, since users cannot always wait until the cause is repaired. */
+const effectLines = (effects: readonly ClusterProblem[], style: Style): readonly string[] => [
+  ...effects.length === 0 ? [] : ['This causes:'],
+  ...effects.flatMap(effect => [
+    `${severityText(effect, style)}  ${printable(problemLine(effect))}  ${paint(style, 'dim', `[${effect.type}]`)}`,
+    ...effect.severity === 'critical' ? [remedyLine(effect.remedy, style)] : []
+  ])
+].map(line => INDENT + line)
+
+const remedyLine = (remedy: string, style: Style): string => `${INDENT}${sign(style, 'arrow')} ${printable(remedy)}`
+
+export const reasonText = (reason: Reason, style: Style): string =>
+  `${severityText(reason, style)}  ${printable(reason.text)}\n${remedyLine(reason.remedy, style)}`
+
+/** @param known - a time whose date need not be said again */
+export function clockText (time: string, known: string | number = Date.now()): string {
+  // Swedish writes times as ISO 8601 does.
+  return new Date(time).toLocaleString('sv-SE').replace(`${new Date(known).toLocaleDateString('sv-SE')} `, '')
+}
+
+export function endedLine (problem: EndedProblem, style: Style): string {
+  const { object, cause, since, endedAt } = problem
+  const span = `${clockText(since)} to ${clockText(endedAt, since)}`
+  return `${severityText(problem, style)}  ${span}  ${printable(`${object}: ${cause}`)}`
+}
+
+/** In the order in which they began, which puts a cause before its effects. */
+export const endedText = (problems: readonly EndedProblem[], since: string, style: Style): string => [
+  problems.length === 0 ? `No problem has ended since ${clockText(since)}.` : `Ended since ${clockText(since)}:`,
+  ...problems.toSorted((one, other) => one.since.localeCompare(other.since)).map(one => endedLine(one, style))
+].join('\n')

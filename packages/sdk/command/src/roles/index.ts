@@ -1,0 +1,11 @@
+/** How a command asks a role, shows its answer, and waits until a role is ready or updated. */
+export * from './answer-text.ts'
+export * from './answers.ts'
+export * from './image-receivers.ts'
+export * from './pipe.ts'
+export * from './readiness.ts'
+export * from './requests.ts'
+export * from './role-queries.ts'
+export * from './session.ts'
+export * from './terminal.ts'
+export * from './updates.ts'

@@ -1,0 +1,147 @@
+/** Waits until a role that was just enabled is ready on its nodes, or tells why it is not. */
+import type { Client, Role, RoleNode } from '@hivemind/api'
+import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { shippedRoleAt } from '@hivemind/catalogue'
+import { type Context, pause, throwIfInterrupted } from '../context.ts'
+
+const POLL_MS = 150
+/** A role's first attempts may fail, and the leader needs a moment to choose its holder. */
+const SETTLE_MS = 5_000
+
+const installLine = (packages: readonly string[]): string => `apt-get install ${packages.join(' ')}`
+
+export interface Verdict {
+  /** `absent`: it waits for what a later command brings: a node, another role, a secret or a resource. */
+  readonly state: 'ready' | 'starting' | 'failing' | 'absent'
+  /** Whether waiting cannot change it. */
+  readonly isFinal: boolean
+  readonly lines: readonly string[]
+}
+
+/** Pure. @param nodes - its holders; those that do not answer have a `problem` */
+export function judge (role: Role, nodes: readonly RoleNode[]): Verdict {
+  const { name, holders, holdingCount, bootstrapRequires, unmet, revision, source } = role
+  const awaited = bootstrapRequires.filter(capability => unmet.includes(capability))
+  if (awaited.length > 0)
+    return { state: 'absent', isFinal: true, lines: [`${name} starts when a role provides ${awaited.join(', ')}`] }
+  if (holdingCount === 0) {
+    const packages = shippedRoleAt(source)?.systemPackages ?? []
+    const needs = packages.length === 0 ? [] : [`its nodes need system packages: ${installLine(packages)}`]
+    return {
+      state: 'absent',
+      isFinal: holders === 0,
+      lines: [`no node can run ${name} yet; it starts when one matches`, ...needs]
+    }
+  }
+  // Agents of 0.1.0 answer only their own callers.
+  const lost = new Set(role.holding.flatMap(holder => (holder.reachable ? [] : [holder.name])))
+  const asked = nodes.filter(
+    ({ node, problem }) => !lost.has(node) && !/ is unreachable$|on its own node$/.test(problem ?? '')
+  )
+  // Agents of 0.1.1 name no revision.
+  const current = asked.map(row => ({ ...row, here: (row.here?.revision ?? revision) < revision ? null : row.here }))
+  const unready = current.filter(({ here }) => here?.state !== 'ready')
+  if (unready.length === 0 && nodes.length > 0)
+    return { state: 'ready', isFinal: true, lines: asked.length === 0 ? [] : [`${name} is ready on ${namesOf(asked)}`] }
+  return judgeUnready(name, unready)
+}
+
+function judgeUnready (name: string, unready: readonly RoleNode[]): Verdict {
+  const [secret] = unready.map(secretAwaitedOn)
+  if (secret !== undefined && unready.every(row => secretAwaitedOn(row) !== undefined))
+    return {
+      state: 'absent',
+      isFinal: true,
+      lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --add-roles ${name}`]
+    }
+  const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
+  // Only a change of its view makes a role reconcile again that has done all it can.
+  const isIdle = unready.length > 0 &&
+    unready.every(({ here }) => here?.state === 'working' && here.reconciledIndex > 0 && here.reconcilingMs === 0)
+  return {
+    state: failing.length > 0 ? 'failing' : isIdle ? 'absent' : 'starting',
+    isFinal: unready.some(({ here }) => here?.state === 'refused'),
+    lines: [...Map.groupBy(failing.length > 0 ? failing : unready, reasonOf)].map(
+      ([reason, rows]) => `${name} is not ready on ${namesOf(rows)}: ${reason}`
+    )
+  }
+}
+
+const reasonOf = ({ here, problem }: RoleNode): string =>
+  problem ??
+  (here?.problem ||
+    (here?.crashes ? here.lastEnd : here?.report) ||
+    (here?.state === 'working' ? 'it gives no reason' : 'it is starting'))
+
+/** A role may ask for a secret that it can do without, so only one that it complains about counts. */
+const secretAwaitedOn = (row: RoleNode): string | undefined =>
+  row.here?.missingSecrets?.find(secret => reasonOf(row).includes(secret))
+
+const namesOf = (nodes: readonly RoleNode[]): string =>
+  nodes.length > 5 ? `${nodes.length} nodes` : nodes.map(({ node }) => node).join(', ')
+
+/** `nodes` is null for an agent of 0.1.0, which cannot ask them. */
+export async function look (client: Client, name: string): Promise<{ role: Role, nodes: readonly RoleNode[] | null }> {
+  const { item: role } = await client.call('role-show', { params: { name } })
+  try {
+    return { role, nodes: (await client.call('role-nodes', { params: { name } })).items }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    if (error.code === 'HIVE_API_NO_ROUTE') return { role, nodes: null }
+    // It has no holder yet, or more than can be asked at once: then one stands for all.
+    const on = role.holding.find(({ reachable }) => reachable)?.name
+    if (on === undefined || error.code === 'HIVE_ROLE_ELSEWHERE') return { role, nodes: [] }
+    if (error.code !== 'HIVE_ROLE_ASK') throw error
+    return { role, nodes: (await client.call('role-nodes', { params: { name }, query: { on } })).items }
+  }
+}
+
+/**
+ * @param enabled - the role, and the revision that was written
+ * @param unneeded - system packages that are not worth a hint
+ * @returns ok if the role is ready, or waits for a later command; partial if it fails; timeout if it is still starting
+ */
+export async function awaitReady (
+  context: Context, { name, revision }: Pick<Role, 'name' | 'revision'>, waitMs: number,
+  unneeded: readonly string[] = []
+): Promise<ExitCode> {
+  const { progress, io: { stop } } = context
+  const client = await context.client()
+  const beganMs = performance.now()
+  for (let [state, sinceMs] = ['', beganMs]; ;) {
+    const { role = null, nodes = [] } = await look(client, name).catch(unlessFinal) ?? {}
+    if (nodes === null) return EXIT.ok
+    const verdict: Verdict = role === null || role.revision < revision
+      ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
+      : judge(role, nodes)
+    const nowMs = performance.now()
+    if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
+    if (verdict.isFinal || (state !== 'starting' && nowMs - sinceMs > SETTLE_MS) || nowMs - beganMs > waitMs)
+      return report(context, name, verdict, installHints(nodes, unneeded))
+    progress.step(`waiting until ${name} is ready`)
+    await pause(POLL_MS, stop)
+    throwIfInterrupted(stop, `The role is enabled. See how it is: hivemind role show ${name}`)
+  }
+}
+
+/** The agent may have no answer for a moment, such as during an election. */
+function unlessFinal (error: unknown): null {
+  if (error instanceof HivemindError && error.details.retry !== 'no') return null
+  throw error
+}
+
+function installHints (nodes: readonly RoleNode[], unneeded: readonly string[]): string[] {
+  const missingOn = ({ here }: RoleNode): string[] =>
+    (here?.missingPackages ?? []).filter(one => !unneeded.includes(one))
+  return [...Map.groupBy(nodes.filter(node => missingOn(node).length > 0), node => installLine(missingOn(node)))]
+    .map(([line, rows]) => `system packages are missing on ${namesOf(rows)}; run there: ${line}`)
+}
+
+function report ({ progress }: Context, name: string, { state, lines }: Verdict, hints: readonly string[]): ExitCode {
+  const isFine = state === 'ready' || state === 'absent'
+  for (const line of lines) progress[state === 'ready' ? 'done' : isFine ? 'hint' : 'failed'](line)
+  for (const hint of hints) progress.hint(hint)
+  if (isFine) return EXIT.ok
+  progress.hint(`The role stays enabled, and starts when it can. See more: hivemind role doctor ${name}`)
+  return state === 'failing' ? EXIT.partial : EXIT.timeout
+}

@@ -1,0 +1,89 @@
+/** Sends a command to its role. It may continue at another one, whose input is the answer of the first. */
+import type { RoleCommands, RoleReply, RoleRequest } from '@hivemind/api'
+import { HivemindError } from '@hivemind/base'
+import { type Context, pause, throwIfInterrupted } from '../context.ts'
+import { errorOf } from '../errors.ts'
+import { usageError } from '../options.ts'
+import { errorFromProblem } from '../output/reply.ts'
+import { isElsewhere, receiveImage } from './image-receivers.ts'
+import type { OfferedFiles } from './uploads.ts'
+
+type RoleCommand = RoleCommands['commands'][number]
+export type Sent =
+  Pick<RoleCommand, 'name' | 'ask' | 'reads' | 'next'> & { readonly fields: Readonly<RoleCommand['fields']> }
+
+/** Time for a role to use a whole file. */
+const FILE_MS = 60_000
+/** Time for a role to start again on its node. */
+const START_MS = 8_000
+const RETRY_MS = 200
+const IMAGE_ASKS = ['image-pull', 'image-upload']
+const AGAIN = 'Run the same command again to finish it.'
+
+export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
+  /** The node to ask first, or `all`. */
+  readonly on: string | undefined
+  /** Ends a streamed answer; by default Ctrl-C does. */
+  readonly signal?: AbortSignal
+  /** What the first role may read of this machine. */
+  readonly files?: OfferedFiles
+  /** More fields for the input of the last request. */
+  readonly more?: object
+}
+
+export async function sendCommand (
+  context: Context, role: string, { name, ask, reads, fields, next }: Sent, input: unknown,
+  { on, files, more, signal = context.io.stop, ...terms }: SendOptions
+): Promise<RoleReply> {
+  const client = await context.client()
+  const isLong = fields.some(({ kind }) => kind === 'file')
+  const options = { ...terms, signal, deadlineMs: Math.max(context.globals.timeout, isLong ? FILE_MS : 0) }
+  if (next !== undefined && on === 'all')
+    throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
+  const withMore = (given: unknown): unknown => more === undefined ? given : { ...given as object, ...more }
+  const asked = { role, ask, input: next === undefined ? withMore(input) : input, reads, ...options }
+  const send = async (on: string | undefined): Promise<RoleReply> => files === undefined
+    ? await client.askRole({ ...asked, on })
+    : await (await import('./uploads.ts')).askWithFiles(context, { ...asked, on }, files)
+  if (next === undefined) return await send(on)
+  const answerOf = async (on: string | undefined): Promise<unknown> => await lastValue(await send(on), role, context)
+  const bringsImage = role === 'hypervisor' && on === undefined && IMAGE_ASKS.includes(ask)
+  const second = requestIn(bringsImage ? await receiveImage(client, answerOf) : await answerOf(on))
+  const request = { ...next, ...second, input: withMore(second.input), ...options }
+  const endMs = performance.now() + START_MS
+  for (;;) {
+    try {
+      return await client.askRole(request)
+    } catch (error) {
+      // The agent waits for a role only if it may choose the node.
+      const isStarting = request.on !== undefined && isElsewhere(error)
+      if (!isStarting || performance.now() > endMs) throw error
+    }
+    await pause(RETRY_MS, signal)
+    throwIfInterrupted(context.io.stop, AGAIN)
+  }
+}
+
+/** The answer says what the next role is asked, and may say where. */
+export function requestIn (answer: unknown): Pick<RoleRequest, 'input' | 'on'> {
+  if (typeof answer !== 'object' || answer === null || !('on' in answer)) return { input: answer }
+  const { on, ...input } = answer
+  return { input, on: String(on) }
+}
+
+/** The answer, or the last value of a streamed one. Texts before it are shown as progress. */
+export async function lastValue (
+  reply: RoleReply, role: string, { output, progress, io }: Context
+): Promise<unknown> {
+  if (reply.type === 'reply') return reply.reply.item.answer
+  let last: { readonly value: unknown } | null = null
+  for await (const { value = null, problem } of reply.rows) {
+    if (problem !== undefined) throw new HivemindError(errorFromProblem(problem))
+    if (typeof value === 'string' && output.form === 'table') progress.step(value)
+    last = { value }
+  }
+  throwIfInterrupted(io.stop, AGAIN)
+  progress.clear()
+  if (last !== null) return last.value
+  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} did not say how to go on`))
+}
