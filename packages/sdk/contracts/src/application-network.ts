@@ -29,6 +29,14 @@ function rangesOf (text: string, prefix: number): Array<readonly [number, number
 
 const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
+/** The smallest VXLAN number that is not in use. */
+export function freeVxlan (used: Iterable<unknown>): number {
+  const taken = new Set(used)
+  let vxlan = 1
+  while (taken.has(vxlan)) vxlan++
+  return vxlan
+}
+
 /**
  * A network that no other one reaches, encrypted if all hypervisors can do that.
  *
@@ -47,9 +55,7 @@ export function networkDefinition (
   const first = Array.from({ length: SUBNETS.count }, (_, at) => SUBNETS.first + at * SUBNETS.size)
     .find(begin => taken.every(([from, to]) => to <= begin || from >= begin + SUBNETS.size))
   if (first === undefined || offers.length === 0) return null
-  const numbers = new Set(networks.map(({ vxlan = 1 }) => vxlan))
-  let vxlan = 1
-  while (numbers.has(vxlan)) vxlan++
+  const vxlan = freeVxlan(networks.map(({ vxlan = 1 }) => vxlan))
   return {
     subnet: `${addressOf(first)}/${SUBNETS.prefix}`, vxlan, isolated: true,
     ...!internal && { gateway: addressOf(first + 1) },

@@ -101,6 +101,10 @@ export const hypervisorFact = z.object({
 })
 export type HypervisorFact = z.output<typeof hypervisorFact>
 
+/** Whether a node offers a feature. A node that has not reported yet offers none. */
+export const hasFeature = (offer: HypervisorFact | null, feature: string): boolean =>
+  offer?.features?.includes(feature) === true
+
 /** Stands for the version of a runc that does not tell it. */
 export const UNKNOWN_RUNC = 'unknown'
 

@@ -144,12 +144,27 @@ export function classify (record: VmRecord): Vm {
 }
 
 export const isVolume = (vm: Vm): vm is Volume => vm.type === 'volume'
+
 export const isStandby = (vm: Vm): vm is Standby => vm.type === 'volume' && vm.follows !== undefined
-/** Whether a volume must have btrfs. */
+
+/** A guest is anything that can run: a machine, a container or a replica. */
+export const isGuest = (vm: Vm): vm is Exclude<Vm, Volume> => vm.type !== 'volume'
+
+export const isContainer = (vm: Vm): vm is Container | Replica => vm.type === 'container' || vm.type === 'replica'
+
+export const isReplica = (vm: Vm): vm is Replica => vm.type === 'replica'
+
+/** A job is a replica that runs to its end, instead of serving until it is replaced. */
+export const isJob = (vm: Vm): boolean => vm.type === 'replica' && vm.replica.job
+
+export const QEMU_DRIVER = 'qemu'
+
+/** Only machines of QEMU have a processor, firmware and backups. Other machines have a team's own driver. */
+export const isQemuMachine = ({ driver }: Vm): boolean => driver === QEMU_DRIVER
+
+/** Backups and standbys are made from snapshots, so a volume that has either of them needs btrfs. */
 export const needsProtection = ({ backup, standbySeconds, follows }: Vm): boolean =>
   (backup ?? standbySeconds ?? follows) !== undefined
-export const isGuest = (vm: Vm): vm is Exclude<Vm, Volume> => vm.type !== 'volume'
-export const isContainer = (vm: Vm): vm is Container | Replica => vm.type === 'container' || vm.type === 'replica'
 
 const text = { type: 'string' } as const
 const count = { type: 'integer', minimum: 0 } as const

@@ -1,0 +1,40 @@
+/**
+ * Code that exists only for nodes of earlier releases, and for the data that they have left. Pure.
+ *
+ * During an upgrade, a hypervisor of an earlier release would silently ignore the fields that it does not know. So
+ * `placement` looks at the offer of a node before it relies on a newer capability.
+ */
+import { REPLICAS_FEATURE } from '@hivemind/contracts'
+import { NETWORKS_FEATURE } from './shared/exposure.ts'
+import { type HypervisorFact, hasFeature } from './shared/facts.ts'
+import { LAYERS_FEATURE } from './shared/image.ts'
+import { RUN_OPTIONS } from './shared/run-options.ts'
+import { VOLUME_DRIVER } from './shared/volume.ts'
+
+/** Null while the node has not reported. */
+type Offer = HypervisorFact | null
+
+/** A node that has not reported yet is not assumed to be old. */
+const predates = (offer: Offer, feature: string): boolean => offer !== null && !hasFeature(offer, feature)
+
+/** Release 0.1.1 cannot use an image whose layers are stored separately. */
+export const predatesImageLayers = (offer: Offer): boolean => predates(offer, LAYERS_FEATURE)
+
+/** Release 0.1.1 would ignore the fields of `shared/run-options.ts`, such as the user of a container. */
+export const predatesRunOptions = (offer: Offer): boolean => predates(offer, RUN_OPTIONS)
+
+/** Release 0.1.1 has no replicas. A node that was upgraded from it offers them only after `upgrade finish`. */
+export const predatesReplicas = (offer: Offer): boolean => predates(offer, REPLICAS_FEATURE)
+
+/** Release 0.1.1 would start a container without its volumes. Later releases have the driver, or say why it fails. */
+export const predatesVolumes = (offer: Offer): boolean =>
+  offer !== null && !offer.drivers.includes(VOLUME_DRIVER) && offer.problems[VOLUME_DRIVER] === undefined
+
+/** Release 0.1.1 has no aliases, services or published ports, and would join an encrypted network in clear text. */
+export const supportsGuestNetworks = (offer: Offer): boolean => hasFeature(offer, NETWORKS_FEATURE)
+
+/** Release 0.1.1 lets the disks of a removed guest expire without a mark, and does not offer them for adoption. */
+export const supportsKeptDisks = (offer: Offer): boolean => offer?.keptDisks !== undefined
+
+/** Release 0.1.2 refuses a request for logs with the field `health`, so the field is sent only when it is set. */
+export const healthLogField = (health: boolean | undefined): { readonly health?: true } => health ? { health } : {}
