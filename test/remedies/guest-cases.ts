@@ -9,9 +9,8 @@ import {
   conversionProblem, forwardingProblem, fullStorageProblems, growthProblem, hypervisorProblems, memoryKillProblem,
   networkProblem, refusedPortProblem, sharedMemoryProblem, unusableRuncProblem
 } from '../../packages/roles/hypervisor/src/hypervisor/problems.ts'
-import { clearNetworkProblems } from '../../packages/roles/hypervisor/src/placement/checks/clear-networks.ts'
-import { runcWarnings } from '../../packages/roles/hypervisor/src/placement/checks/runc.ts'
-import { failing, unconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/problems.ts'
+import { clearNetworkProblems, runcWarnings } from '../../packages/roles/hypervisor/src/placement/security-warnings.ts'
+import { fenceFails, fenceUnconfirmed } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { placementProblems, problemOf } from '../../packages/roles/hypervisor/src/placement/problems.ts'
 import { failedPromotion } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
@@ -108,7 +107,7 @@ const PLACEMENT = casesOf('hypervisor', [
   },
   {
     raises: ['fence-fails', 'fence-unconfirmed'],
-    compute: () => [failing({ name: 'b', reachable: true }, '401'), unconfirmed({ lineage: '1' })]
+    compute: () => [fenceFails({ name: 'b', reachable: true }, '401'), fenceUnconfirmed({ lineage: '1' })]
   },
   {
     raises: ['runc-unusable', 'runc-escapes'], values: { PATH: RUNC },

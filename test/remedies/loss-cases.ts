@@ -1,5 +1,5 @@
 /** The problems after the loss of the node `b`, which has the volumes, and then of the quorum. */
-import { withheld } from '../../packages/roles/hypervisor/src/placement/fencing/problems.ts'
+import { failoverWithheld } from '../../packages/roles/hypervisor/src/placement/fencing/policy.ts'
 import { type Case, dryRun } from './case.ts'
 
 const options = dryRun('app restore', 'volume promote')
@@ -13,7 +13,7 @@ export const DEAD_NODE: readonly Case[] = [
   { from: 'nginx', raises: ['no-instance route/queue.test'] },
   {
     from: 'hypervisor', raises: ['failover-withheld'], values: { VOLUME: 'ledger', TEXT: 'unplugged' }, options,
-    compute: () => [withheld({ name: 'b' }, ['its standby is behind'])]
+    compute: () => [failoverWithheld({ name: 'b' }, ['its standby is behind'])]
   },
   { from: 'agent', raises: ['capability-missing role/pages'], ends: true },
   { from: 'agent', raises: ['no-holder role/wiki'], values: { NODE: 'a' }, ends: true },

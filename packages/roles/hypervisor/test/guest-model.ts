@@ -4,8 +4,8 @@
  * earlier than that. `placement` has the newest log, since others refuse its writes, but old facts.
  */
 import { type LocalGuest, nextStep, type Surroundings } from '../src/hypervisor/guests/step.ts'
-import { reviseVm } from '../src/placement/revise.ts'
-import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
+import { reviseVm } from '../src/placement/guests/revisions.ts'
+import { ClusterCapacity } from '../src/placement/scheduler/rank.ts'
 import type { Host, PlacementView } from '../src/placement/view.ts'
 import type { GuestFact, MoveFact } from '../src/shared/facts.ts'
 import { classify, restoreVm, type Vm } from '../src/shared/vm.ts'

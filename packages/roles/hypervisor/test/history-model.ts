@@ -5,7 +5,7 @@
  */
 import { NO_FACT } from '../src/hypervisor/guests/guest-report.ts'
 import { type Binding, bind, bindingName, type Disks, judge } from '../src/hypervisor/kept/verdict.ts'
-import { adoptionOrder } from '../src/placement/kept/adopt.ts'
+import { adoptionOrder } from '../src/placement/kept/adoption.ts'
 import { classify, type Vm } from '../src/shared/vm.ts'
 import { Model, type Random } from './guest-model.ts'
 import type { Node, Running, Storage } from './model-node.ts'

@@ -1,6 +1,6 @@
 /** What happens at random in the model of `guest-model.ts`: orders, and crashes of all kinds. */
-import { deprovision, provision, reboot, shutdown, start, stop } from '../src/placement/orders/orders.ts'
-import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
+import { deprovision, provision, reboot, shutdown, start, stop } from '../src/placement/guests/orders.ts'
+import { ClusterCapacity } from '../src/placement/scheduler/rank.ts'
 import type { Model, Random } from './guest-model.ts'
 
 const ROOMS = new ClusterCapacity({ hosts: new Map(), vms: new Map() })

@@ -1,9 +1,9 @@
 /** The role `placement` and its commands, with nodes that do at once what they are told. */
 import { join } from 'node:path'
 import t from 'tap'
-import { reviseVm } from '../src/placement/revise.ts'
-import { ClusterCapacity } from '../src/placement/scoring/rank.ts'
-import { scorers } from '../src/placement/scoring/scorers.ts'
+import { reviseVm } from '../src/placement/guests/revisions.ts'
+import { ClusterCapacity } from '../src/placement/scheduler/rank.ts'
+import { scorers } from '../src/placement/scheduler/scorers.ts'
 import type { Host } from '../src/placement/view.ts'
 import { factName, guestFact, } from '../src/shared/facts.ts'
 import { restoreVm } from '../src/shared/vm.ts'

@@ -3,7 +3,7 @@ import { chmodSync } from 'node:fs'
 import t from 'tap'
 import { escapesOf } from '../src/hypervisor/drivers/container/runc/escapes.ts'
 import { RuncProgram } from '../src/hypervisor/drivers/container/runc/program.ts'
-import { runcProblems, runcWarnings } from '../src/placement/checks/runc.ts'
+import { runcProblems, runcWarnings } from '../src/placement/security-warnings.ts'
 import type { PlacementView } from '../src/placement/view.ts'
 
 t.test('each line of releases has a fix from its own version on', async t => {

@@ -2,15 +2,13 @@
 import type { ActionContext, RoleDefinition } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../shared/vm.ts'
-import type { config } from './config.ts'
-import { guestState } from './guest-state.ts'
-import { findVm, rowsOf } from './lookup.ts'
-import { withProcessor } from './orders/machines.ts'
-import { giveOrder } from './orders/order-writes.ts'
-import { migrate, type Order, reboot, shutdown, start, stop } from './orders/orders.ts'
-import { awaitGuests } from './orders/progress.ts'
-import { ClusterCapacity } from './scoring/rank.ts'
-import { capacityOf } from './scoring/scorers.ts'
+import { findVm, rowsOf } from './cluster/lookup.ts'
+import { config } from './config.ts'
+import { awaitGuests, giveOrder } from './guests/order-execution.ts'
+import { migrate, type Order, reboot, shutdown, start, stop, withProcessor } from './guests/orders.ts'
+import { guestState } from './guests/state.ts'
+import { ClusterCapacity } from './scheduler/rank.ts'
+import { capacityOf } from './scheduler/scorers.ts'
 import type { PlacementView } from './view.ts'
 
 const WAIT_MS = 3_600_000
@@ -21,7 +19,7 @@ const move = guest.extend({ to: z.string().min(1).max(128).optional() })
 /** A later attempt does not give the order again, but waits for what is left of it. */
 const once = (order: Order, task: string): Order => vm => vm.task === task ? {} : { ...order(vm), task }
 
-async function carryOut (order: Order, vm: Vm, context: ActionContext<unknown, PlacementView>) {
+async function executeOrder (order: Order, vm: Vm, context: ActionContext<unknown, PlacementView>) {
   const ordered = await giveOrder(once(order, context.task), rowsOf([vm], context.view), context)
   for await (const { message } of awaitGuests(ordered, WAIT_MS, context)) context.log('info', message)
   const { state, node } = guestState(context.view.vms.get(vm.id) ?? vm, context.view)
@@ -33,7 +31,7 @@ const action = (about: string, prepare: (view: PlacementView) => Order) => ({
   async run ({ name }: z.output<typeof guest>, context: ActionContext<unknown, PlacementView>) {
     await context.refresh()
     const { view } = context
-    return await carryOut(withProcessor(prepare(view), view), findVm(name, view), context)
+    return await executeOrder(withProcessor(prepare(view), view), findVm(name, view), context)
   }
 })
 
@@ -47,7 +45,7 @@ export const actions = {
     async run ({ name, to }: z.output<typeof move>, context: ActionContext<unknown, PlacementView>) {
       await context.refresh()
       const { view } = context
-      return await carryOut(migrate(to, view, capacityOf(view)), findVm(name, view), context)
+      return await executeOrder(migrate(to, view, capacityOf(view)), findVm(name, view), context)
     }
   }
 } satisfies NonNullable<RoleDefinition<typeof config, PlacementView>['actions']>

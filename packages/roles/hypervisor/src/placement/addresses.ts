@@ -4,13 +4,18 @@
  * The log refuses an address that something else has, so this only has to avoid most conflicts. In each network the
  * next address is the one after the last, so that a released one rests until all others were used: neighbours may still
  * know its former MAC.
+ *
+ * The addresses and MACs of guests as unique keys. Pure.
+ *
+ * `placement` claims them, and not the schema of the kind: a schema with keys cannot be given to a kind that has
+ * resources already, and people have described their machines as `vm` before this role existed.
  */
 import { createHash } from 'node:crypto'
-import { NETWORKS_FEATURE } from '../shared/exposure.ts'
+import type { ResourceRow } from '@hivemind/role'
+import { supportsGuestNetworks } from '../compat.ts'
 import type { Network, NodeAddress } from '../shared/network.ts'
 import { addressOf, numberOf } from '../shared/subnet.ts'
 import type { NetworkCard, Vm } from '../shared/vm.ts'
-import { hasFeature } from './checks/exposure.ts'
 import type { PlacementView } from './view.ts'
 
 /** As it is in the log, where an empty address would be a unique key. */
@@ -46,7 +51,7 @@ export class AddressAssigner {
     const removed = view.nodeAddresses.filter(({ network, node }) =>
       !view.members.has(node) || !view.networks.some(({ id }) => id === network))
     if (incomplete.length + missing.length + removed.length === 0) return NOTHING
-    const used = new Used(view)
+    const used = new UsedAddresses(view)
     const networks = new Map(view.networks.map(network => [network.name, network]))
     const added = missing.flatMap(({ network, node }) => {
       const address = this.#next(network, used)
@@ -56,13 +61,13 @@ export class AddressAssigner {
       vm =>
         [
           vm.id,
-          vm.networks.map((card, at) => {
+          vm.networks.map((card, index) => {
             const network = networks.get(card.network)
             const address = card.address || (network === undefined ? undefined : this.#next(network, used))
             return {
               network: card.network,
               ...(address === undefined ? {} : { address }),
-              mac: card.mac || used.newMac(vm, at)
+              mac: card.mac || used.newMac(vm, index)
             }
           })
         ] as const
@@ -71,7 +76,7 @@ export class AddressAssigner {
   }
 
   /** @returns undefined when the network is full */
-  #next ({ id, range: [first, last] }: Network, used: Used): string | undefined {
+  #next ({ id, range: [first, last] }: Network, used: UsedAddresses): string | undefined {
     const size = last - first + 1
     const begin = (this.#last.get(id) ?? used.highest(first, last)) + 1 - first
     for (let step = 0; step < size; step++) {
@@ -88,7 +93,7 @@ const isIncomplete = ({ address, mac }: NetworkCard): boolean => address === '' 
 
 /** False for a guest whose network is full or unknown, and that has all else. */
 const isNew = (vm: Vm | undefined, cards: readonly Card[]): boolean =>
-  cards.some(({ address = '', mac }, at) => vm?.networks[at]?.address !== address || vm.networks[at]?.mac !== mac)
+  cards.some(({ address = '', mac }, index) => vm?.networks[index]?.address !== address || vm.networks[index]?.mac !== mac)
 
 /** Each hypervisor has an address in each network that guests use, so that it reaches them. */
 function missingNodes (
@@ -99,13 +104,12 @@ function missingNodes (
   const present = new Set(nodeAddresses.map(({ network, node }) => `${network} ${node}`))
   return networks.filter(({ name, bridge }) => bridge === '' && inUse.has(name)).flatMap(network =>
     [...hosts]
-      // One of release 0.1.1 would join an encrypted network in clear text.
-      .filter(([, host]) => network.encrypted !== true || hasFeature(host, NETWORKS_FEATURE))
+      .filter(([, host]) => network.encrypted !== true || supportsGuestNetworks(host.offer))
       .filter(([node]) => !present.has(`${network.id} ${node}`)).map(([node]) => ({ network, node })))
 }
 
 /** What guests, nodes and gateways have. */
-class Used {
+class UsedAddresses {
   readonly #numbers = new Set<number>()
   readonly #macs = new Set<string>()
 
@@ -152,3 +156,18 @@ class Used {
     }
   }
 }
+
+const keysOf = ({ networks = [] }: { readonly networks?: readonly Partial<Card>[] }): readonly string[] =>
+  networks.flatMap(({ address = '', mac = '' }) => [
+    ...address === '' ? [] : [`ip-${address}`], ...mac === '' ? [] : [`mac-${mac}`]
+  ])
+
+/** The keys of a guest with a new definition. Those that an operator gave it stay. */
+export const vmKeys = ({ keys, definition }: Pick<ResourceRow, 'keys' | 'definition'>, next: object): string[] => {
+  const before = keysOf(definition)
+  return [...new Set([...keys.filter(key => !before.includes(key)), ...keysOf(next)])]
+}
+
+/** The network cards of a guest as the log stores them: without empty fields, which would count as unique keys. */
+export const storedCards = ({ networks }: Vm): ReadonlyArray<Partial<Card>> =>
+  networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))

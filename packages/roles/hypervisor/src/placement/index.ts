@@ -2,7 +2,6 @@
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and writes `vm`
  * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
-
 import { POWER_SECRETS } from '@hivemind/clouds'
 import { BACKUP_RECORD, MACHINE, REPLICA_SECRET_FIELD } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
@@ -10,19 +9,13 @@ import { GUESTS, HYPERVISORS } from '../shared/facts.ts'
 import { FENCE, FENCE_KIND, fenceSchema } from '../shared/fence.ts'
 import { IMAGE, IMAGE_KIND, imageSchema } from '../shared/image.ts'
 import {
-  NETWORK,
-  NETWORK_KIND,
-  NODE_ADDRESS,
-  NODE_ADDRESS_KIND,
-  networkSchema,
-  nodeAddressSchema
+  NETWORK, NETWORK_KIND, networkSchema, NODE_ADDRESS, NODE_ADDRESS_KIND, nodeAddressSchema
 } from '../shared/network.ts'
 import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
 import { actions } from './actions.ts'
 import { applicationProblem } from './checks/applications.ts'
 import { resourceProblem } from './checks/resources.ts'
-import { ACCESS_KINDS } from './checks/runc.ts'
-import { consoleAsks, consoleCommands } from './commands/console.ts'
+import { ADMIN_FIELDS } from './commands/definition-options.ts'
 import { definitionAsks, definitionCommands } from './commands/definitions.ts'
 import { archiveAsks } from './commands/disks/archives.ts'
 import { keptAsks, keptCommands } from './commands/disks/kept-disks.ts'
@@ -30,20 +23,20 @@ import { promotionAsks } from './commands/disks/promotions.ts'
 import { restoreAsks, restoreCommands } from './commands/disks/restores.ts'
 import { snapshotAsks, snapshotCommands } from './commands/disks/snapshots.ts'
 import { volumeAsks, volumeCommands } from './commands/disks/volumes.ts'
-import { fenceAsks, fenceCommands } from './commands/fence.ts'
-import { hypervisorAsks, hypervisorCommands } from './commands/hypervisors.ts'
+import { fenceAsks, fenceCommands, hypervisorAsks, hypervisorCommands } from './commands/hypervisors.ts'
 import { imageAsks, imageCommands } from './commands/images.ts'
 import { networkAsks, networkCommands } from './commands/networks.ts'
 import { orderAsks, orderCommands } from './commands/orders.ts'
-import { programAsks, programCommands } from './commands/programs.ts'
+import { consoleAsks, consoleCommands, programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
-import { ADMIN_FIELDS } from './commands/run-options.ts'
 import { checkConfig, config } from './config.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
 import { placementProblems } from './problems.ts'
+import { ACCESS_KINDS } from './security-warnings.ts'
 import { standbyAges } from './standbys/status.ts'
 import { trackPlacement } from './view.ts'
+
 
 /** With descriptions of their fields, for the reference. */
 export const kinds = [VM, NETWORK, NODE_ADDRESS, IMAGE, FENCE]

@@ -1,7 +1,7 @@
 /** The guests of the cluster, by state, and the ages of standbys. Pure. */
 import { gauge, type Metric } from '@hivemind/role'
 import { isGuest } from '../shared/vm.ts'
-import { guestState, STATES } from './guest-state.ts'
+import { guestState, STATES } from './guests/state.ts'
 import type { PlacementView } from './view.ts'
 
 export function placementMetrics (view: PlacementView, standbyAges: ReadonlyMap<string, number>): readonly Metric[] {

@@ -1,37 +1,34 @@
 /** Writes what `revise.ts` decides. */
-
-import type { Context, ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
+import type { ResourceRow, RoleFact, Sleep, WriteOptions } from '@hivemind/role'
 import { NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TransferSecret } from '../shared/transfer-secret.ts'
 import { isStandby, type Vm } from '../shared/vm.ts'
-import { AddressAssigner, type Assignment, type Card, type LastAddresses } from './addresses.ts'
-import { adoptions } from './adoption.ts'
+import { AddressAssigner, type Assignment, type Card, type LastAddresses, vmKeys } from './addresses.ts'
+import { awaitsSwitch, setsIn } from './cluster/replacement-sets.ts'
 import type { Config } from './config.ts'
-import { FailedMoves } from './failed-moves.ts'
 import { Fencing } from './fencing/fencing.ts'
 import { guardedHosts } from './fencing/policy.ts'
-import { guestState } from './guest-state.ts'
-import { groundsOf } from './orders/causes.ts'
-import { awaitsSwitch, setsIn } from './replacements/sets.ts'
+import { explainRevision } from './guests/causes.ts'
+import { FailedMoves } from './guests/failed-moves.ts'
+import { reviseWithGroup } from './guests/group-revisions.ts'
+import type { Revision } from './guests/revisions.ts'
+import { guestState } from './guests/state.ts'
+import { automaticAdoptions } from './kept/unknown-guests.ts'
 import { stepReplacements } from './replacements/step.ts'
-import type { Write } from './replacements/writes.ts'
-import type { Revision } from './revise.ts'
-import { ClusterCapacity } from './scoring/rank.ts'
-import { scorers } from './scoring/scorers.ts'
+import { ClusterCapacity } from './scheduler/rank.ts'
+import { scorers } from './scheduler/scorers.ts'
 import { yieldsToPromotion } from './standbys/promotion.ts'
 import { StandbyUpkeep } from './standbys/upkeep.ts'
-import type { PlacementView } from './view.ts'
-import { vmKeys } from './vm-keys.ts'
-import { reviseWithGroup } from './volumes/follow.ts'
+import type { PlacementContext, PlacementView } from './view.ts'
+import type { Write } from './writes.ts'
 
-export type PlacementContext = Context<Config, PlacementView>
 
 /** Writes at the same time. */
 const WRITES_MAX = 32
 /** An address that something else has may be one that an operator chose, so it is not tried all the time. */
 const TAKEN_RETRY_MS = 1_000
 /** Switches and promotions have time limits, of which no change of the view tells. */
-const SWITCH_LOOK_MS = 1_000
+const SWITCH_POLL_MS = 1_000
 
 export class Placement {
   #addresses = new AddressAssigner()
@@ -41,7 +38,7 @@ export class Placement {
   readonly #transferSecret = new TransferSecret()
 
   readonly sleep: Sleep<Config, PlacementView> = {
-    until: context => watchesTheClock(context) ? 0 : Infinity,
+    until: context => hasTimers(context) ? 0 : Infinity,
     save: () => this.#addresses.last,
     restore: last => { this.#addresses = new AddressAssigner(last as LastAddresses) }
   }
@@ -67,8 +64,8 @@ export class Placement {
       const networks = assigned.cards.get(vm.id)
       const row = view.rows.get(vm.id)
       if (row === undefined || (revision === null && networks === undefined)) continue
-      const grounds = groundsOf(vm, revision ?? NO_REVISION, view)
-      decisions.push({ row, revision: revision ?? NO_REVISION, networks, grounds })
+      const explanation = explainRevision(vm, revision ?? NO_REVISION, view)
+      decisions.push({ row, revision: revision ?? NO_REVISION, networks, explanation })
       const node = revision?.parent ?? revision?.change.moveTo ?? ''
       if (node !== vm.parent) capacity.add(node, vm)
       if (revision?.change.moveTo) capacity.move(vm)
@@ -79,21 +76,21 @@ export class Placement {
 }
 
 /** Orders, failed moves and restores have time limits, standbys have an age, and power switches are checked. */
-function watchesTheClock ({ view, config }: PlacementContext): boolean {
+function hasTimers ({ view, config }: PlacementContext): boolean {
   const isTimed = (vm: Vm): boolean => !guestState(vm, view).isSettled || vm.problem !== '' ||
     vm.replaces !== undefined || vm.standbySeconds !== undefined || isStandby(vm)
   return view.fences.length > 0 || guardedHosts(view, config.fence).length > 0 || [...view.vms.values()].some(isTimed)
 }
 
 async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext): Promise<void> {
-  const created = adoptions(view)
+  const created = automaticAdoptions(view)
   if (created.length === 0) return
   const results = await proposeAll(
     created.map(({ fact }) => fact),
     { reason: 'its node runs it, and the log lacked it' }
   )
-  for (const [at, { error }] of results.entries()) {
-    const name = created[at]?.name ?? ''
+  for (const [index, { error }] of results.entries()) {
+    const name = created[index]?.name ?? ''
     if (error === undefined) log('info', `${name}: it ran without a resource, and has one again`)
     else log('warn', `${name}: it runs, and cannot get a resource: ${error.message}`)
   }
@@ -101,15 +98,15 @@ async function adopt (view: PlacementView, { proposeAll, log }: PlacementContext
 
 async function replace (view: PlacementView, context: PlacementContext): Promise<void> {
   if (setsIn(view).some(({ phase, promotion }) => phase === 'switching' || promotion !== undefined))
-    context.again(Date.now() + SWITCH_LOOK_MS)
+    context.again(Date.now() + SWITCH_POLL_MS)
   await writeStep(stepReplacements(view, Date.now(), scorers.present), context)
 }
 
 async function writeStep (writes: readonly Write[], context: PlacementContext): Promise<void> {
   if (writes.length === 0) return
   const results = await context.proposeAll(writes.map(({ fact }) => fact))
-  for (const [at, { name, fact }] of writes.entries()) {
-    const error = results[at]?.error
+  for (const [index, { name, fact }] of writes.entries()) {
+    const error = results[index]?.error
     if (error === undefined) context.log('info', `${name}: ${fact.reason}`)
     else if (!OUTDATED.has(error.code)) {
       // One restore or standby that is stuck must not keep all other guests from their nodes.
@@ -169,7 +166,7 @@ interface Decision {
   readonly row: ResourceRow
   readonly revision: Revision
   readonly networks: readonly Card[] | undefined
-  readonly grounds: WriteOptions
+  readonly explanation: WriteOptions
 }
 
 function factOf ({ row, revision: { change, parent = row.parent }, networks }: Decision): RoleFact {
@@ -182,11 +179,11 @@ function factOf ({ row, revision: { change, parent = row.parent }, networks }: D
 /** The log refuses a change of a guest that somebody has changed since: then it is decided on again. */
 async function write (decisions: readonly Decision[], context: PlacementContext): Promise<void> {
   if (decisions.length === 0) return
-  const facts = decisions.map(decision => ({ ...factOf(decision), ...decision.grounds }))
+  const facts = decisions.map(decision => ({ ...factOf(decision), ...decision.explanation }))
   const errors: unknown[] = []
-  for (const [at, { error }] of (await context.proposeAll(facts)).entries()) {
+  for (const [index, { error }] of (await context.proposeAll(facts)).entries()) {
     if (error !== undefined) errors.push(error)
-    else context.log('info', `${decisions[at]?.row.name}: ${decisions[at]?.revision.reason}`)
+    else context.log('info', `${decisions[index]?.row.name}: ${decisions[index]?.revision.reason}`)
   }
   for (const error of errors) decideAgain(error, context)
 }

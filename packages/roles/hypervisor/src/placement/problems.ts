@@ -1,17 +1,16 @@
 /** Guests without a node, and those that are not as they were ordered. Their nodes report why one fails. Pure. */
-
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice, showCommand, titleOf } from '../shared/advice.ts'
-import { factName } from '../shared/facts.ts'
 import type { Vm } from '../shared/vm.ts'
-import { clearNetworkProblems } from './checks/clear-networks.ts'
-import { runcProblems } from './checks/runc.ts'
-import { guestState } from './guest-state.ts'
-import { keptProblems } from './kept/kept-disks.ts'
-import { DISKS_LOST, WAITS_TO_LEAVE } from './revise.ts'
+import { keptProblems } from './cluster/kept-disks.ts'
+import { currentFact } from './cluster/nodes.ts'
+import { DISKS_LOST, WAITS_TO_LEAVE } from './guests/revisions.ts'
+import { guestState } from './guests/state.ts'
+import { clearNetworkProblems, runcProblems } from './security-warnings.ts'
 import { setsOf } from './standbys/groups.ts'
 import { standbyProblems } from './standbys/status.ts'
 import type { PlacementView } from './view.ts'
+
 
 /** Copying disks takes longer than everything else, and has no limit. */
 const SLOW_MINUTES = 10
@@ -54,7 +53,7 @@ export function problemOf (vm: Vm, view: PlacementView, now: number): Problem | 
   if (vm.type === 'volume' && vm.standbySeconds !== undefined && isLost) return null // `volume-lost`
   if (state === 'placing')
     return problem === '' ? null : { ...about, type: 'no-node', cause: `${titleOf(vm)} has no node: ${problem}` }
-  const fact = host?.reachable === true ? host.guests.get(factName(vm.id)) : undefined
+  const fact = currentFact(vm, view)
   if (vm.parent === '' || COPYING.has(state) || (fact?.problem ?? '') !== '') return null
   const isSlow = !isSettled && now - (fact?.since ?? now) >= SLOW_MINUTES * 60_000
   const why = problem === WAITS_TO_LEAVE ? '' : problem

@@ -4,20 +4,16 @@
  * Pure. Only what has changed is read again, because there may be thousands of guests.
  */
 import { isLeaving, MACHINE, pickFields, readRows } from '@hivemind/contracts'
-import type { FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
-import { GUESTS, type GuestFact, guestFact, HYPERVISORS, type HypervisorFact, hypervisorFact } from '../shared/facts.ts'
-import { FENCE_KIND, type Fence, readFence } from '../shared/fence.ts'
-import { IMAGE_KIND, type Image, readImage } from '../shared/image.ts'
+import type { AskContext, Context, FeedRow, MemberRow, ResourceRow, StateChanges, StateTracker } from '@hivemind/role'
+import { type GuestFact, guestFact, GUESTS, type HypervisorFact, hypervisorFact, HYPERVISORS } from '../shared/facts.ts'
+import { type Fence, FENCE_KIND, readFence } from '../shared/fence.ts'
+import { type Image, IMAGE_KIND, readImage } from '../shared/image.ts'
 import {
-  NETWORK_KIND,
-  type Network,
-  NODE_ADDRESS_KIND,
-  type NodeAddress,
-  readNetwork,
-  readNodeAddress
+  type Network, NETWORK_KIND, NODE_ADDRESS_KIND, type NodeAddress, readNetwork, readNodeAddress
 } from '../shared/network.ts'
 import { validRows } from '../shared/selection.ts'
-import { readVm, VM_KIND, type Vm } from '../shared/vm.ts'
+import { readVm, type Vm, VM_KIND } from '../shared/vm.ts'
+import type { Config } from './config.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'state')
 
@@ -58,6 +54,9 @@ export interface PlacementView {
   readonly images: readonly Image[]
   readonly fences: readonly Fence[]
 }
+
+export type PlacementContext = Context<Config, PlacementView>
+export type PlacementAskContext = AskContext<Config, PlacementView>
 
 export const trackPlacement = (): StateTracker<PlacementView> => new PlacementTracker()
 
@@ -130,15 +129,15 @@ class PlacementTracker implements StateTracker<PlacementView> {
 }
 
 /** Facts that have not changed are the same objects as before. */
-const known = new WeakMap<object, GuestFact | null>()
+const cache = new WeakMap<object, GuestFact | null>()
 
 /** What a node says about the orders of another log is left out. */
 function readGuests (facts: Readonly<Record<string, unknown>>, lineage: string): ReadonlyMap<string, GuestFact> {
   const guests = new Map<string, GuestFact>()
   for (const [id, fact] of Object.entries(facts)) {
     if (typeof fact !== 'object' || fact === null) continue
-    const read = known.get(fact) ?? guestFact.safeParse(fact).data ?? null
-    known.set(fact, read)
+    const read = cache.get(fact) ?? guestFact.safeParse(fact).data ?? null
+    cache.set(fact, read)
     if (read !== null && (read.lineage ?? lineage) === lineage) guests.set(id, read)
   }
   return guests

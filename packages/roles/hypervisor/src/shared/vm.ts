@@ -166,6 +166,9 @@ export const isQemuMachine = ({ driver }: Vm): boolean => driver === QEMU_DRIVER
 export const needsProtection = ({ backup, standbySeconds, follows }: Vm): boolean =>
   (backup ?? standbySeconds ?? follows) !== undefined
 
+/** Whether it is a volume with btrfs. */
+export const isProtected = (vm: Vm): boolean => isVolume(vm) && (needsProtection(vm) || vm.restored !== undefined)
+
 const text = { type: 'string' } as const
 const count = { type: 'integer', minimum: 0 } as const
 
@@ -226,17 +229,17 @@ export const vmSchema = {
 }
 
 /** What was read from rows that have not changed since: reading thousands takes longer than all the rest. */
-const known = new WeakMap<ResourceRow, Vm | string>()
+const cache = new WeakMap<ResourceRow, Vm | string>()
 
 /** @returns what is wrong with it, if it cannot be used */
 export function readVm (row: ResourceRow): Vm | string {
-  const present = known.get(row)
+  const present = cache.get(row)
   if (present !== undefined) return present
   const read = fields.safeParse(row.definition)
   const vm = read.success
     ? classify({ ...read.data, id: row.id, name: row.name, parent: row.parent, tags: row.tags })
     : problemOf(read.error)
-  known.set(row, vm)
+  cache.set(row, vm)
   return vm
 }
 

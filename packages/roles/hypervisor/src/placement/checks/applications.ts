@@ -2,7 +2,7 @@
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { NETWORK_KIND } from '../../shared/network.ts'
-import { isVolume, readVm, VM_KIND, type Vm, type Volume } from '../../shared/vm.ts'
+import { isReplica, isVolume, readVm, type Vm, VM_KIND, type Volume } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 
 type View = Pick<PlacementView, 'vms' | 'rows'>
@@ -17,9 +17,7 @@ function ownersIn ({ vms, rows }: View): ReadonlyMap<string, string | undefined>
   return new Map([
     ...networks.map(({ name, tags }) => [`network ${name}`, tags[APPLICATION_TAG]] as const),
     ...guests.filter(isVolume).map(volume => [`volume ${volume.volumeName}`, volume.tags[APPLICATION_TAG]] as const),
-    ...guests.flatMap(vm => vm.type !== 'replica'
-      ? []
-      : partsOf(vm).map(part => [part, vm.replica?.application] as const))
+    ...guests.filter(isReplica).flatMap(vm => partsOf(vm).map(part => [part, vm.replica.application] as const))
   ])
 }
 
@@ -28,7 +26,7 @@ export function applicationProblem (row: ResourceRow, view: View): string | null
   const vm = row.kind === VM_KIND ? readVm(row) : 'another kind'
   if (typeof vm === 'string' || vm.type === 'replica') return null
   const before = view.vms.get(vm.id)
-  if (before !== undefined && isVolume(before)) return volumeProblem(before, vm) ?? scheduleProblem(before, vm, view)
+  if (before !== undefined && isVolume(before)) return ownershipProblem(before, vm) ?? scheduleProblem(before, vm, view)
   const added = partsOf(vm).filter(part => before === undefined || !partsOf(before).includes(part))
   if (added.length === 0) return null
   const owners = ownersIn(view)
@@ -49,7 +47,7 @@ function scheduleProblem ({ volumeName, backup, standbySeconds }: Volume, next: 
 }
 
 /** Under another name, or without its tag, it would be open to every guest. */
-function volumeProblem (before: Volume, { name, tags, driver }: Vm): string | null {
+function ownershipProblem (before: Volume, { name, tags, driver }: Vm): string | null {
   const owner = before.tags[APPLICATION_TAG]
   if (owner === undefined || (name === before.name && driver === before.driver && tags[APPLICATION_TAG] === owner))
     return null

@@ -1,27 +1,28 @@
-/** Why a network, or a guest's card in one, cannot be as a user wants it. Pure. */
+/**
+ * Why a network, or a guest's card in one, cannot be as a user wants it. Pure.
+ *
+ * Why a guest cannot have its aliases, services or published ports, and on which nodes it cannot. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util'
 import { addressesOf, type ResourceRow } from '@hivemind/role'
+import { supportsGuestNetworks } from '../../compat.ts'
+import { collides, portText, reservedProblem } from '../../shared/exposure.ts'
 import {
-  addressProblem, LINK_LOCAL, NETWORK_KIND, type Network, ownBridgeProblem, readNetwork, subnetText
+  addressProblem, LINK_LOCAL, type Network, NO_ROUTED_CARD, ownBridgeProblem, readNetwork, routedCard, subnetText
 } from '../../shared/network.ts'
 import { numberOf, overlaps, parseSubnet } from '../../shared/subnet.ts'
-import { readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { exposureOf, networkNames, portRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
-import { exposureProblem, upgradeProblem } from './exposure.ts'
 
-type Checked = Pick<ResourceRow, 'id' | 'kind' | 'name' | 'definition'>
+type Checked = Pick<ResourceRow, 'id' | 'name' | 'definition'>
 type NetworkView = Pick<PlacementView, 'vms' | 'hosts' | 'members' | 'networks' | 'nodeAddresses'>
 
 /** Guests with a card in a network. */
 export const guestsIn = ({ name }: Network, { vms }: NetworkView): readonly Vm[] =>
   [...vms.values()].filter(({ networks }) => networks.some(({ network }) => network === name))
 
-/** @returns null for other resources, and those that can be written */
-export function networkProblem (row: ResourceRow, view: NetworkView): string | null {
-  if (row.kind === NETWORK_KIND) return checkNetwork(row, view)
-  return row.kind === VM_KIND ? checkCards(row, view) : null
-}
-
-export function checkNetwork (row: Omit<Checked, 'kind'>, view: NetworkView): string | null {
+export function checkNetwork (row: Checked, view: NetworkView): string | null {
   const network = readNetwork(row)
   if (typeof network === 'string') return network
   const own = ownBridgeProblem(network)
@@ -70,10 +71,8 @@ function memberIn ({ subnet: { first, last } }: Network, { members }: NetworkVie
 }
 
 /** Cards that the guest has already are not checked again. */
-function checkCards (row: ResourceRow, view: NetworkView): string | null {
+export function cardsProblem (vm: Vm, view: NetworkView): string | null {
   const { vms, networks, nodeAddresses } = view
-  const vm = readVm(row)
-  if (typeof vm === 'string') return vm
   const before = vms.get(vm.id)?.networks ?? []
   for (const { network: name, address } of vm.networks) {
     if (before.some(card => card.network === name && card.address === address)) continue
@@ -89,4 +88,42 @@ function checkCards (row: ResourceRow, view: NetworkView): string | null {
     if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
   }
   return exposureProblem(vm, view)
+}
+
+/** No hypervisor offers the feature before the upgrade is finished. @returns null once one does */
+export const upgradeProblem = (what: string, { hosts }: Pick<PlacementView, 'hosts'>): string | null =>
+  [...hosts.values()].some(host => supportsGuestNetworks(host.offer))
+    ? null
+    : `${what}: no hypervisor has reported that it can do this; after an upgrade, run: hivemind upgrade finish`
+
+/** What the guest has already is not checked again. */
+function exposureProblem (vm: Vm, view: NetworkView): string | null {
+  const [field] = Object.entries(exposureOf(vm)).find(([, list]) => list.length > 0) ?? []
+  if (field === undefined) return null
+  const before = view.vms.get(vm.id)
+  const summary = (one: Vm): unknown => [exposureOf(one), networkNames(one)]
+  if (before !== undefined && isDeepStrictEqual(summary(before), summary(vm))) return null
+  if (vm.networks.length === 0) return `${field}: it needs a network; add --network NAME`
+  const names = exposureOf(vm).services.map(({ name }) => name)
+  const twice = names.find((name, index) => names.indexOf(name) < index)
+  if (twice !== undefined) return `services: ${twice} is given twice`
+  const pending = upgradeProblem(field, view)
+  const problem = pending === null ? portsProblem(vm, view) : null
+  return problem === null ? pending : `ports: ${problem}`
+}
+
+function portsProblem (vm: Vm, { vms, hosts, networks }: NetworkView): string | null {
+  const { ports = [] } = vm
+  if (ports.length === 0) return null
+  if (routedCard(vm, networks) === undefined) return NO_ROUTED_CARD
+  const twice = ports.find((port, index) => ports.slice(0, index).some(other => collides(port, other)))
+  if (twice !== undefined) return `${portText(twice)} is given twice`
+  const permitted = [...hosts.values()].flatMap(({ offer }) => offer?.ports?.permitted ?? [])
+  const [reserved] = ports.flatMap(port => reservedProblem(port, permitted) ?? [])
+  if (reserved !== undefined) return reserved
+  const [refusal] = [vm.parent, vm.moveTo].flatMap(node => hosts.get(node) ?? []).flatMap(host => {
+    const neighbours = [...vms.values()].filter(({ parent, moveTo }) => [parent, moveTo].includes(host.id))
+    return portRefusals(vm, host, neighbours).map(why => `on its node ${host.name}, ${why}`)
+  })
+  return refusal ?? null
 }

@@ -1,24 +1,85 @@
-/** Checks a resource before it is written, by a command of this role or by `hivemind resource`. Pure. */
+/**
+ * Checks a resource before it is written, by a command of this role or by `hivemind resource`. Pure.
+ *
+ * What cannot happen to a guest because of its disks or its process. Pure.
+ *
+ * Options that the driver or the node of a guest would ignore. Pure.
+ *
+ * What backups, standbys and restores need of a guest and of its node. Pure.
+ */
+import { PROTECTED_VOLUMES } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { IMAGE_KIND, readImage } from '../../shared/image.ts'
-import { NETWORK_KIND, readNetwork } from '../../shared/network.ts'
-import { readVm, VM_KIND } from '../../shared/vm.ts'
+import { IMAGE_KIND } from '../../shared/image.ts'
+import { NETWORK_KIND } from '../../shared/network.ts'
+import { CONTAINER_FIELDS } from '../../shared/run-options.ts'
+import { isQemuMachine, isVolume, needsProtection, readVm, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { lastFact } from '../cluster/nodes.ts'
+import { managedProblem } from '../cluster/replacement-sets.ts'
+import { backupRefusals, runRefusals } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
-import { volumeProblem } from '../volumes/checks.ts'
-import { backupProblem } from './backups.ts'
-import { imageProblem } from './images.ts'
-import { installationProblem } from './installations.ts'
-import { networkProblem } from './networks.ts'
-import { runOptionsProblem } from './run-options.ts'
+import { guestImageProblem, imageChangeProblem } from './images.ts'
+import { cardsProblem, checkNetwork } from './networks.ts'
+import { volumeProblem } from './volumes.ts'
 
-const READERS = { [VM_KIND]: readVm, [NETWORK_KIND]: readNetwork, [IMAGE_KIND]: readImage }
-
-/** @returns why it is invalid, or cannot have its image, networks, addresses or storage; null if it is fine */
+/** @returns why the resource must not be written, or null if it may be */
 export function resourceProblem (row: ResourceRow, view: PlacementView): string | null {
-  const read = READERS[row.kind as keyof typeof READERS]?.(row)
-  if (typeof read === 'string') return read
+  if (row.kind === NETWORK_KIND) return checkNetwork(row, view)
+  if (row.kind === IMAGE_KIND) return imageChangeProblem(row, view)
+  if (row.kind !== VM_KIND) return null
+  const vm = readVm(row)
+  if (typeof vm === 'string') return vm
   return (
-    networkProblem(row, view) ?? imageProblem(row, view) ?? installationProblem(row, view) ??
-    volumeProblem(row, view) ?? runOptionsProblem(row, view) ?? backupProblem(row, view)
+    cardsProblem(vm, view) ?? guestImageProblem(vm, view) ?? installationProblem(vm, view) ??
+    volumeProblem(vm, view) ?? runOptionsProblem(vm, view) ?? backupProblem(vm, view)
+  )
+}
+
+/**
+ * Its node would look for the disks elsewhere, and the present ones would be left over. Or it would keep a disk that is
+ * larger than the next node makes it, so the guest could not move while it runs.
+ *
+ * @returns null if it can be
+ */
+function installationProblem (vm: Vm, view: PlacementView): string | null {
+  const before = view.vms.get(vm.id)
+  if (before === undefined) return null
+  const { driver, storage, installed, install, placed, name } = before
+  const isElsewhere = vm.driver !== driver || vm.storage !== storage
+  const larger = before.disks.find(disk => vm.disks.some(one => one.name === disk.name && one.sizeMiB < disk.sizeMiB))
+  if (!isElsewhere && larger === undefined) return null
+  const fact = lastFact(before, view)
+  const hasDisks = (installed && placed === install) || (fact?.install ?? 0) > 0 || fact?.state === 'wiping'
+  if (!hasDisks) return null
+  const found = isElsewhere
+    ? `${name} has disks for the driver ${driver} in the storage ${storage}`
+    : `the disk ${larger?.name} of ${name} has ${larger?.sizeMiB} MiB, and cannot shrink`
+  return `${found}. To change that, wipe them first: hivemind vm deprovision ${name}`
+}
+
+/** @returns null if they take effect */
+function runOptionsProblem (vm: Vm, { hosts }: PlacementView): string | null {
+  const foreign = CONTAINER_FIELDS.find(name => vm[name] !== undefined)
+  if (isQemuMachine(vm) && foreign !== undefined)
+    return `${foreign} is for containers, and ${vm.name} is a virtual machine; a container needs --driver container`
+  const refusals = [vm.parent, vm.moveTo].flatMap(id => hosts.get(id) ?? [])
+    .flatMap(host => runRefusals(vm, host).map(refusal => `${refusal} on ${host.name}; upgrade that node first`))
+  return refusals[0] ?? null
+}
+
+/** @returns null for other resources, and those that can be written */
+function backupProblem (vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
+  const before = vms.get(vm.id)
+  if (before !== undefined && (before.replaces ?? before.follows) !== undefined) return managedProblem(before)
+  if (vm.follows !== undefined) return 'only placement makes standbys: hivemind volume define NAME --standby 1m'
+  if (!needsProtection(vm)) return null
+  if (!isVolume(vm) && vm.standbySeconds !== undefined) return 'only volumes have standbys'
+  if (!isVolume(vm) && !isQemuMachine(vm))
+    return 'only volumes and virtual machines have backups; for a container: hivemind volume define NAME --backup daily'
+  if (before !== undefined && needsProtection(before)) return null
+  if (!capabilities.includes(PROTECTED_VOLUMES))
+    return 'no hypervisor can protect data yet; enable that role, or after an upgrade run: hivemind upgrade finish'
+  const host = hosts.get(vm.parent)
+  return (
+    backupRefusals(vm, host ?? { offer: null }).map(text => `${vm.name} is on ${host?.name}, and ${text}`)[0] ?? null
   )
 }

@@ -1,10 +1,95 @@
-/** The options of `hivemind vm define`, and the definition that they make. Pure. */
+/**
+ * The options of `hivemind vm define`, and the definition that they make. Pure.
+ *
+ * The options of `hivemind vm define` that only virtual machines have. Pure.
+ *
+ * The options of `hivemind vm define` that say how others find and reach a guest. Pure.
+ *
+ * The options of `hivemind vm define` that `docker run` has too, and the fields that they make. Pure.
+ *
+ * The option `--backup` of `hivemind volume define` and `vm define`, and `--standby` of the former. Pure.
+ */
+import { backupSchedule, parseStandby, STANDBY_EXPECTED } from '@hivemind/contracts'
 import { parseSize, type Tags } from '@hivemind/role'
 import * as z from 'zod'
-import { classify, newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
+import { portText, type PublishedPort } from '../../shared/exposure.ts'
+import { BEST, PROCESSOR_NAMES } from '../../shared/processors.ts'
+import { healthCheck, RESTART_POLICIES, type RunFields, runFields } from '../../shared/run-options.ts'
+import { classify, type Disk, newVm, type Vm, type VmDefinition, type VmFields } from '../../shared/vm.ts'
 import { parseMount } from '../../shared/volume.ts'
-import { exposureLists, exposureOptions, readExposure } from './options/exposure-options.ts'
-import { dataDisks, machineOptions } from './options/machine-options.ts'
+
+const machineOptions = {
+  processor: z.enum([BEST, ...PROCESSOR_NAMES]).optional()
+    .describe('Processor of a virtual machine; for a new one the best that all hypervisors have.'),
+  firmware: z.enum(['bios', 'uefi']).optional().describe('What boots a virtual machine on x86; bios for a new one.'),
+  'data-disk': z.array(z.string().max(64)).max(15).optional()
+    .describe('Another disk of a virtual machine, such as data=100G. It is added or grown; data=none removes it.')
+}
+
+/**
+ * The disks besides the first one.
+ *
+ * @param given - such as `data=100G`
+ * @param present - the guest, with the driver that it gets
+ */
+function dataDisks (given: readonly string[], present: Vm): Disk[] {
+  const [root, ...others] = present.disks
+  const disks = new Map(others.map(disk => [disk.name, disk]))
+  for (const text of given) {
+    const [, name, size] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (name === undefined || size === undefined)
+      throw new Error(`--data-disk ${text}: expected NAME=SIZE, such as data=100G`)
+    if (name === (root?.name ?? 'root')) throw new Error(`${name} is the first disk; set its size with --disk`)
+    if (size !== 'none') {
+      if (present.driver === 'container') throw new Error('--data-disk is for virtual machines, and not for containers')
+      disks.set(name, { name, sizeMiB: parseMiB(size) })
+    } else if (disks.delete(name) && present.installed)
+      throw new Error(`the disk ${name} of ${present.name} may have data, which would be lost when it moves. To remove ` +
+        `it, wipe all disks first: hivemind vm deprovision ${present.name}. Nothing was changed`)
+  }
+  return [...disks.values()]
+}
+
+const exposureOptions = {
+  alias: z.array(z.string().max(63)).max(16).optional()
+    .describe('More names in its networks, which several guests can share; "" for none.'),
+  service: z.array(z.string().max(70)).max(8).optional()
+    .describe('Services of which it is an instance, for routes and DNS: NAME:PORT; "" for none.'),
+  publish: z.array(z.string().max(40)).max(32).optional()
+    .describe('Ports of its node that lead to it: [ADDRESS:]PORT:PORT[/udp]; "" for none.')
+}
+
+type Exposure = Pick<VmFields, 'aliases' | 'services' | 'ports'>
+
+function readExposure ({ alias, service, publish }: z.output<z.ZodObject<typeof exposureOptions>>): Exposure {
+  const given = (texts?: readonly string[]): string[] | undefined => texts?.filter(text => text !== '')
+  return { aliases: given(alias), services: given(service)?.map(parseService), ports: given(publish)?.map(parsePort) }
+}
+
+function parseService (text: string): { name: string, port: number } {
+  const [, name, port] = /^([^:]+):(\d+)$/.exec(text) ?? []
+  if (name === undefined) throw new Error(`--service: expected NAME:PORT, such as shop:80; found ${JSON.stringify(text)}`)
+  return { name, port: Number(port) }
+}
+
+/** As `docker run --publish` takes it. */
+export function parsePort (text: string): PublishedPort {
+  const [, address = '0.0.0.0', port, target, protocol] =
+    /^(?:(\d+(?:\.\d+){3}):)?(\d+):(\d+)(?:\/(tcp|udp))?$/.exec(text) ?? []
+  if (port === undefined)
+    throw new Error(`--publish: expected [ADDRESS:]PORT:PORT[/udp], such as 8080:80; found ${JSON.stringify(text)}`)
+  return {
+    ...address === '0.0.0.0' ? {} : { address }, port: Number(port), target: Number(target),
+    protocol: protocol === 'udp' ? 'udp' : 'tcp'
+  }
+}
+
+/** What each option has listed, to tell what a new list removes. */
+const exposureLists = ({ aliases = [], services = [], ports = [] }: Exposure): Record<string, string[]> =>
+  ({ alias: aliases, service: services.map(({ name }) => name), 'published port': ports.map(portText) })
+
+/** Whether a running guest needs no restart for these options. */
+export const appliesAtOnce = (options: object): boolean => Object.keys(options).every(name => name in exposureOptions)
 
 const MIB = 1_048_576
 
@@ -52,8 +137,7 @@ export const definitionOptions = {
 /** How commands take them. */
 export const definitionOptionStyles = { environment: { split: false }, 'node-tags': { join: ',' } } as const
 
-const given = z.object(definitionOptions)
-export type DefinitionOptions = z.output<typeof given>
+export type DefinitionOptions = z.output<z.ZodObject<typeof definitionOptions>>
 
 /** @returns undefined if none are given */
 export const tagsOf = ({ tags }: DefinitionOptions): Tags | undefined => tags && pairsOf(tags)
@@ -84,11 +168,11 @@ export function readOptions (options: DefinitionOptions, present: Vm | null): Pa
     memoryMiB: memory === undefined ? undefined : parseMiB(memory),
     disks: disk === undefined && options['data-disk'] === undefined ? undefined : [
       disk === undefined ? root : { ...root, sizeMiB: parseMiB(disk) },
-      ...dataDisks(options['data-disk'] ?? [], vm, parseMiB)
+      ...dataDisks(options['data-disk'] ?? [], vm)
     ],
     networks: network?.map(text => readCard(text, present?.networks ?? []))
   }
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Partial<VmFields>
+  return withValues(all) as Partial<VmFields>
 }
 
 /** A card in a network that the guest has already keeps what is not given. An empty address would be a unique key. */
@@ -109,4 +193,100 @@ export function describeRemoved (before: Vm, after: Vm): string[] {
   const kept = new Map(lists(after))
   return lists(before).flatMap(([what, names]) =>
     names.filter(name => kept.get(what)?.includes(name) !== true).map(name => `removed the ${what} ${name}`))
+}
+
+/** The field that `--unset` removes for each of its words. */
+const UNSET_FIELDS = {
+  entrypoint: 'entrypoint', user: 'runAs', workdir: 'workdir', 'stop-signal': 'stopSignal',
+  'stop-timeout': 'stopSeconds', restart: 'restartPolicy', health: 'healthCheck', 'shm-size': 'shmMiB'
+} as const satisfies Record<string, keyof RunFields>
+
+const { intervalSeconds, timeoutSeconds, retries, startSeconds } = healthCheck.shape
+
+export const runOptions = {
+  entrypoint: runFields.entrypoint.describe('Program of a container, or JSON with its arguments, instead of the ' +
+    'entry point and the command of its image.'),
+  user: runFields.runAs.describe('USER or USER:GROUP of a container, instead of that of its image.'),
+  workdir: runFields.workdir.describe('Working directory of a container, instead of that of its image.'),
+  stopSignal: runFields.stopSignal.describe('Signal that shuts a container down, instead of that of its image.'),
+  stopTimeoutSeconds: runFields.stopSeconds,
+  restart: z.enum(RESTART_POLICIES).optional()
+    .describe('When a container whose program has ended is started again; on-failure for a new guest.'),
+  healthCommand: z.string().trim().min(1).max(4_096).optional().describe('Health check of a container: a line for ' +
+    '/bin/sh, JSON with a program and its arguments, or none. By default that of its image.'),
+  healthIntervalSeconds: intervalSeconds.describe('Time between health checks; by default as in the image, or 30s.'),
+  healthTimeoutSeconds: timeoutSeconds.describe('Time limit of a health check; by default as in the image, or 30s.'),
+  healthRetries: retries.describe('Failed checks in a row that make it unhealthy; by default as in the image, or 3.'),
+  healthStartPeriodSeconds: startSeconds.describe('Time after a start in which failed checks do not count.'),
+  shmSize: z.string().max(32).optional().describe('Size of /dev/shm of a container, such as 1G; 64M for a new guest.'),
+  unset: z.array(z.enum(Object.keys(UNSET_FIELDS) as [keyof typeof UNSET_FIELDS])).max(8).optional()
+    .describe(`Go back to the default of these: ${Object.keys(UNSET_FIELDS).join(', ')}.`)
+}
+export type RunOptions = z.output<z.ZodObject<typeof runOptions>>
+
+/** They choose what runs, or with which rights. */
+export const ADMIN_FIELDS: ReadonlyArray<keyof RunFields> = ['entrypoint', 'runAs', 'workdir', 'healthCheck']
+
+export const needsAdmin = (options: RunOptions): boolean =>
+  Object.keys(options).some(name => /^(entrypoint|user|workdir|health.*)$/.test(name)) ||
+  (options.unset ?? []).some(word => ADMIN_FIELDS.includes(UNSET_FIELDS[word]))
+
+const withValues = (fields: object): object =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
+
+/** @returns the definition with these options */
+export function withRunOptions (
+  definition: Readonly<Record<string, unknown>>, options: RunOptions
+): Readonly<Record<string, unknown>> {
+  const { entrypoint, user, workdir, stopSignal, stopTimeoutSeconds, restart, healthCommand, shmSize } = options
+  const unset: readonly string[] = (options.unset ?? []).map(word => UNSET_FIELDS[word])
+  const kept = Object.fromEntries(Object.entries(definition).filter(([name]) => !unset.includes(name)))
+  const check = withValues({
+    command: healthCommand === undefined ? undefined : readHealthCommand(healthCommand), retries: options.healthRetries,
+    intervalSeconds: options.healthIntervalSeconds, timeoutSeconds: options.healthTimeoutSeconds,
+    startSeconds: options.healthStartPeriodSeconds
+  })
+  return {
+    ...kept,
+    ...withValues({
+      entrypoint, runAs: user, workdir, stopSignal, stopSeconds: stopTimeoutSeconds, restartPolicy: restart,
+      shmMiB: shmSize === undefined ? undefined : parseMiB(shmSize),
+      healthCheck: Object.keys(check).length === 0 ? undefined : { ...kept['healthCheck'] as object, ...check }
+    })
+  }
+}
+
+/** A line for the shell may begin with a bracket, too: `[ -e /ready ]`. */
+function readHealthCommand (text: string): unknown {
+  if (text.toLowerCase() === 'none') return []
+  if (!/^\[("|\s+"[^"]*",)/.test(text)) return ['/bin/sh', '-c', text]
+  try { return JSON.parse(text) } catch {
+    throw new Error('--health-command: expected JSON such as ["curl", "-f", "http://localhost/"]. Nothing was changed')
+  }
+}
+
+const NONE = 'none'
+
+export const backupOption = z.string().max(32)
+  .refine(text => text === NONE || backupSchedule.safeParse(text).success,
+    'expected hourly, daily, weekly, an interval from 1m to 31d, or none')
+  .optional().describe('How often it is backed up: hourly, daily, weekly, an interval such as 15m, or none.')
+
+export function withBackup<Definition extends Readonly<Record<string, unknown>>> (
+  definition: Definition, backup: string | undefined
+): Omit<Definition, 'backup'> {
+  const { backup: _before, ...others } = definition
+  return backup === undefined ? definition : backup === NONE ? others : { ...others, backup }
+}
+
+export const standbyOption = z.string().max(32)
+  .refine(text => text === NONE || parseStandby(text) !== undefined, `${STANDBY_EXPECTED}, or none`)
+  .optional().describe('How often a copy on another node gets its changes: an interval such as 1m, or none.')
+
+export function withStandby (
+  definition: Readonly<Record<string, unknown>>, standby: string | undefined
+): Readonly<Record<string, unknown>> {
+  if (standby === undefined) return definition
+  const { standbySeconds: _before, ...others } = definition
+  return standby === NONE ? others : { ...others, standbySeconds: parseStandby(standby) }
 }

@@ -1,38 +1,30 @@
 /** Commands that define guests, and remove their definitions. */
-
 import { defineAsk, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
-import { restoreVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { restoreVm, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { vmKeys } from '../addresses.ts'
 import { applicationProblem } from '../checks/applications.ts'
-import { expectStopped, } from '../checks/installations.ts'
 import { resourceProblem } from '../checks/resources.ts'
-import { undefine } from '../kept/undefine.ts'
-import { expectVm, findVms, guestName, guestNames, } from '../lookup.ts'
-import { expectNoReplica } from '../orders/replicas.ts'
-import type { PlacementView } from '../view.ts'
-import { vmKeys } from '../vm-keys.ts'
-import { expectUnused, unprotectedPaths } from '../volumes/checks.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
+import { expectUnused, unprotectedPaths } from '../checks/volumes.ts'
+import { expectVm, findVms, guestName, guestNames } from '../cluster/lookup.ts'
+import { expectNoReplica } from '../cluster/replicas.ts'
+import { expectStopped } from '../guests/state.ts'
+import { undefine } from '../kept/removal.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+import { type Asks, type Commands, refuse, WRITE_GUESTS, WRITE_ONE } from './asks.ts'
 import {
-  type DefinitionOptions,
-  definitionOptionStyles,
-  definitionOptions,
-  describeRemoved,
-  readOptions, roundingNotes,
-  tagsOf
+  appliesAtOnce, backupOption, type DefinitionOptions, definitionOptions, definitionOptionStyles, describeRemoved,
+  needsAdmin, readOptions, roundingNotes, runOptions, tagsOf, withBackup, withRunOptions
 } from './definition-options.ts'
 import { createMissingVolumes } from './disks/volumes.ts'
-import { backupOption, withBackup } from './options/backup-option.ts'
-import { appliesAtOnce } from './options/exposure-options.ts'
-import { needsAdmin, runOptions, withRunOptions } from './run-options.ts'
+
 
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
 /** @throws when the guest is invalid, or cannot have its image, its networks, its addresses or its storage */
 function checkUses (row: ResourceRow, context: PlacementAskContext): void {
   const { view, caller } = context
-  const problem = resourceProblem(row, view) ?? (caller.isAdmin ? null : applicationProblem(row, view))
-  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+  refuse(resourceProblem(row, view) ?? (caller.isAdmin ? null : applicationProblem(row, view)))
 }
 
 /** Make the volumes that the options name. @returns what to tell the user about volumes */
@@ -103,7 +95,7 @@ export const definitionAsks: Asks = {
     for (const vm of vms) expectStopped(vm, view)
     expectUnused(vms, view)
     const notes = await undefine(vms, context)
-    return vms.map(({ name }, at) => ({ name, state: 'undefined', note: notes[at] ?? '' }))
+    return vms.map(({ name }, index) => ({ name, state: 'undefined', note: notes[index] ?? '' }))
   }, WRITE_GUESTS)
 }
 

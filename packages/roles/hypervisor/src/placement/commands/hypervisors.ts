@@ -1,14 +1,19 @@
-/** `hivemind vm nodes`: the nodes that run guests, and what they have left; what `doctor` and a drain warn of. */
-import { defineAsk } from '@hivemind/role'
+/**
+ * `hivemind vm nodes`: the nodes that run guests, and what they have left; what `doctor` and a drain warn of.
+ *
+ * `hivemind vm fence`: an operator says that an unreachable node is off.
+ */
+import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
 import { accelerationOf } from '../../shared/processors.ts'
 import { isGuest } from '../../shared/vm.ts'
-import { runcWarnings } from '../checks/runc.ts'
-import { interruptedGuests, strandedGuests } from '../scoring/drain-forecast.ts'
-import { capacityOf, scorers } from '../scoring/scorers.ts'
-import { sizeText } from '../scoring/scoring.ts'
+import { confirmFence, orderFence } from '../fencing/fencing.ts'
+import { interruptedGuests, strandedGuests } from '../scheduler/drain-forecast.ts'
+import { capacityOf, scorers } from '../scheduler/scorers.ts'
+import { sizeText } from '../scheduler/scoring.ts'
+import { runcWarnings } from '../security-warnings.ts'
 import type { Host } from '../view.ts'
-import type { Asks, Commands } from './asks.ts'
+import { type Asks, type Commands, WRITE } from './asks.ts'
 
 const FORECAST_MAX = 100
 
@@ -43,5 +48,33 @@ export const hypervisorCommands: Commands = {
     details: 'Virtualization is "kvm", or "emulated" on a node without a usable /dev/kvm, where virtual machines are ' +
       'many times slower. It does not affect containers.',
     columns: ['name', 'state', 'guests', 'cpus', 'memory', 'drivers', 'virtualization']
+  }
+}
+
+export const fenceAsks: Asks = {
+  'vm-fence': defineAsk(z.strictObject({
+    node: z.string().min(1).max(128).describe('Name or id of an unreachable node.'),
+    reason: z.string().min(1).max(400).describe('How you know that it is off. It is kept in the log.')
+  }), async ({ node, reason }, context) => {
+    await context.refresh()
+    const hosts = [...context.view.hosts.values()]
+    const host = hosts.find(({ id, name }) => id === node || name === node)
+    if (host === undefined) throw notFound(`there is no node "${node}" with the role hypervisor. Nothing was changed`)
+    if (host.reachable)
+      throw new Error(`${host.name} is reachable, so its guests run; move them with: hivemind node drain ${host.name}`)
+    const ordered = await orderFence(host, reason, context)
+    if (!context.dryRun) await confirmFence(ordered, reason, context)
+    const note = 'guests with --when-lost restart and a shared storage start elsewhere'
+    return { node: host.name, state: 'fenced', note }
+  }, { ...WRITE, audit: ({ node }) => node })
+}
+
+export const fenceCommands: Commands = {
+  'vm fence': {
+    about: 'Say that an unreachable node is off, so that its guests start elsewhere.',
+    details: 'If it still runs, two nodes write to the same disks and destroy them. Switch it off first. It ends when ' +
+      'the node is back. It promotes no standby: hivemind volume promote does that.',
+    arguments: ['node'], columns: ['node', 'state', 'note'],
+    examples: ['hivemind vm fence px-09 --reason "its power supply is unplugged"']
   }
 }

@@ -1,14 +1,14 @@
 /** `hivemind image`: names images that a hypervisor has, shows and removes them. */
-
 import { setTimeout as delay } from 'node:timers/promises'
 import { appOfImage } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
-import { coversImage, IMAGE_KIND, type Image, imageFields, receiptOf } from '../../shared/image.ts'
-import { guestsOf, replacementProblem, useProblem } from '../checks/images.ts'
-import type { PlacementView } from '../view.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
+import { coversImage, type Image, IMAGE_KIND, imageFields, receiptOf } from '../../shared/image.ts'
+import { guestsOf, imageChangeProblem, imageInUseProblem } from '../checks/images.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
+
 
 const name = z.string().min(1).max(63).describe('Name of the image.')
 
@@ -17,7 +17,7 @@ const IMAGES_MAX = 256
 /** Deployers leave the rest to operators. */
 const DEPLOYER_IMAGES_MAX = 224
 /** Time until what a hypervisor says has arrived. */
-const SEEN = { limitMs: 10_000, lookMs: 50 } as const
+const RECEIPT_WAIT = { limitMs: 10_000, pollMs: 50 } as const
 
 function find (name: string, { images }: PlacementView): Image {
   const found = images.find(one => one.name === name)
@@ -39,10 +39,6 @@ function describe (
   }
 }
 
-function refuse (problem: string | null): void {
-  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
-}
-
 type Content = Pick<Image, 'sha256' | 'bytes'>
 
 /** Whether a hypervisor has an image. A deployer must have brought it there itself. */
@@ -53,11 +49,11 @@ function isReceived (image: Content, { view, caller: { scope } }: PlacementAskCo
 }
 
 async function awaitCopy (image: Content, context: PlacementAskContext): Promise<void> {
-  const endMs = performance.now() + SEEN.limitMs
+  const endMs = performance.now() + RECEIPT_WAIT.limitMs
   while (!isReceived(image, context)) {
     if (performance.now() > endMs)
       throw new Error(`no hypervisor says that it has the image ${image.sha256}; import it again. Nothing was changed`)
-    await delay(SEEN.lookMs, undefined, { signal: context.signal })
+    await delay(RECEIPT_WAIT.pollMs, undefined, { signal: context.signal })
   }
 }
 
@@ -73,7 +69,7 @@ export const imageAsks: Asks = {
         throw new Error(`there are ${images.length} images, and no more are possible; remove some with: hivemind image remove`)
       await resources.create(IMAGE_KIND, name, { definition })
     } else {
-      refuse(replacementProblem({ id: present.id, name, definition }, context.view))
+      refuse(imageChangeProblem({ id: present.id, name, definition }, context.view))
       const row = rows.get(present.id)
       if (row !== undefined) await resources.change(row, { definition })
     }
@@ -91,7 +87,7 @@ export const imageAsks: Asks = {
   'image-remove': defineAsk(z.strictObject({ name }), async ({ name }, context) => {
     await context.refresh()
     const { id } = find(name, context.view)
-    refuse(useProblem(name, context.view))
+    refuse(imageInUseProblem(name, context.view))
     const row = context.view.rows.get(id)
     if (row !== undefined) await context.resources.remove(row)
     return { name, state: 'removed' }

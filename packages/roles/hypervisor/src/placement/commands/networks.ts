@@ -1,12 +1,13 @@
 /** `hivemind network`: commands that add, show and remove networks of guests. */
-
+import { freeVxlan } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { NETWORK_KIND, type Network, readNetwork, subnetText } from '../../shared/network.ts'
-import { addressOf, numberOf, parseSubnet } from '../../shared/subnet.ts'
+import { defaultGateway, type Network, NETWORK_KIND, readNetwork, subnetText } from '../../shared/network.ts'
+import { numberOf } from '../../shared/subnet.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
-import type { PlacementView } from '../view.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from './asks.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+import { type Asks, type Commands, refuse, WRITE_ONE } from './asks.ts'
+
 
 const name = z.string().min(1).max(63).describe('Name of the network.')
 
@@ -37,14 +38,6 @@ function describe (network: Network, view: PlacementView) {
   }
 }
 
-/** The smallest number that no network has. */
-function freeVxlan ({ networks }: PlacementView): number {
-  const used = new Set(networks.map(({ vxlan }) => vxlan))
-  let number = 1
-  while (used.has(number)) number++
-  return number
-}
-
 export const networkAsks: Asks = {
   'network-add': defineAsk(
     z.strictObject({
@@ -73,22 +66,19 @@ export const networkAsks: Asks = {
     }),
     async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
       await context.refresh()
-      const parsed = parseSubnet(subnet)
-      const byDefault = bridge === undefined && parsed !== null ? addressOf(parsed.first + 1) : 'none'
-      const way = gateway ?? byDefault
+      const router = gateway ?? defaultGateway({ subnet, bridge })
       const definition = {
         subnet,
-        ...(way === 'none' ? {} : { gateway: way }),
+        ...(router === 'none' ? {} : { gateway: router }),
         ...(dns === undefined ? {} : { nameServers: dns }),
         ...(range === undefined ? {} : { range }),
         ...(encrypted === true ? { encrypted } : {}),
-        ...(bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view) } : { bridge })
+        ...(bridge === undefined ? { vxlan: vxlan ?? freeVxlan(context.view.networks.map(one => one.vxlan)) } : { bridge })
       }
       const present = context.view.networks.find(one => one.name === name)
       if (present !== undefined)
         throw new Error(`there is a network ${name} already: ${subnetText(present)}. Nothing was changed`)
-      const problem = checkNetwork({ id: '', name, definition }, context.view)
-      if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+      refuse(checkNetwork({ id: '', name, definition }, context.view))
       const network = readNetwork(await context.resources.create(NETWORK_KIND, name, { definition }))
       if (typeof network === 'string') throw new Error(network)
       return describe(network, context.view)

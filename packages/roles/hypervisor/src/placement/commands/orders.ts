@@ -1,23 +1,20 @@
 /** Commands that give guests an order, and wait for its result. */
-
 import { defineAsk, parseDuration } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../../shared/vm.ts'
-import { expectStopped } from '../checks/installations.ts'
-import { guestState } from '../guest-state.ts'
-import { findVms, guestNames, rowsOf, } from '../lookup.ts'
-import { withProcessor } from '../orders/machines.ts'
-import { giveOrder } from '../orders/order-writes.ts'
+import { leadersOf } from '../cluster/groups.ts'
+import { findVms, guestNames, rowsOf } from '../cluster/lookup.ts'
+import { expectNoPendingJob } from '../cluster/replicas.ts'
+import { awaitGuests, describeProgress, giveOrder, type Progress } from '../guests/order-execution.ts'
 import {
-  cancelMove, deprovision, migrate, type Order, provision, reboot, shutdown, start, stop
-} from '../orders/orders.ts'
-import { awaitGuests, describeProgress, type Progress } from '../orders/progress.ts'
-import { expectNoPendingJob } from '../orders/replicas.ts'
-import { ClusterCapacity } from '../scoring/rank.ts'
-import { capacityOf } from '../scoring/scorers.ts'
-import type { PlacementView } from '../view.ts'
-import { leadersOf } from '../volumes/groups.ts'
-import { type Asks, type Commands, type PlacementAsk, type PlacementAskContext, WRITE_GUESTS } from './asks.ts'
+  cancelMove, deprovision, migrate, type Order, provision, reboot, shutdown, start, stop, withProcessor
+} from '../guests/orders.ts'
+import { expectStopped, guestState } from '../guests/state.ts'
+import { ClusterCapacity } from '../scheduler/rank.ts'
+import { capacityOf } from '../scheduler/scorers.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+import { type Asks, type Commands, type PlacementAsk, WRITE_GUESTS } from './asks.ts'
+
 
 const waitOptions = {
   detach: z.boolean().default(false).describe('Give the order, and do not wait for its result.'),
@@ -27,7 +24,7 @@ const waitOptions = {
 interface OrderInput { readonly names: readonly string[], readonly detach: boolean, readonly wait: string }
 
 /** @param prepare - makes the order, or says why it cannot be given */
-async function * carryOut (
+async function * executeOrder (
   { names, detach, wait }: OrderInput, context: PlacementAskContext,
   prepare: (view: PlacementView, vms: readonly Vm[]) => Order
 ): AsyncGenerator<Progress, void, void> {
@@ -60,7 +57,7 @@ function describeOrder (before: Vm, after: Vm, { hosts }: PlacementView): string
 
 const orderAsk = (prepare: (view: PlacementView) => Order): PlacementAsk =>
   defineAsk(z.strictObject({ names: guestNames, ...waitOptions }), (input, context: PlacementAskContext) =>
-    carryOut(input, context, prepare), WRITE_GUESTS)
+    executeOrder(input, context, prepare), WRITE_GUESTS)
 
 const confirmation = z.array(z.string().max(128)).max(10_000).default([])
 
@@ -85,7 +82,7 @@ export const orderAsks: Asks = {
   }), ({ to, cancel, ...input }, context) => {
     const { view } = context
     const leaders = cancel ? leadersOf(findVms(input.names, view), view) : []
-    return carryOut({ ...input, names: [...input.names, ...leaders] }, context, (view, vms) => {
+    return executeOrder({ ...input, names: [...input.names, ...leaders] }, context, (view, vms) => {
       if (cancel && to !== undefined) throw new Error('expected either --to or --cancel. Nothing was changed')
       if (!cancel) for (const vm of vms) expectNoPendingJob(vm, view)
       return cancel ? cancelMove(view) : migrate(to, view, capacityOf(view))
@@ -94,14 +91,14 @@ export const orderAsks: Asks = {
   'vm-provision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
-  }), ({ name, ...input }, context) => carryOut(input, context, (_, vms) => {
+  }), ({ name, ...input }, context) => executeOrder(input, context, (_, vms) => {
     checkConfirmed(vms, name, 'provision')
     return provision
   }), WRITE_GUESTS),
   'vm-deprovision': defineAsk(z.strictObject({
     names: guestNames, name: confirmation.describe('The same names, to confirm that their data is deleted.'),
     ...waitOptions
-  }), ({ name, ...input }, context) => carryOut(input, context, (view, vms) => {
+  }), ({ name, ...input }, context) => executeOrder(input, context, (view, vms) => {
     for (const vm of vms) if (vm.installed && vm.parent !== '') expectStopped(vm, view)
     checkConfirmed(vms, name, 'deprovision')
     return deprovision

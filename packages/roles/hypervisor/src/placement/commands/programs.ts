@@ -1,13 +1,40 @@
 /**
  * `hivemind vm logs` and `vm exec`: this role knows where the guest is, and the role `hypervisor` there does the rest.
+ *
+ * `hivemind vm console`: this role knows where the guest is, and the role `hypervisor` there has its console.
  */
 import { execOptions, execRequestOf } from '@hivemind/contracts'
 import { defineAsk, requireApp } from '@hivemind/role'
 import * as z from 'zod'
+import { healthLogField } from '../../compat.ts'
 import { startAdvice } from '../../shared/advice.ts'
-import { findVm, guestName } from '../lookup.ts'
+import { findVm, guestName } from '../cluster/lookup.ts'
+import { guestState } from '../guests/state.ts'
+import type { PlacementView } from '../view.ts'
 import type { Asks, Commands } from './asks.ts'
-import { locateRunning } from './console.ts'
+
+/** The input for the role `hypervisor`, and its node. @throws when the guest does not run */
+function locateRunning (name: string, view: PlacementView): { readonly on: string, readonly vm: string } {
+  const vm = findVm(name, view)
+  const { state, node } = guestState(vm, view)
+  if (node === '' || state === 'stopped')
+    throw new Error(`${vm.name} does not run; ${startAdvice(vm)}`)
+  return { on: vm.parent, vm: vm.id }
+}
+
+export const consoleAsks: Asks = {
+  'vm-locate': defineAsk(z.strictObject({ name: guestName.describe('Name of the guest.') }),
+    ({ name }, { view }) => locateRunning(name, view), { reads: true })
+}
+
+export const consoleCommands: Commands = {
+  'vm console': {
+    about: 'Use the console of a guest. Leave it with Ctrl-].', ask: 'vm-locate', arguments: ['name'],
+    details: 'Several people can use it at the same time. Without a terminal, stdin and stdout are copied.',
+    examples: ['hivemind vm console web', 'hivemind vm console web < /dev/null > boot.log'],
+    next: { role: 'hypervisor', ask: 'console' }, terminal: { input: 'console-input' }
+  }
+}
 
 const name = guestName.describe('Name of the guest.')
 
@@ -21,8 +48,7 @@ export const programAsks: Asks = {
     requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
     const vm = findVm(name, view)
     if (vm.parent === '') throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
-    // A hypervisor of release 0.1.2 would refuse the field.
-    return { on: vm.parent, vm: vm.id, ...options, ...health === true && { health } }
+    return { on: vm.parent, vm: vm.id, ...options, ...healthLogField(health) }
   }, { fromLog: true, scoped: { app: null } }),
   'vm-exec': defineAsk(z.strictObject({ name, ...execOptions }), ({ name, ...program }, { view }) =>
     ({ ...locateRunning(name, view), ...execRequestOf(program) }), { reads: true })

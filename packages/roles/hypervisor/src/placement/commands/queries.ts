@@ -1,22 +1,23 @@
 /** Commands that show guests, and explain where they can run. */
-
 import { defineAsk, parseSelector, selects } from '@hivemind/role'
 import * as z from 'zod'
-import { factName, type GuestFact } from '../../shared/facts.ts'
+import type { GuestFact } from '../../shared/facts.ts'
 import { accelerationOf } from '../../shared/processors.ts'
 import { runFieldsOf } from '../../shared/run-options.ts'
 import { matcherOf } from '../../shared/selection.ts'
-import { isGuest, newVm, readVm, VM_KIND, type Vm } from '../../shared/vm.ts'
+import { isGuest, isQemuMachine, newVm, readVm, type Vm, VM_KIND } from '../../shared/vm.ts'
 import { formatMount } from '../../shared/volume.ts'
-import { guestState, STATES, stateWithoutHolder } from '../guest-state.ts'
-import { findVm, guestName } from '../lookup.ts'
+import { findVm, guestName } from '../cluster/lookup.ts'
+import { currentFact, lastFact, withRealSize } from '../cluster/nodes.ts'
+import { guestState, STATES, stateWithoutHolder } from '../guests/state.ts'
 import { problemOf } from '../problems.ts'
-import { ClusterCapacity } from '../scoring/rank.ts'
-import { scorers } from '../scoring/scorers.ts'
-import { sizeText } from '../scoring/scoring.ts'
-import { withRealSize } from '../volumes/real-size.ts'
-import type { Asks, Commands, PlacementAskContext } from './asks.ts'
-import { definitionOptionStyles, definitionOptions, readOptions, tagsOf } from './definition-options.ts'
+import { ClusterCapacity } from '../scheduler/rank.ts'
+import { scorers } from '../scheduler/scorers.ts'
+import { sizeText } from '../scheduler/scoring.ts'
+import type { PlacementAskContext } from '../view.ts'
+import type { Asks, Commands } from './asks.ts'
+import { definitionOptions, definitionOptionStyles, readOptions, tagsOf } from './definition-options.ts'
+
 
 const addressesOf = ({ networks }: Vm): string =>
   networks.map(({ address }) => address).filter(address => address !== '').join(' ')
@@ -25,12 +26,6 @@ function describe (vm: Vm, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(vm, view) : stateWithoutHolder(vm, view)
   const cause = problem === '' && isHolder ? problemOf(vm, view, Date.now())?.cause ?? '' : problem
   return { name: vm.name, state, node, address: addressesOf(vm), problem: cause }
-}
-
-/** What its node says now. */
-function factOf ({ id, parent }: Vm, { view }: PlacementAskContext): Partial<GuestFact> {
-  const host = view.hosts.get(parent)
-  return host?.reachable === true ? host.guests.get(factName(id)) ?? {} : {}
 }
 
 /** Only what is known, because the length of a list has a limit. */
@@ -57,7 +52,7 @@ export const queryAsks: Asks = {
         .map(({ name, problem }) => ({ name, state: 'invalid', node: '', address: '', problem }))
       const valid = [...view.vms.values()]
         .filter(vm => isGuest(vm) && isNamed(vm.name) && selects(selector, vm.tags) && isOn(vm))
-        .map(vm => ({ ...describe(vm, context), ...measuresOf(factOf(vm, context)) }))
+        .map(vm => ({ ...describe(vm, context), ...measuresOf(currentFact(vm, view) ?? {}) }))
         .filter(one => state === undefined || one.state === state)
       return [...valid, ...(state === undefined ? invalid : [])].sort((one, other) => one.name < other.name ? -1 : 1)
     },
@@ -68,14 +63,14 @@ export const queryAsks: Asks = {
     ({ name }, context) => {
       const { view } = context
       const vm = withRealSize(findVm(name, view), view.hosts)
-      const fact = view.hosts.get(vm.parent)?.guests.get(factName(vm.id))
-      const { health, usage, exit } = factOf(vm, context)
+      const fact = lastFact(vm, view)
+      const { health, usage, exit } = currentFact(vm, view) ?? {}
       const { id, driver, image, cpus, memoryMiB, disks, networks, storage, tags, nodeTags, hint, whenLost } = vm
       return {
         ...describe(vm, context), id, since: fact === undefined ? null : new Date(fact.since).toISOString(),
         changed: fact?.changed === true, driver, image, cpus, memoryMiB,
         ...vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' },
-        ...driver === 'qemu' && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) },
+        ...isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) },
         disks, networks, storage, tags, nodeTags, hint,
         volumes: (vm.volumes ?? []).map(formatMount), whenLost, command: vm.command, environment: vm.environment,
         processor: vm.processor, firmware: vm.firmware, aliases: vm.aliases, services: vm.services, ports: vm.ports,

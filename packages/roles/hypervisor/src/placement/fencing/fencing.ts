@@ -1,19 +1,17 @@
 /** Carries out what `policy.ts` decides: switches lost nodes off, promotes their standbys, and reports what fails. */
-
-import type { Context, Problem, ResourceRow } from '@hivemind/role'
-import { FENCE_KIND, type Fence } from '../../shared/fence.ts'
-import type { Config } from '../config.ts'
+import type { Problem, ResourceRow } from '@hivemind/role'
+import { type Fence, FENCE_KIND } from '../../shared/fence.ts'
 import { promotionOrder } from '../standbys/promotion.ts'
-import type { Host, PlacementView } from '../view.ts'
-import { guardedHosts, judgeLoss, needsConfirmation, type Verdict } from './policy.ts'
+import type { Host, PlacementContext, PlacementView } from '../view.ts'
+import {
+  type FailoverPlan, failoverWithheld, fenceFails, fenceUnconfirmed, guardedHosts, needsConfirmation, planFailover
+} from './policy.ts'
 import { findSwitch } from './power-switch.ts'
-import { failing, unconfirmed, withheld } from './problems.ts'
 
-type PlacementContext = Context<Config, PlacementView>
 
 /** An attempt that fails is repeated after this time. */
 const RETRY_MS = 30_000
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** How long the result of a check holds. Providers limit the rate of requests. */
 const CHECK_MS = { passed: 600_000, failed: 60_000 } as const
 
@@ -27,8 +25,8 @@ interface Loss {
 
 interface Check { readonly untilMs: number, readonly error: string | null }
 
-const verdictOn = ({ id }: Host, { view, config }: PlacementContext): Verdict =>
-  judgeLoss(id, view, config.fence, Date.now())
+const planFor = ({ id }: Host, { view, config }: PlacementContext): FailoverPlan =>
+  planFailover(id, view, config.fence, Date.now())
 
 export class Fencing {
   /** Both are by the ID of the node. */
@@ -43,11 +41,11 @@ export class Fencing {
     const lost = guardedHosts(view, settings).filter(({ reachable }) => !reachable)
     for (const id of this.#losses.keys()) if (!lost.some(host => host.id === id)) this.#losses.delete(id)
     const [next] = lost.map(host => ({ host, loss: this.#lossOf(host, context) }))
-      .filter(({ host }) => verdictOn(host, context).switchesOff)
+      .filter(({ host }) => planFor(host, context).switchesOff)
       .sort((one, other) => one.loss.dueMs - other.loss.dueMs)
     if (next !== undefined) {
       if (Date.now() >= next.loss.dueMs && !this.#isSwitching) void this.#attempt(next.host, next.loss, context)
-      else context.again(Math.max(next.loss.dueMs, Date.now() + LOOK_MS))
+      else context.again(Math.max(next.loss.dueMs, Date.now() + POLL_MS))
     }
     for (const host of lost) await promote(host, context)
   }
@@ -91,13 +89,13 @@ export class Fencing {
 
   problems (context: PlacementContext): readonly Problem[] {
     const { view, config: { fence: settings } } = context
-    if (needsConfirmation(settings, view)) return [unconfirmed(view)]
+    if (needsConfirmation(settings, view)) return [fenceUnconfirmed(view)]
     return guardedHosts(view, settings).flatMap(host => {
-      const { switchesOff, obstacles } = verdictOn(host, context)
+      const { switchesOff, obstacles } = planFor(host, context)
       const error = (host.reachable ? this.#checks : this.#losses).get(host.id)?.error ?? null
       return [
-        ...error !== null && (host.reachable || switchesOff) ? [failing(host, error)] : [],
-        ...obstacles.length > 0 ? [withheld(host, obstacles)] : []
+        ...error !== null && (host.reachable || switchesOff) ? [fenceFails(host, error)] : [],
+        ...obstacles.length > 0 ? [failoverWithheld(host, obstacles)] : []
       ]
     })
   }
@@ -110,18 +108,18 @@ async function switchOff (host: Host, { failedIndex }: Loss, context: PlacementC
   await context.refresh()
   await context.confirm(1_000)
   const isSameLoss = (): boolean => context.view.members.get(host.id)?.failedIndex === failedIndex
-  if (!isSameLoss() || !verdictOn(host, context).switchesOff) return
+  if (!isSameLoss() || !planFor(host, context).switchesOff) return
   const reason = await power.switchOff()
   if (isSameLoss()) await confirmFence(context.view.rows.get(row.id) ?? row, reason, context, failedIndex)
 }
 
 /** Orders one promotion at a time, because each order builds on those before it. The write brings the next view. */
 async function promote (host: Host, context: PlacementContext): Promise<void> {
-  if (verdictOn(host, context).promotions.length === 0) return
+  if (planFor(host, context).promotions.length === 0) return
   try {
     await context.refresh()
     const { view } = context
-    const [promotion] = verdictOn(host, context).promotions
+    const [promotion] = planFor(host, context).promotions
     if (promotion === undefined) return
     const reason = `${host.name} is verified to be off, so its standby on ${promotion.host.name} is promoted`
     const cause = view.rows.get(host.fence?.id ?? '')?.changedIndex
@@ -129,7 +127,7 @@ async function promote (host: Host, context: PlacementContext): Promise<void> {
     context.log('info', reason)
   } catch (error) {
     context.log('warn', `a standby of ${host.name} is not promoted yet: ${(error as Error).message}`)
-    context.again(Date.now() + LOOK_MS)
+    context.again(Date.now() + POLL_MS)
   }
 }
 
@@ -152,8 +150,8 @@ export const orderFence = async (
 ): Promise<ResourceRow> => {
   const present = view.fences.find(one => one.node === node)
   const row = present === undefined ? undefined : view.rows.get(present.id)
-  const grounds = { cause: view.members.get(node)?.failedIndex, reason }
-  return row ?? await resources.create(FENCE_KIND, name, { definition: { node, isOff: false, reason } }, grounds)
+  const explanation = { cause: view.members.get(node)?.failedIndex, reason }
+  return row ?? await resources.create(FENCE_KIND, name, { definition: { node, isOff: false, reason } }, explanation)
 }
 
 /**

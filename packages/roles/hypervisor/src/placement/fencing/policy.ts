@@ -2,8 +2,11 @@
  * Decides which lost nodes are switched off, and which standbys are promoted then. Pure.
  *
  * A node that is only cut off may still serve its users, so it is switched off only if something can take its place.
+ *
+ * Why a lost node is not switched off, or would not be. Pure.
  */
 import { BEHIND_INTERVALS } from '@hivemind/contracts'
+import type { Problem } from '@hivemind/role'
 import { mayRestartElsewhere } from '../../shared/fence.ts'
 import { isStandby } from '../../shared/vm.ts'
 import type { FenceSettings } from '../config.ts'
@@ -16,7 +19,7 @@ const OVERDUE_MINUTES = 10
 const FIRST_LINEAGE = '0'
 
 /** What follows from the loss of a node. */
-export interface Verdict {
+export interface FailoverPlan {
   readonly switchesOff: boolean
   /** Those to order now, because the node is verified to be off. */
   readonly promotions: readonly Promotion[]
@@ -57,9 +60,9 @@ export function guardedHosts (view: PlacementView, settings: FenceSettings): rea
   return [...view.hosts.values()].filter(({ id }) => restarts.has(id) || promotes.has(id))
 }
 
-const NOTHING: Verdict = { switchesOff: false, promotions: [], obstacles: [] }
+const NOTHING: FailoverPlan = { switchesOff: false, promotions: [], obstacles: [] }
 
-export function judgeLoss (node: string, view: PlacementView, settings: FenceSettings, now: number): Verdict {
+export function planFailover (node: string, view: PlacementView, settings: FenceSettings, now: number): FailoverPlan {
   const host = view.hosts.get(node)
   if (host === undefined || host.reachable || needsConfirmation(settings, view)) return NOTHING
   const { failedAt = 0, isStopped = false } = view.members.get(node) ?? {}
@@ -94,3 +97,22 @@ function hasLostMost ({ hosts, members }: PlacementView): boolean {
   const expected = [...hosts.values()].filter(({ id, fence }) => !fence?.isOff && !members.get(id)?.isStopped)
   return expected.filter(({ reachable }) => !reachable).length * 2 > expected.length
 }
+
+export const fenceUnconfirmed = ({ lineage }: Pick<PlacementView, 'lineage'>): Problem => ({
+  type: 'fence-unconfirmed', object: 'role/placement', severity: 'warning', adminOnly: true,
+  cause: 'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
+  remedy: `If no other cluster uses its machines: hivemind role update placement --set fence.lineage=${lineage}`
+})
+
+export const fenceFails = ({ name, reachable }: Pick<Host, 'name' | 'reachable'>, error: string): Problem => ({
+  type: 'fence-fails', object: `node/${name}`, severity: reachable ? 'warning' : 'critical',
+  cause: `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
+  remedy: 'Correct the token of the provider, or the setting "fence": hivemind role show placement'
+})
+
+export const failoverWithheld = ({ name }: Pick<Host, 'name'>, obstacles: readonly string[]): Problem => ({
+  type: 'failover-withheld', object: `node/${name}`, severity: 'warning',
+  cause: `${name} does not fail over by itself: ${obstacles.join('; ')}`,
+  remedy: 'Bring it back, or switch it off yourself. Then promote each volume with a standby ' +
+    `(hivemind volume promote VOLUME). For guests on a shared storage: hivemind vm fence ${name} --reason TEXT`
+})

@@ -2,12 +2,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CLOUD_NAMES, type CloudName, openPower, type ServerState } from '@hivemind/clouds'
 import { MACHINE, pickFields, readRows } from '@hivemind/contracts'
-import { addressesOf, type Context } from '@hivemind/role'
+import { addressesOf } from '@hivemind/role'
 import { run } from '@hivemind/system'
-import { type Config, parseMachine } from '../config.ts'
-import type { Host, PlacementView } from '../view.ts'
-
-type PlacementContext = Context<Config, PlacementView>
+import { parseMachine } from '../config.ts'
+import type { Host, PlacementContext, PlacementView } from '../view.ts'
 
 /** Providers limit the rate of requests. */
 const POLL_MS = 2_000

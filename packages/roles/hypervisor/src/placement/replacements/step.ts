@@ -4,20 +4,23 @@
  * Each write names the version that was read, and none depends on another one of its step. So any part of them may
  * reach the log, at any time, and the next holder goes on from what is there. `contracts/src/replacement.ts` has the
  * overview.
+ *
+ * Chooses the node of a replacement, by ranking the nodes in the cluster as it will be after the switch. Pure.
  */
-
 import { cancelledReplacement, NO_RESTORE, type Replaced, type Replacement } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import { isGuest, type Vm } from '../../shared/vm.ts'
-import type { Card } from '../addresses.ts'
-import { isPendingJob, isSameRefusal } from '../orders/replicas.ts'
-import type { Scorer } from '../scoring/scoring.ts'
-import { PromotionStep } from '../standbys/promotion-step.ts'
+import { isGuest, isReplica, readVm, type Vm } from '../../shared/vm.ts'
+import { type Card, vmKeys } from '../addresses.ts'
+import { groupOf, namespaceOf } from '../cluster/groups.ts'
+import { currentFact, isReachable } from '../cluster/nodes.ts'
+import { awaitsSwitch, mountedBy, type RowSet, setsIn, usersOf } from '../cluster/replacement-sets.ts'
+import { isPendingJob } from '../cluster/replicas.ts'
+import { isSameRefusal } from '../guests/revisions.ts'
+import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { Scorer } from '../scheduler/scoring.ts'
 import type { PlacementView } from '../view.ts'
-import { vmKeys } from '../vm-keys.ts'
-import { chooseNode } from './nodes.ts'
-import { awaitsSwitch, factAbout, isReachable, mountedBy, type RowSet, setsIn, usersOf } from './sets.ts'
-import { type Write, Writes } from './writes.ts'
+import { type Write, Writes } from '../writes.ts'
+import { PromotionStep } from './promotion-step.ts'
 
 type Member = Replacement<ResourceRow>
 
@@ -30,7 +33,7 @@ const DISK_FIELDS =
 
 /** @param now - in milliseconds since 1970 */
 export function stepReplacements (view: PlacementView, now: number, scorer?: Scorer): readonly Write[] {
-  const step = new Step(view, now, scorer)
+  const step = new ReplacementStep(view, now, scorer)
   for (const set of setsIn(view)) {
     if (set.head === undefined || set.phase === 'cancelled') step.discard(set)
     else if (set.phase === 'switching') step.switchOver(set, set.head)
@@ -41,9 +44,9 @@ export function stepReplacements (view: PlacementView, now: number, scorer?: Sco
   return step.writes.all
 }
 
-const isWhole = ({ head, members }: RowSet): boolean => members.length === head?.replaces.head?.count
+const hasAllMembers = ({ head, members }: RowSet): boolean => members.length === head?.replaces.head?.count
 
-class Step {
+class ReplacementStep {
   readonly writes: Writes
   readonly #view: PlacementView
   readonly #now: number
@@ -62,7 +65,7 @@ class Step {
   fill (set: RowSet, head: Member): void {
     const rivals = setsIn(this.#view)
       .filter(({ phase, names }) => phase !== 'cancelled' && [...set.names].some(name => names.has(name)))
-    if (rivals.slice(rivals.indexOf(set) + 1).some(isWhole)) {
+    if (rivals.slice(rivals.indexOf(set) + 1).some(hasAllMembers)) {
       this.writes.change(head.row, cancelledReplacement(head.row), 'a later restore supersedes it')
       return
     }
@@ -112,7 +115,7 @@ class Step {
     const stuck = users.find(vm => isAway(vm) && (vm.type !== 'replica' || !mountedBy(vm).every(one => names.has(one))))
     if (stuck !== undefined) return `${stuck.name} has other data on its node, which is unreachable`
     // The node of an archive was chosen without a look at the replicas that have to run there.
-    const imported = users.some(({ type }) => type === 'replica') ? members.find(vm => vm.imported) : undefined
+    const imported = users.some(isReplica) ? members.find(vm => vm.imported) : undefined
     const choice = imported && chooseNode(imported, set, this.#view, this.#scorer)
     if (choice !== undefined && 'refusal' in choice) return choice.refusal
     const job = users.find(vm => isPendingJob(vm) && !isAway(vm))
@@ -120,7 +123,7 @@ class Step {
   }
 
   #isComplete (vm: Vm): boolean {
-    const fact = factAbout(vm, this.#view)
+    const fact = currentFact(vm, this.#view)
     return fact?.state === 'stopped' && fact.kept === undefined && fact.install === vm.install
   }
 
@@ -148,7 +151,7 @@ class Step {
       this.writes.change(vm, { wanted: 'stopped', force: false, resumes: true }, 'its disks are switched')
       return false
     }
-    const { state = 'unknown' } = factAbout(vm, this.#view) ?? {}
+    const { state = 'unknown' } = currentFact(vm, this.#view) ?? {}
     if (promotion !== undefined && vm.moveTo === head?.row.parent) return true // `bringAlong` has found it stopped.
     if (state === 'stopped' || state === 'installing' || !isReachable(vm.parent, this.#view)) return true
     if (isLate && !vm.force && vm.stopSeconds === undefined)
@@ -190,7 +193,7 @@ class Step {
   #letExpire (old: Vm, isLate: boolean): boolean {
     const { version = 0 } = this.#view.rows.get(old.id) ?? {}
     if (old.removed === version)
-      return isLate || !isReachable(old.parent, this.#view) || factAbout(old, this.#view)?.mayExpire === true
+      return isLate || !isReachable(old.parent, this.#view) || currentFact(old, this.#view)?.mayExpire === true
     this.writes.change(old, { removed: version + 1 }, 'its standby has all its data')
     return false
   }
@@ -230,4 +233,39 @@ function withPredecessor (replaced: Replaced, old: Vm, own: string): Replaced {
   const ids = [old.id, ...replaced.ids, ...old.replaced?.ids ?? []].filter(id => id !== own).slice(0, PREDECESSORS_MAX)
   const fields = Object.fromEntries(DISK_FIELDS.flatMap(field => old[field] === undefined ? [] : [[field, old[field]]]))
   return { ...old.installed && { last: { id: old.id, node: old.parent, fields } }, ...replaced, ids }
+}
+
+/** The replacements have their names, and the replicas that will be made again have no node. */
+function afterSwitch ({ names, members }: RowSet, view: PlacementView): PlacementView {
+  const replicas = new Set<Vm>(usersOf(names, view).filter(isReplica))
+  const namespaces = new Set([...replicas].flatMap(vm => namespaceOf(vm) ?? []))
+  const staying = [...view.vms.values()].filter(({ name }) => !names.has(name)).map(vm =>
+    replicas.has(vm) || namespaces.has(namespaceOf(vm) ?? '') ? { ...vm, parent: '', moveTo: '', placed: 0 } : vm)
+  const renamed = members
+    .map(({ row, replaces: { name, fields } }) =>
+      readVm({ ...row, name, definition: { ...row.definition, ...fields } })
+    )
+    .filter(vm => typeof vm !== 'string')
+  return { ...view, vms: new Map([...staying, ...renamed].map(vm => [vm.id, vm])) }
+}
+
+export type Choice = { readonly node: string, readonly reason: string } | { readonly refusal: string }
+
+/** It prefers the node of the old disks, which has the images, and else that of another member. */
+function chooseNode (member: Vm, set: RowSet, view: PlacementView, scorer: Scorer | undefined): Choice {
+  const future = afterSwitch(set, view)
+  const vm = future.vms.get(member.id) ?? member
+  // The rank of a container covers its volumes too.
+  const [largest = vm] = groupOf(vm, future).filter(one => isGuest(one) && one.parent === '' && one.placed === 0)
+    .sort((one, other) => other.memoryMiB - one.memoryMiB)
+  const capacity = new ClusterCapacity(future, scorer)
+  const possible = capacity.rank(largest).filter(({ score }) => score !== null)
+  const old = [...view.vms.values()].find(({ name }) => name === vm.name)
+  const siblings = set.members.map(({ row }) => row.parent)
+  // Without a container nothing tells which volumes belong together, and those that do would have to move again.
+  const preferred = isGuest(largest) ? [old?.parent, ...siblings] : [...siblings, old?.parent]
+  const [best = possible[0]] = preferred.flatMap(node => possible.filter(({ id }) => id === node))
+  return best === undefined
+    ? { refusal: `no node can take ${vm.name}: ${capacity.explainRefusal(largest)}` }
+    : { node: best.id, reason: `${best.name} has room for the new ${vm.name}` }
 }

@@ -2,9 +2,10 @@
 import { STANDBY_SECONDS_MAX } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
 import { isGuest, isStandby, isVolume, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
-import { factAbout, isReachable, mountedBy, type RowSet, setsIn } from '../replacements/sets.ts'
+import { groupOf } from '../cluster/groups.ts'
+import { currentFact, isReachable } from '../cluster/nodes.ts'
+import { mountedBy, type RowSet, setsIn } from '../cluster/replacement-sets.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { groupOf } from '../volumes/groups.ts'
 
 /** The standbys that one node has of a group. */
 export interface Site {
@@ -46,11 +47,11 @@ export function receivedAtOf ({ id, parent, install }: Standby, { hosts }: Place
   return fact?.install === install && fact.kept === undefined ? fact.received?.at : undefined
 }
 
-const known = new WeakMap<PlacementView, readonly StandbyGroup[]>()
+const cache = new WeakMap<PlacementView, readonly StandbyGroup[]>()
 
 export function standbyGroups (view: PlacementView): readonly StandbyGroup[] {
-  const groups = known.get(view) ?? findGroups(view)
-  known.set(view, groups)
+  const groups = cache.get(view) ?? findGroups(view)
+  cache.set(view, groups)
   return groups
 }
 
@@ -98,16 +99,14 @@ function sitesOf (all: readonly Standby[], followed: readonly Volume[], view: Pl
 }
 
 /** Whether one node has all the volumes in order, so that a new standby could be made from them. */
-export const isSound = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
-  volumes.every(vm => vm.parent === node && vm.moveTo === '' && factAbout(vm, view)?.install === vm.install)
-
-export const isService = ({ wanted, replica }: Vm): boolean => wanted === 'running' && replica?.job !== true
+export const canBeCopied = ({ volumes, node }: StandbyGroup, view: PlacementView): boolean =>
+  volumes.every(vm => vm.parent === node && vm.moveTo === '' && currentFact(vm, view)?.install === vm.install)
 
 /** The restores and promotions that concern these volumes, or those of these containers. */
 export const setsOf = (vms: readonly Vm[], view: PlacementView): readonly RowSet[] =>
   setsIn(view).filter(({ names }) => vms.some(vm => [vm.name, ...mountedBy(vm)].some(name => names.has(name))))
 
 /** Why the transfers to a node fail; empty if it does not say so. */
-export const failureAt = ({ host, standbys }: Site, view: PlacementView): string => host.reachable
-  ? standbys.map(one => factAbout(one, view)?.problem).find(Boolean) ?? ''
+export const transferFailure = ({ host, standbys }: Site, view: PlacementView): string => host.reachable
+  ? standbys.map(one => currentFact(one, view)?.problem).find(Boolean) ?? ''
   : `${host.name} is unreachable`

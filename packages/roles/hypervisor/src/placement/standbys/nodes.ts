@@ -1,10 +1,11 @@
 /** Which node gets the standbys of a group: one that could run its containers, in another zone if possible. Pure. */
 import type { Vm } from '../../shared/vm.ts'
-import type { RankedNode } from '../scoring/rank.ts'
-import { capacityOf } from '../scoring/scorers.ts'
+import { withRealSize } from '../cluster/nodes.ts'
+import { isService } from '../cluster/replicas.ts'
+import type { RankedNode } from '../scheduler/rank.ts'
+import { capacityOf } from '../scheduler/scorers.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { withRealSize } from '../volumes/real-size.ts'
-import { isService, type StandbyGroup } from './groups.ts'
+import type { StandbyGroup } from './groups.ts'
 
 /** Under its own id, a guest would be bound to the node of its volumes. */
 const rankAlone = (vm: Vm, view: PlacementView): readonly RankedNode[] =>
@@ -46,5 +47,3 @@ export function candidatesFor (group: StandbyGroup, view: PlacementView): Candid
     refusal: refused.slice(0, 4).map(host => `${host.name}: ${refusalOf(host)}`).join('; ') || 'there is no other node'
   }
 }
-
-export const isDeparting = (host: Host | undefined): boolean => host?.isDraining === true || host?.isLeaving === true

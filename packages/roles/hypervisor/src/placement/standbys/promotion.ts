@@ -8,11 +8,11 @@ import { hash } from 'node:crypto'
 import { nextSetTime, type PromotionMode, type Replaces } from '@hivemind/contracts'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import { definedFields, type Standby, type Vm, type Volume } from '../../shared/vm.ts'
-import { changeOf } from '../replacements/writes.ts'
-import type { Revision } from '../revise.ts'
+import { groupOf } from '../cluster/groups.ts'
+import type { Revision } from '../guests/revisions.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { groupOf } from '../volumes/groups.ts'
-import { failureAt, type StandbyGroup, setsOf, standbyAt, standbyGroupOf, standbyGroups } from './groups.ts'
+import { changeOf } from '../writes.ts'
+import { setsOf, standbyAt, type StandbyGroup, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
 import { serviceRefusals } from './nodes.ts'
 
 export interface Promotion {
@@ -53,7 +53,7 @@ export const promotionsFrom = (node: string, view: PlacementView): readonly Prom
   .filter(group => group.node === node).map(group => promotionOf(group, view)).filter(one => typeof one !== 'string')
 
 /** Make a standby a member of a set. With the tags of its volume, it keeps the application from beginning a release. */
-export const enlistment = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 'set' | 'at' | 'head'>): RoleFact =>
+export const joinSet = (row: ResourceRow, volume: Volume, set: Pick<Replaces, 'set' | 'at' | 'head'>): RoleFact =>
   changeOf(
     { ...row, tags: volume.tags },
     { problem: '', replaces: { ...set, name: volume.name, fields: settingsOf(volume) } }
@@ -66,7 +66,7 @@ export function promotionOrder (
   { volumes, standbys }: Promotion, view: PlacementView, now: number, promotion: PromotionMode = 'failover'
 ): RoleFact {
   const row = view.rows.get(standbys[0]?.id ?? '') as ResourceRow
-  return enlistment(row, volumes[0] as Volume, {
+  return joinSet(row, volumes[0] as Volume, {
     set: hash('sha256', `${row.id} ${row.version} ${now}`).slice(0, 12), at: nextSetTime(now, [...view.rows.values()]),
     head: { count: standbys.length, phase: 'filling', promotion }
   })
@@ -80,7 +80,7 @@ export function leavesByStandby (group: StandbyGroup, view: PlacementView): bool
   if (sites.some(({ standbys }) => standbys.some(({ problem }) => problem !== ''))) return false
   const refusals = serviceRefusals(group, view)
   return sites.some(site => site.host.reachable && !site.host.isDraining && !refusals.has(site.host.id) &&
-    (site.receivedAt !== null || failureAt(site, view) === ''))
+    (site.receivedAt !== null || transferFailure(site, view) === ''))
 }
 
 /** Whether a revision has to wait, because it would move what a promotion brings to another node. */

@@ -3,10 +3,10 @@ import { APPLICATION_TAG, BEHIND_INTERVALS } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import { restoreAdvice } from '../../shared/advice.ts'
 import type { Volume } from '../../shared/vm.ts'
-import { isReachable } from '../replacements/sets.ts'
+import { isDeparting, isReachable } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
-import { failureAt, type Site, type StandbyGroup, setsOf, standbyGroupOf, standbyGroups } from './groups.ts'
-import { candidatesFor, isDeparting, serviceRefusals } from './nodes.ts'
+import { setsOf, type Site, type StandbyGroup, standbyGroupOf, standbyGroups, transferFailure } from './groups.ts'
+import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { promotionOf } from './promotion.ts'
 
 export interface StandbyStatus {
@@ -98,7 +98,7 @@ function lag (name: string, group: StandbyGroup, view: PlacementView, now: numbe
   }
   const { node, receivedAt, isBehind } = statusOf(site, group.everySeconds, now)
   if (receivedAt !== null && !isBehind) return []
-  const failure = failureAt(site, view)
+  const failure = transferFailure(site, view)
   const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${timeText(receivedAt)}`
   return [{
     type: 'standby-behind', cause: `the standby of the volume ${name} on ${node} ${state}${failure && `: ${failure}`}`,

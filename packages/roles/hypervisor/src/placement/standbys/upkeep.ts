@@ -10,20 +10,18 @@ import { isDeepStrictEqual } from 'node:util'
 import { factName } from '../../shared/facts.ts'
 import { isStandby, type Standby, VM_KIND, type Volume } from '../../shared/vm.ts'
 import { sizeOf, volumeDefinition } from '../../shared/volume.ts'
-import { isPendingJob } from '../orders/replicas.ts'
-import { factAbout, isReachable } from '../replacements/sets.ts'
-import { type Write, Writes } from '../replacements/writes.ts'
+import { currentFact, isDeparting, isOff, isReachable, withRealSize } from '../cluster/nodes.ts'
+import { isPendingJob } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
-import { isOff } from '../volumes/groups.ts'
-import { withRealSize } from '../volumes/real-size.ts'
+import { type Write, Writes } from '../writes.ts'
 import {
-  isSound, receivedAtOf, type Site, type StandbyGroup, setsOf, standbyAt, standbyGroups, volumeOf
+  canBeCopied, receivedAtOf, setsOf, type Site, standbyAt, type StandbyGroup, standbyGroups, volumeOf
 } from './groups.ts'
-import { candidatesFor, isDeparting, serviceRefusals } from './nodes.ts'
+import { candidatesFor, serviceRefusals } from './nodes.ts'
 import { leavesByStandby, promotionOf, promotionOrder } from './promotion.ts'
 
 /** How long each condition has to last before it has consequences. */
-const PATIENCE_MS = {
+const GRACE_MS = {
   /** A reboot or a rollout is no reason for a full copy. */
   unreachable: 300_000, crowded: 300_000,
   /** After a switch, the containers that tell which volumes run together are missing for a moment. */
@@ -33,20 +31,20 @@ const PATIENCE_MS = {
   failed: 600_000
 } as const
 
-type HasLasted = (condition: keyof typeof PATIENCE_MS, id: string) => boolean
+type HasLasted = (condition: keyof typeof GRACE_MS, id: string) => boolean
 
 export class StandbyUpkeep {
   /** When each condition of the last step was first seen. */
   #sinceMs = new Map<string, number>()
 
   /** @param again - asks for another step at a time */
-  step (view: PlacementView, now: number, again: (at: number) => void): readonly Write[] {
+  step (view: PlacementView, now: number, again: (atMs: number) => void): readonly Write[] {
     const before = this.#sinceMs
     this.#sinceMs = new Map()
-    const step = new Step(view, now, (condition, id) => {
+    const step = new UpkeepStep(view, now, (condition, id) => {
       const key = `${condition} ${id}`
       const sinceMs = before.get(key) ?? now
-      const dueMs = sinceMs + PATIENCE_MS[condition]
+      const dueMs = sinceMs + GRACE_MS[condition]
       this.#sinceMs.set(key, sinceMs)
       if (now < dueMs) again(dueMs)
       return now >= dueMs
@@ -59,7 +57,7 @@ export class StandbyUpkeep {
 
 const generationOf = (standby: Standby | undefined): number => standby?.follows.generation ?? 0
 
-class Step {
+class UpkeepStep {
   readonly writes: Writes
   readonly #view: PlacementView
   readonly #now: number
@@ -81,7 +79,7 @@ class Step {
     if (parent === '') this.writes.remove(standby, 'its node has left the cluster')
     else if (!installed) {
       // A node that is away has to find the order when it returns.
-      if (factAbout(standby, this.#view) !== undefined) this.writes.wipe(standby, 'it is wiped')
+      if (currentFact(standby, this.#view) !== undefined) this.writes.wipe(standby, 'it is wiped')
     } else if (volumeOf(standby, this.#view) === undefined) this.#release(standby)
     else if (made !== install && receivedAtOf(standby, this.#view) !== undefined)
       this.writes.change(standby, { made: install }, 'its first copy is complete')
@@ -100,7 +98,7 @@ class Step {
 
   maintain (group: StandbyGroup): void {
     const { volumes, followed, guests, sites } = group
-    if (!isSound(group, this.#view) || setsOf([...volumes, ...guests], this.#view).length > 0) return
+    if (!canBeCopied(group, this.#view) || setsOf([...volumes, ...guests], this.#view).length > 0) return
     for (const standby of sites.flatMap(({ standbys }) => standbys)) {
       if (!followed.some(({ id }) => id === standby.follows.id)) this.writes.wipe(standby, 'it is not wanted any more')
       else if (this.#isDamaged(standby)) this.writes.wipe(standby, 'its node has lost its copy')
@@ -118,7 +116,7 @@ class Step {
   }
 
   #isDamaged (standby: Standby): boolean {
-    const isMissing = factAbout(standby, this.#view) !== undefined && receivedAtOf(standby, this.#view) === undefined
+    const isMissing = currentFact(standby, this.#view) !== undefined && receivedAtOf(standby, this.#view) === undefined
     return standby.made === standby.install && isMissing && this.#hasLasted('damaged', standby.id)
   }
 

@@ -5,17 +5,17 @@ import * as z from 'zod'
 import { archivedGuest } from '../../../shared/archive.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { IMAGE_KIND, imageFields } from '../../../shared/image.ts'
-import { definedFields, isContainer, newVm, restoreVm, VM_KIND, type Vm } from '../../../shared/vm.ts'
+import { definedFields, isContainer, isQemuMachine, restoreVm, type Vm, VM_KIND } from '../../../shared/vm.ts'
 import { resourceNameOf, sizeOf, volumeDefinition } from '../../../shared/volume.ts'
+import { storedCards, vmKeys } from '../../addresses.ts'
 import { resourceProblem } from '../../checks/resources.ts'
-import { expectVm, guestName } from '../../lookup.ts'
-import { nextInstallation } from '../../orders/orders.ts'
-import { awaitGuests } from '../../orders/progress.ts'
-import { type Messages, newSetId, orderReplacements, rowNamed } from '../../replacements/order.ts'
-import { ClusterCapacity } from '../../scoring/rank.ts'
-import type { PlacementView } from '../../view.ts'
-import { vmKeys } from '../../vm-keys.ts'
-import type { Asks, PlacementAskContext } from '../asks.ts'
+import { expectVm, guestName, rowNamed } from '../../cluster/lookup.ts'
+import { awaitGuests } from '../../guests/order-execution.ts'
+import { nextInstallation } from '../../guests/revisions.ts'
+import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
+import { ClusterCapacity } from '../../scheduler/rank.ts'
+import type { PlacementAskContext, PlacementView } from '../../view.ts'
+import type { Asks } from '../asks.ts'
 import { readOptions } from '../definition-options.ts'
 import { locate } from './snapshots.ts'
 import { createMissingVolumes } from './volumes.ts'
@@ -28,6 +28,7 @@ const input = z.strictObject({
   network: z.array(z.string().max(80)).max(8).optional(), replace: z.boolean().default(false)
 })
 type Input = z.output<typeof input>
+type Imported = NonNullable<Vm['imported']>
 
 const refusal = (problem: string): Error => new Error(`${problem}. Nothing was imported`)
 
@@ -58,28 +59,30 @@ function imageOf (vm: Vm, { image }: Input, { images }: PlacementView): { name: 
   return { name: same?.name ?? free, isNew: same === undefined }
 }
 
-/** Volumes first: a container must never find its volume missing, or empty. */
-function rowsOf (vm: Vm, { node, id, guest, image }: Input): readonly ResourceRow[] {
-  const row = (name: string, fields: object, imported: object, tags = {}): ResourceRow => {
-    const order = nextInstallation({ ...newVm(name), parent: node })
-    const definition = JSON.parse(JSON.stringify({ ...fields, ...order, imported })) as ResourceRow['definition']
-    const keys = vmKeys({ keys: [], definition: {} }, definition)
-    return { id: `new ${name}`, kind: VM_KIND, name, parent: node, version: 1, tags, definition, keys }
+/** A new resource whose first installation comes from the archive that a node has unpacked. */
+function importedRow (name: string, node: string, fields: ResourceRow['definition'], imported: Imported): ResourceRow {
+  const definition = { ...fields, ...nextInstallation({ install: 0, placed: 0, parent: node }), imported }
+  const keys = vmKeys({ keys: [], definition: {} }, definition)
+  return { id: `new ${name}`, kind: VM_KIND, name, parent: node, version: 1, tags: {}, definition, keys }
+}
+
+/** The resources of the volumes in an archive. They get the storage of their container. */
+function volumeRows (container: Vm, { node, id, guest }: Input): readonly ResourceRow[] {
+  const isClone = container.name !== guest.name
+  return guest.volumes.map(({ name: volume, sizeMiB }) => {
+    const name = resourceNameOf(volumeIn(volume, container.name, isClone))
+    return importedRow(name, node, volumeDefinition(sizeMiB, container.storage), { id, volume })
+  })
+}
+
+/** The resource of the guest in an archive. A clone gets no instance ID, so cloud-init treats it as a new machine. */
+function guestRow (vm: Vm, { node, id, guest, image }: Input): ResourceRow {
+  const imported: Imported = {
+    id,
+    ...image?.format === 'rootfs' && { image: image.sha256 },
+    ...isQemuMachine(vm) && vm.name === guest.name && { instance: guest.instance ?? '' }
   }
-  // An empty address would be a unique key.
-  const networks = vm.networks.map(card => Object.fromEntries(Object.entries(card).filter(([, value]) => value !== '')))
-  return [
-    ...guest.volumes.map(({ name, sizeMiB }) =>
-      row(resourceNameOf(volumeIn(name, vm.name, vm.name !== guest.name)), volumeDefinition(sizeMiB, vm.storage), {
-        id,
-        volume: name
-      })
-    ),
-    row(vm.name, { ...definedFields(vm), networks }, {
-      id, image: image?.format === 'rootfs' ? image.sha256 : undefined,
-      instance: vm.driver === 'qemu' && vm.name === guest.name ? guest.instance ?? '' : undefined
-    }, vm.tags)
-  ]
+  return { ...importedRow(vm.name, node, { ...definedFields(vm), networks: storedCards(vm) }, imported), tags: vm.tags }
 }
 
 function check (vm: Vm, rows: readonly ResourceRow[], node: string, view: PlacementView): void {
@@ -127,7 +130,7 @@ function draftOf (row: ResourceRow, { guest }: Input, view: PlacementView): Repl
 /** Only the volumes of a replica come back, since the deployer makes its successor. */
 function importIntoApplication (given: Input, context: PlacementAskContext): Messages {
   const { view } = context
-  const drafts = rowsOf(guestOf(given, view), given).slice(0, -1).map(row => draftOf(row, given, view))
+  const drafts = volumeRows(guestOf(given, view), given).map(row => draftOf(row, given, view))
   if (drafts.length === 0) throw refusal(`${given.guest.name} was a replica without volumes, so it has nothing to restore`)
   return orderReplacements(drafts, newSetId(), context)
 }
@@ -144,7 +147,8 @@ async function * importGuest (given: Input, context: PlacementAskContext): Messa
   const old = guestOf(given, view)
   const image = imageOf(old, given, view)
   const vm = { ...old, image: image.name }
-  const rows = rowsOf(vm, given)
+  // The volumes are written first, so that a container never finds one of them missing or empty.
+  const rows = [...volumeRows(vm, given), guestRow(vm, given)]
   const added = image.isNew && given.image !== undefined ? [{ ...given.image, id: '', name: image.name }] : []
   check(vm, rows, given.node, { ...view, images: [...view.images, ...added] })
   for (const { id: _, name, ...definition } of added) await resources.create(IMAGE_KIND, name, { definition })

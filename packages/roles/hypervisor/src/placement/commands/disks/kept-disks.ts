@@ -4,35 +4,36 @@ import { defineAsk, incomplete } from '@hivemind/role'
 import * as z from 'zod'
 import { factName } from '../../../shared/facts.ts'
 import { isInUse } from '../../../shared/kept.ts'
-import { type Adopted, adopt, expectNoRollback } from '../../kept/adopt.ts'
-import { allKept, expectNoWriter, findKept, type Kept, whyKept } from '../../kept/kept-disks.ts'
-import { guestName, guestNames } from '../../lookup.ts'
-import { type Adoption, planAdoptions } from '../../volumes/adoptions.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS } from '../asks.ts'
+import { allKept, expectNoWriter, findKept, type KeptDisks, whyKept } from '../../cluster/kept-disks.ts'
+import { guestName, guestNames } from '../../cluster/lookup.ts'
+import { type Adoption, planAdoptions } from '../../kept/adoption-plan.ts'
+import { adopt, type Adopted, expectNoRollback } from '../../kept/adoption.ts'
+import type { PlacementAskContext } from '../../view.ts'
+import { type Asks, type Commands, WRITE_GUESTS } from '../asks.ts'
 
-const LOOK_MS = 50
+const POLL_MS = 50
 const WAIT_MS = 10_000
 
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
-function describe (kept: Kept, view: PlacementAskContext['view']) {
+function describe (kept: KeptDisks, view: PlacementAskContext['view']) {
   const [{ id, name, host, run, deleteAt }, why] = [kept, whyKept(kept, view)]
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
   return { name, id, node: host.name, state, why, expiresAt: deleteAt === 0 ? null : new Date(deleteAt).toISOString() }
 }
 
 /** So that the next command finds them in use. */
-async function awaitNodes (all: readonly Kept[], context: PlacementAskContext): Promise<void> {
-  const isKept = ({ id, host }: Kept): boolean =>
+async function awaitNodes (all: readonly KeptDisks[], context: PlacementAskContext): Promise<void> {
+  const isKept = ({ id, host }: KeptDisks): boolean =>
     context.view.hosts.get(host.id)?.guests.get(factName(id))?.kept !== undefined
   const endMs = performance.now() + WAIT_MS
-  while (performance.now() < endMs && all.some(isKept)) await delay(LOOK_MS, undefined, { signal: context.signal })
+  while (performance.now() < endMs && all.some(isKept)) await delay(POLL_MS, undefined, { signal: context.signal })
 }
 
 async function adoptAll (
-  all: readonly Adoption[], check: (kept: Kept) => void, context: PlacementAskContext
+  all: readonly Adoption[], check: (kept: KeptDisks) => void, context: PlacementAskContext
 ): Promise<readonly Adopted[]> {
-  const done = new Map<Kept, Adopted>()
+  const done = new Map<KeptDisks, Adopted>()
   const failures: string[] = []
   for (const { kept, name, change } of all) {
     try {
@@ -66,7 +67,7 @@ export const keptAsks: Asks = {
     await context.refresh()
     const all = findKept(names, node, context.view)
     if (as !== undefined && all.length > 1) throw new Error('--as needs one guest. Nothing was changed')
-    const check = (kept: Kept): void => {
+    const check = (kept: KeptDisks): void => {
       if (!force) expectNoWriter(kept, context.view)
       const isChosen = node !== undefined && (names.includes(kept.name) || names.includes(kept.id))
       if (!isChosen) expectNoRollback(kept, context.view)

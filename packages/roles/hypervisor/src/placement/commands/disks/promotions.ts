@@ -1,18 +1,18 @@
 /** The asks behind `hivemind volume promote`, which runs in the client because it shows the loss before it asks. */
-
 import type { PromotionPlan, PromotionProgress } from '@hivemind/contracts'
 import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import type { Vm } from '../../../shared/vm.ts'
 import { volumeName } from '../../../shared/volume.ts'
-import { guestState } from '../../guest-state.ts'
-import { expectNoPendingJob } from '../../orders/replicas.ts'
-import { isReachable } from '../../replacements/sets.ts'
-import { isService, standbyGroupOf } from '../../standbys/groups.ts'
+import { isReachable } from '../../cluster/nodes.ts'
+import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
+import { guestState } from '../../guests/state.ts'
+import { standbyGroupOf } from '../../standbys/groups.ts'
 import { promotionOf, promotionOrder } from '../../standbys/promotion.ts'
-import type { PlacementView } from '../../view.ts'
-import { type Asks, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
+import type { PlacementAskContext, PlacementView } from '../../view.ts'
+import { type Asks, WRITE_ONE } from '../asks.ts'
 import { findVolume } from './volumes.ts'
+
 
 const request = z.strictObject({
   name: volumeName.describe('Name of the volume.'),
@@ -37,7 +37,7 @@ async function promote (
   else if (lossless) throw refusal('its last changes would be lost')
   await context.propose(promotionOrder(promotion, view, Date.now(), mode), { reason: `a ${mode} was ordered` })
   return {
-    volumes: promotion.volumes.map((one, at) => ({ name: one.volumeName, id: promotion.standbys[at]?.id ?? '' })),
+    volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
     from: view.hosts.get(group.node)?.name ?? '', to: promotion.host.name,
     losesAfter: mode === 'failover' ? promotion.receivedAt : null,
     containers: group.guests.filter(isService).length,

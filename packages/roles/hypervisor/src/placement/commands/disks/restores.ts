@@ -7,13 +7,15 @@ import { defineAsk, notFound } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import * as z from 'zod'
 import { exposureFields } from '../../../shared/exposure.ts'
-import { isVolume } from '../../../shared/vm.ts'
+import { isQemuMachine, isReplica, isVolume } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
-import { allKept } from '../../kept/kept-disks.ts'
-import { expectVm, findVm, guestName, rowsOf } from '../../lookup.ts'
-import { guestLike, type Messages, newSetId, orderReplacements, rowNamed } from '../../replacements/order.ts'
-import { expectNoReplacement, setsIn, usersOf } from '../../replacements/sets.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
+import { allKept } from '../../cluster/kept-disks.ts'
+import { expectVm, findVm, guestName, rowNamed, rowsOf } from '../../cluster/lookup.ts'
+import { expectNoReplacement, setsIn, usersOf } from '../../cluster/replacement-sets.ts'
+import { guestLike } from '../../replacements/drafts.ts'
+import { type Messages, newSetId, orderReplacements } from '../../replacements/order.ts'
+import type { PlacementAskContext } from '../../view.ts'
+import { type Asks, type Commands, WRITE_GUESTS, WRITE_ONE } from '../asks.ts'
 
 const volumeRequest = z.strictObject({
   names: z.array(volumeName).min(1).max(64).describe('Names of the volumes.'), ...restoreOptions,
@@ -34,9 +36,9 @@ function checkTargets (names: readonly string[], { view, caller }: PlacementAskC
     const app = vm.tags[APPLICATION_TAG]
     if (app !== undefined) throw refusal(`${vm.name} belongs to an application: hivemind app restore ${app}`)
   }
-  const replica = usersOf(new Set(names), view).find(({ type }) => type === 'replica')
+  const replica = usersOf(new Set(names), view).find(isReplica)
   if (replica !== undefined && !caller.isAdmin)
-    throw refusal(`only an admin may restore an external volume of the application ${replica.replica?.application}`)
+    throw refusal(`only an admin may restore an external volume of the application ${replica.replica.application}`)
 }
 
 function expectFree (name: string, { view }: PlacementAskContext): void {
@@ -120,14 +122,15 @@ async function * restoreMachine (request: z.output<typeof machineRequest>, conte
   const { backup, part, message } = sourceOf('vm', name, at, context)
   const row = rowNamed(name, view)
   const vm = row && expectVm(row)
-  if (vm?.driver !== 'qemu') throw notFound(`there is no virtual machine "${name}"; first run: hivemind vm define ${name}`)
+  if (vm === undefined || !isQemuMachine(vm))
+    throw notFound(`there is no virtual machine "${name}"; first run: hivemind vm define ${name}`)
   if (as?.startsWith(resourceNameOf('')) === true) throw refusal(`${as} is a name for a volume`)
   if (as !== undefined) expectFree(as, context)
   // Its new disks are complete without an image, but a kernel is needed for each start.
   const image = view.images.some(one => one.name === vm.image && one.format === 'kernel') ? vm.image : ''
   // The first disk may have had its size from that image, and the next node of a move must know it.
-  const disks = vm.disks.map((disk, at) =>
-    at > 0 ? disk : { ...disk, sizeMiB: Math.max(disk.sizeMiB, part.sizeMiB ?? 0) }
+  const disks = vm.disks.map((disk, index) =>
+    index > 0 ? disk : { ...disk, sizeMiB: Math.max(disk.sizeMiB, part.sizeMiB ?? 0) }
   )
   const definition = {
     ...guestLike(vm),

@@ -1,11 +1,12 @@
 /** `hivemind vm snapshot` and its relatives: the role `hypervisor` on the node of the guest has its snapshots. */
-
-import { defineAsk, } from '@hivemind/role'
+import { defineAsk } from '@hivemind/role'
 import * as z from 'zod'
 import { startAdvice } from '../../../shared/advice.ts'
-import { guestState } from '../../guest-state.ts'
-import { findVm, guestName, } from '../../lookup.ts'
-import type { Asks, Commands, PlacementAskContext } from '../asks.ts'
+import { findVm, guestName } from '../../cluster/lookup.ts'
+import { guestState } from '../../guests/state.ts'
+import type { PlacementAskContext } from '../../view.ts'
+import type { Asks, Commands } from '../asks.ts'
+
 
 const guest = guestName.describe('Name of the guest.')
 const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: letters, digits, "-" and "_".')

@@ -1,43 +1,36 @@
 /** `hivemind volume`: makes volumes, lets them grow, shows and removes them. */
-
 import { APPLICATION_TAG } from '@hivemind/contracts'
 import { defineAsk, didYouMean, notFound, type ResourceRow } from '@hivemind/role'
-import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
-import { factName } from '../../../shared/facts.ts'
-import { isVolume, VM_KIND, type Vm, type Volume } from '../../../shared/vm.ts'
+import { isProtected, isStandby, isVolume, type Vm, VM_KIND, type Volume } from '../../../shared/vm.ts'
 import { resourceNameOf, SIZE_DEFAULT_MIB, sizeOf, volumeDefinition, volumeName } from '../../../shared/volume.ts'
 import { applicationProblem } from '../../checks/applications.ts'
-import { isProtected } from '../../checks/backups.ts'
 import { resourceProblem } from '../../checks/resources.ts'
-import { guestState, stateWithoutHolder } from '../../guest-state.ts'
-import { allKept } from '../../kept/kept-disks.ts'
-import { undefine } from '../../kept/undefine.ts'
-import { expectVm } from '../../lookup.ts'
+import { expectUnused } from '../../checks/volumes.ts'
+import { containersOf } from '../../cluster/groups.ts'
+import { allKept } from '../../cluster/kept-disks.ts'
+import { expectVm, volumeResource } from '../../cluster/lookup.ts'
+import { lastFact, withRealSize } from '../../cluster/nodes.ts'
+import { guestState, stateWithoutHolder } from '../../guests/state.ts'
+import { undefine } from '../../kept/removal.ts'
+import { sizeText } from '../../scheduler/scoring.ts'
 import { standbyStatus, standbyText } from '../../standbys/status.ts'
-import type { PlacementView } from '../../view.ts'
-import { containersOf, expectUnused, resourceOf } from '../../volumes/checks.ts'
-import { withRealSize } from '../../volumes/real-size.ts'
-import { type Asks, type Commands, type PlacementAskContext, WRITE_ONE } from '../asks.ts'
-import { parseMiB, roundingNotes } from '../definition-options.ts'
-import { backupOption, standbyOption, withBackup, withStandby } from '../options/backup-option.ts'
+import type { PlacementAskContext, PlacementView } from '../../view.ts'
+import { type Asks, type Commands, refuse, WRITE_ONE } from '../asks.ts'
+import { backupOption, parseMiB, roundingNotes, standbyOption, withBackup, withStandby } from '../definition-options.ts'
+
 
 const name = volumeName.describe('Name of the volume.')
 const NEW = { id: '', kind: VM_KIND, tags: {}, parent: '', keys: [], version: 1 }
 
-const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 const volumesIn = ({ vms }: PlacementView): readonly Volume[] =>
-  [...vms.values()].filter(isVolume).filter(({ follows }) => follows === undefined)
+  [...vms.values()].filter(isVolume).filter(volume => !isStandby(volume))
 
 export function findVolume (name: string, view: PlacementView): Volume {
-  const found = resourceOf(name, view)
+  const found = volumeResource(name, view)
   if (found?.type === 'volume') return found
   const hint = didYouMean(name, volumesIn(view).map(one => one.volumeName)) || '; hivemind volume list shows all'
   throw notFound(`there is no volume "${name}"${hint}`)
-}
-
-function refuse (problem: string | null): void {
-  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
 }
 
 async function create (
@@ -66,7 +59,7 @@ export async function createMissingVolumes (
 
 function describe (volume: Volume, { view, isHolder }: PlacementAskContext) {
   const { state, node, problem } = isHolder ? guestState(volume, view) : stateWithoutHolder(volume, view)
-  const usedPercent = view.hosts.get(volume.parent)?.guests.get(factName(volume.id))?.usedPercent ?? null
+  const usedPercent = lastFact(volume, view)?.usedPercent ?? null
   const sizeMiB = sizeOf(withRealSize(volume, view.hosts))
   const standby = standbyStatus(volume, view, Date.now())
   const application = volume.tags[APPLICATION_TAG]
@@ -108,7 +101,7 @@ export const volumeAsks: Asks = {
       await context.refresh()
       const sizeMiB = size === undefined ? undefined : parseMiB(size)
       const notes = roundingNotes([size])
-      if (resourceOf(name, context.view) === undefined) {
+      if (volumeResource(name, context.view) === undefined) {
         await create(name, withStandby(withBackup(volumeDefinition(sizeMiB, storage), backup), standby), context)
         return { name, state: 'defined', notes }
       }

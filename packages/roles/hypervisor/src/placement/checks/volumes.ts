@@ -1,0 +1,70 @@
+/** Why a guest cannot have its volumes, or a container its disks. Pure. */
+import { posix } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { predatesVolumes } from '../../compat.ts'
+import { isContainer, isGuest, isVolume, type Vm } from '../../shared/vm.ts'
+import { resourceNameOf, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
+import { containersOf, groupOf, isPlaced, leaderOf } from '../cluster/groups.ts'
+import { volumeResource } from '../cluster/lookup.ts'
+import { managedProblem } from '../cluster/replacement-sets.ts'
+import type { PlacementView } from '../view.ts'
+
+/** @throws when one of them is the volume of a container that is not removed with it */
+export function expectUnused (removed: readonly Vm[], view: Pick<PlacementView, 'vms'>): void {
+  const ids = new Set(removed.map(({ id }) => id))
+  for (const volume of removed.filter(isVolume)) {
+    const users = containersOf(volume, view).filter(({ id }) => !ids.has(id)).slice(0, 10).map(({ name }) => name)
+    if (users.length > 0)
+      throw new Error(`the volume ${volume.volumeName} is used by ${users.join(', ')}. Nothing was changed`)
+  }
+}
+
+const CHECKED = ['driver', 'disks', 'volumes', 'whenLost', 'storage'] as const
+
+/** @returns null for other resources, and those that can be written */
+export function volumeProblem (vm: Vm, view: PlacementView): string | null {
+  const before = view.vms.get(vm.id)
+  if (CHECKED.every(field => isDeepStrictEqual(before?.[field], vm[field]))) return null
+  if (vm.type !== 'machine') {
+    if (vm.disks.length > 1) return 'a container has one disk; give it volumes instead: --volume NAME:PATH'
+    if (sizeOf(vm) < SIZE_MIN_MIB && (isVolume(vm) || sizeOf(vm) > 0))
+      return `expected a size of at least ${SIZE_MIN_MIB}M`
+  }
+  if (isVolume(vm) && vm.name !== resourceNameOf(vm.volumeName)) return 'make a volume with: hivemind volume define'
+  const { volumes = [] } = vm
+  if (volumes.length === 0) return null
+  if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
+  const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
+  if (twice !== undefined) return `two volumes have the path ${twice.path}`
+  return oldNodeProblem(view) ?? volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ?? null
+}
+
+/** It would start the container without its volumes. */
+function oldNodeProblem ({ hosts }: PlacementView): string | null {
+  const older = [...hosts.values()].find(({ offer }) => predatesVolumes(offer))
+  return older === undefined ? null : `volumes need release 0.1.2 on every hypervisor; upgrade ${older.name}`
+}
+
+function mountProblem (vm: Vm, name: string, view: PlacementView): string | null {
+  const volume = volumeResource(name, view)
+  if (volume === undefined) return null
+  if ((volume.replaces ?? volume.follows) !== undefined) return managedProblem(volume)
+  if (isGuest(volume)) return `there is a guest ${volume.name}, so no volume can have the name ${name}`
+  if (vm.whenLost === 'restart' && volume.storage !== vm.storage)
+    return `${vm.name} can only restart elsewhere if the volume ${name} is in its storage, ${vm.storage}`
+  const group = groupOf(volume, view)
+  const leader = leaderOf(group, view)
+  if (leader === undefined || !isPlaced(vm) || leader.parent === vm.parent || group.some(({ id }) => id === vm.id))
+    return null
+  // One of the two would have to stop and move.
+  const node = view.hosts.get(leader.parent)?.name ?? leader.parent
+  return `the volume ${name} is on ${node} with ${leader.name}; first run: hivemind vm migrate ${vm.name} --to ${node}`
+}
+
+/** What to tell the user about each `VOLUME` of the image that no volume covers. */
+export function unprotectedPaths ({ image, volumes = [] }: Vm, { images }: Pick<PlacementView, 'images'>): string[] {
+  return (images.find(({ name }) => name === image)?.volumes ?? [])
+    .map(path => posix.join('/', path, '.'))
+    .filter(path => !volumes.some(mount => `${path}/`.startsWith(`${mount.path}/`)))
+    .map(path => `its image keeps data in ${path}, which a new installation deletes; to keep it: --volume NAME:${path}`)
+}

@@ -1,0 +1,122 @@
+/** The disks that nodes keep, because the log does not describe them: how they are found, and their problems. Pure. */
+import { didYouMean, notFound, type Problem } from '@hivemind/role'
+import { factName } from '../../shared/facts.ts'
+import { isInUse, type KeptFact } from '../../shared/kept.ts'
+import { matcherOf } from '../../shared/selection.ts'
+import type { Vm } from '../../shared/vm.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { successorOf } from './replacement-sets.ts'
+
+export interface KeptDisks extends KeptFact { readonly host: Host }
+
+type Hosts = Pick<PlacementView, 'hosts'>
+
+export const allKept = ({ hosts }: Hosts): readonly KeptDisks[] => [...hosts.values()].flatMap(host =>
+  [...host.guests].flatMap(([key, { kept }]) =>
+    kept !== undefined && key === factName(kept.id) ? [{ ...kept, host }] : []))
+
+/**
+ * The node that keeps disks of a guest without a node, which may be newer than any that it could get. Somebody who has
+ * ordered another installation does not want them.
+ */
+export const keeperOf = ({ id, install, placed }: Vm, hosts: Iterable<Host>): Host | undefined =>
+  placed === install || placed === 0
+    ? [...hosts].find(({ guests }) => guests.get(factName(id))?.kept !== undefined)
+    : undefined
+
+/**
+ * One copy of each guest.
+ *
+ * @param names - names, patterns or ids
+ * @param node - name or id of the one that has them
+ * @throws when there is none, or it is not clear which one is meant
+ */
+export function findKept (names: readonly string[], node: string | undefined, view: Hosts): readonly KeptDisks[] {
+  const all = allKept(view)
+  const there = all.filter(({ host }) => node === undefined || host.name === node || host.id === node)
+  const found = new Map<string, KeptDisks>()
+  for (const name of names) {
+    const isNamed = matcherOf(name)
+    const matches = there.filter(one => one.id === name || isNamed(one.name))
+    if (matches.length === 0) {
+      const hint = didYouMean(name, there.map(one => one.name)) || '; hivemind vm disks shows all'
+      throw notFound(`no disks of "${name}" are kept${node === undefined ? '' : ` on ${node}`}${hint}`)
+    }
+    for (const copies of Map.groupBy(matches, one => one.name).values()) {
+      const one = choose(copies, all)
+      found.set(one.id, one)
+    }
+  }
+  return [...found.values()]
+}
+
+/** Several nodes may report the same shared disks. */
+function choose (copies: readonly KeptDisks[], all: readonly KeptDisks[]): KeptDisks {
+  const [one] = copies.toSorted((a, b) => rank(b) - rank(a)) as [KeptDisks]
+  const { id, name, host } = one
+  if (copies.some(other => other.id !== id || (other !== one && !(one.isShared && other.isShared)))) {
+    const list = copies.slice(0, 5).map(other => `${other.id} on ${other.host.name}`).join(', ')
+    throw new Error(`several disks of ${name} are kept: ${list}. Use an id, or --node. Nothing was changed`)
+  }
+  if (!host.reachable) throw new Error(`${host.name}, which keeps ${name}, is unreachable. Nothing was changed`)
+  const user = all.find(other => other.id === id && other.host !== host && other.isShared && isInUse(other))
+  if (user !== undefined) throw new Error(`${name} runs with these disks on ${user.host.name}. Nothing was changed`)
+  return one
+}
+
+const rank = (kept: KeptDisks): number =>
+  4 * Number(isInUse(kept)) + 2 * Number(kept.host.reachable) + Number(kept.holder === undefined)
+
+/** @throws when the node that has used these shared disks last may still write to them */
+export function expectNoWriter ({ id, name, holder }: KeptDisks, { hosts }: Hosts): void {
+  if (holder === undefined) return
+  const isIdle = ({ reachable, guests }: Host): boolean => {
+    const kept = guests.get(factName(id))?.kept
+    return reachable && kept?.isShared === true && kept.holder === undefined && !isInUse(kept)
+  }
+  const last = hosts.get(holder)
+  if ([...hosts.values()].some(isIdle) || (last?.reachable === false && last.fence?.isOff === true)) return
+  const who = last?.name ?? `a node that had the id ${holder}`
+  const ways = last === undefined ? 'Let it join again' : `Bring it back, or run hivemind vm fence ${last.name}`
+  throw new Error(`${who} has used the shared disks of ${name} last, and may still write to them. ${ways}; ` +
+    'or add --force if you know that it does not. Nothing was changed')
+}
+
+type View = Pick<PlacementView, 'hosts' | 'vms'>
+
+/** When these disks were replaced, if `--undo` would return to them. After a failover, they have the lost writes. */
+function lastReplacedAt ({ id }: KeptDisks, view: View): number | undefined {
+  const { last, at } = successorOf(id, view)?.replaced ?? {}
+  return last?.id === id && at !== 0 ? at : undefined
+}
+
+export function whyKept (kept: KeptDisks, view: View): string {
+  const at = lastReplacedAt(kept, view)
+  return at === undefined ? kept.why : `${kept.why} at ${new Date(at).toISOString()}, and --undo returns to them`
+}
+
+/** Those that wait for a decision. An object has one problem of a type, so that names all disks of a guest. */
+export function keptProblems (view: View): readonly Problem[] {
+  const waiting = allKept(view).filter(({ id, deleteAt, run, host }) => deleteAt === 0 && !isIgnored(host, id, run))
+    .sort((one, other) => (lastReplacedAt(other, view) ?? 0) - (lastReplacedAt(one, view) ?? 0))
+  return [...Map.groupBy(waiting, ({ name }) => name).values()].map(copies => {
+    const [first, ...others] = copies as [KeptDisks, ...KeptDisks[]]
+    const { id, name, run, host } = first
+    const more = others.length === 0 ? '' : `; there are more on ${[...new Set(others.map(one => one.host.name))].join(', ')}`
+    const remedy = successorOf(id, view) === undefined
+      ? `Use them (hivemind vm adopt ${name} --node ${host.name}), or delete them: ` +
+        `hivemind vm discard ${name} --node ${host.name} --name ${name}`
+      : `If the restored data is right, delete them: hivemind vm discard ${id} --node ${host.name} --name ${name}`
+    return {
+      type: 'kept-disks', object: `vm/${name}`, severity: 'warning',
+      cause: `${host.name} keeps disks of ${name}${run === null ? '' : ', which runs there'}: ${whyKept(first, view)}${more}`,
+      remedy: others.length === 0 ? remedy : `See all of them (hivemind vm disks). ${remedy}`
+    }
+  })
+}
+
+/** With the setting `unknownGuests=ignore`, a node does not say how such a guest was started. */
+function isIgnored ({ guests }: Host, id: string, run: number | null): boolean {
+  const fact = guests.get(factName(id))
+  return run !== null && fact?.state === 'running' && fact.unknown === undefined
+}

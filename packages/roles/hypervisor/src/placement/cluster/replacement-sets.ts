@@ -1,0 +1,44 @@
+/** Finds the sets of replacements in a view, and the guests that each one concerns. Pure. */
+import { type ReplacementSet, replacementSets } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import type { Vm } from '../../shared/vm.ts'
+import { resourceNameOf } from '../../shared/volume.ts'
+import type { PlacementView } from '../view.ts'
+
+export type RowSet = ReplacementSet<ResourceRow>
+
+const cache = new WeakMap<PlacementView['rows'], readonly RowSet[]>()
+
+/** @returns the oldest first */
+export function setsIn ({ rows }: Pick<PlacementView, 'rows'>): readonly RowSet[] {
+  const sets = cache.get(rows) ?? replacementSets([...rows.values()])
+  cache.set(rows, sets)
+  return sets
+}
+
+/** Names of the resources of its volumes. */
+export const mountedBy = ({ volumes = [] }: Vm): readonly string[] => volumes.map(({ name }) => resourceNameOf(name))
+
+/** The containers that mount one of these volumes. */
+export const usersOf = (names: ReadonlySet<string>, { vms }: Pick<PlacementView, 'vms'>): readonly Vm[] =>
+  [...vms.values()].filter(vm => mountedBy(vm).some(name => names.has(name)))
+
+export const awaitsSwitch = (vm: Vm, view: Pick<PlacementView, 'rows'>): boolean =>
+  setsIn(view).some(({ phase, names }) => phase === 'switching' && mountedBy(vm).some(name => names.has(name)))
+
+/** The resource that has taken the place of one that is gone. */
+export const successorOf = (id: string, { vms }: Pick<PlacementView, 'vms'>): Vm | undefined =>
+  [...vms.values()].find(({ replaced }) => replaced?.ids.includes(id))
+
+/** @returns null unless it is a replacement or a standby, to which no order applies */
+export function managedProblem ({ name, replaces, follows }: Vm): string | null {
+  if (follows !== undefined) return `${name} is a standby, which follows the settings of its volume`
+  return replaces === undefined
+    ? null
+    : `${name} is part of a restore of ${replaces.name}; to give that up, repeat its command with --cancel`
+}
+
+export function expectNoReplacement (vm: Vm): void {
+  const problem = managedProblem(vm)
+  if (problem !== null) throw new Error(`${problem}. Nothing was changed`)
+}

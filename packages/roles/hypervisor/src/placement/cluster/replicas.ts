@@ -1,0 +1,32 @@
+/** What is different for the replicas of applications. The deployer gives their orders, and replaces them. Pure. */
+import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
+import type { PlacementView } from '../view.ts'
+import { groupOf } from './groups.ts'
+
+/** Only a replica with volumes or a shared network namespace moves, since its group does. */
+export const isReplaceable = (vm: Vm): boolean =>
+  isReplica(vm) && (vm.volumes ?? []).length === 0 && vm.replica.runtime?.networkOf === undefined
+
+/** Whether a replica belongs to a global service, which has one replica on every node. */
+export const isGlobal = (vm: Vm): boolean => isReplica(vm) && vm.replica.runtime?.global === true
+
+/** Whether a guest is meant to keep running, unlike a job or a stopped guest. */
+export const isService = (vm: Vm): boolean => vm.wanted === 'running' && !isJob(vm)
+
+/** A move would keep it from running to its end. */
+export const isPendingJob = (vm: Vm): boolean => isJob(vm) && (vm.wanted === 'running' || vm.run === 0)
+
+/** @throws when a job has to move with that guest or volume */
+export function expectNoPendingJob (vm: Vm, view: Pick<PlacementView, 'vms'>): void {
+  const job = groupOf(vm, view).find(isPendingJob)
+  if (job === undefined) return
+  throw new Error(`the job ${job.name} would move with ${vm.name}, which ends it for good. Wait until it has ended. ` +
+    'Nothing was changed')
+}
+
+/** @throws for a replica */
+export function expectNoReplica ({ name, replica }: Vm): void {
+  if (replica === undefined) return
+  throw new Error(`${name} is a replica of the application ${replica.application}; change that with hivemind apply, ` +
+    'or hivemind app restart, scale or remove. Nothing was changed')
+}

@@ -1,0 +1,140 @@
+/**
+ * What users order for a guest, as a change of its definition. Pure.
+ *
+ * An order that is given again changes nothing, except `reboot` and `provision`.
+ *
+ * The processor that a virtual machine gets when it starts, and what its node needs for it. Pure.
+ */
+import { notFound, parseSelector, selects } from '@hivemind/role'
+import { hasFeature } from '../../shared/facts.ts'
+import { BEST, PROCESSOR_NAMES, processorFeature } from '../../shared/processors.ts'
+import { isJob, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmFields } from '../../shared/vm.ts'
+import { expectNoReplacement } from '../cluster/replacement-sets.ts'
+import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
+import { machineRefusals } from '../scheduler/feasibility.ts'
+import { ClusterCapacity } from '../scheduler/rank.ts'
+import type { PlacementView } from '../view.ts'
+import { nextInstallation, NOT_MOVED } from './revisions.ts'
+
+/** @throws {Error} when the guest is not in a state for it; then nothing is changed */
+export type Order = (vm: Vm) => Partial<VmFields>
+
+/**
+ * A stopped guest keeps its node, but not its memory there.
+ *
+ * @param capacity - the guests that start are added to it
+ */
+export const start = (capacity: ClusterCapacity): Order => {
+  const counted = new Set<string>()
+  return vm => {
+    const { id, name, parent, wanted, run, memoryMiB } = vm
+    if (isVolume(vm)) throw new Error(`${name} is a volume, which only containers use. Nothing was changed`)
+    if (wanted === 'running') return {}
+    const free = capacity.freeMemoryMiB(parent)
+    if (free !== null && !counted.has(id)) {
+      if (free < memoryMiB)
+        throw new Error(`the node of ${name} has ${Math.max(0, free)} MiB of memory left, and it needs ${memoryMiB}. ` +
+          `Move it first: hivemind vm migrate ${name}. Nothing was changed`)
+      capacity.add(parent, { ...vm, wanted: 'running' })
+      counted.add(id)
+    }
+    return { wanted: 'running', run: run + 1, force: false, problem: '', ...vm.installed ? {} : nextInstallation(vm) }
+  }
+}
+
+/** End it without asking. */
+export const stop: Order = ({ wanted, force, resumes }) => ({
+  ...wanted === 'stopped' && force ? {} : { wanted: 'stopped', force: true, problem: '' },
+  ...resumes && { resumes: false }
+})
+
+export const shutdown: Order = ({ wanted, resumes }) => ({
+  ...wanted === 'stopped' ? {} : { wanted: 'stopped', force: false, problem: '' },
+  ...resumes && { resumes: false }
+})
+
+export const reboot: Order = ({ name, wanted, run }) => {
+  if (wanted === 'stopped') throw new Error(`${name} is stopped; start it with: hivemind vm start ${name}`)
+  return { run: run + 1, problem: '' }
+}
+
+/** Install it afresh. A running guest runs again afterwards, and one that moves stays, since its data is not needed. */
+export const provision: Order = vm => ({
+  ...nextInstallation(vm), problem: '', ...vm.wanted === 'running' ? { run: vm.run + 1 } : {},
+  ...vm.moveTo === '' ? {} : { moveTo: '' }
+})
+
+/** Wipe its disks. */
+export const deprovision: Order = ({ name, wanted }) => {
+  if (wanted === 'running') throw new Error(`${name} is running; shut it down first: hivemind vm shutdown ${name}`)
+  return { installed: false, problem: '' }
+}
+
+/** @param to - name or id of a node; by default the best one */
+export const migrate = (to: string | undefined, { hosts }: PlacementView, capacity: ClusterCapacity): Order => vm => {
+  if (vm.parent === '' || !vm.installed) throw new Error(`${vm.name} is on no node; it gets one when it starts`)
+  if (vm.moveTo !== '') {
+    if (to === undefined || isNode(hosts, vm.moveTo, to)) return {}
+    throw new Error(`${vm.name} moves already, to ${hosts.get(vm.moveTo)?.name ?? vm.moveTo}`)
+  }
+  if (to !== undefined && isNode(hosts, vm.parent, to)) return {}
+  const nodes = capacity.rank(vm).filter(({ id }) => id !== vm.parent)
+  const target = to === undefined
+    ? nodes.find(({ score }) => score !== null)
+    : nodes.find(({ id, name }) => id === to || name === to)
+  if (target === undefined) throw to === undefined
+    ? new Error(`no other node can run ${vm.name}: ${capacity.explainRefusal(vm)}`)
+    : notFound(`there is no node "${to}" with the role hypervisor; these have it: ${nodes.map(({ name }) => name).join(', ')}`)
+  if (target.score === null) throw new Error(`${target.name} cannot run ${vm.name}: ${target.reasons.join(', ')}`)
+  return { moveTo: target.id, move: vm.move + 1, problem: '' }
+}
+
+/**
+ * The guest goes on where it is, and a move that has failed is forgotten. A drained node tries again a minute after
+ * it has begun this move, because of the problem.
+ */
+export const cancelMove = ({ hosts }: Pick<PlacementView, 'hosts'>): Order => ({ moveTo, parent, problem }) => {
+  if (moveTo === '') return problem.startsWith(NOT_MOVED) ? { problem: '' } : {}
+  return { moveTo: '', problem: hosts.get(parent)?.isDraining === true ? `${NOT_MOVED}: somebody cancelled it` : '' }
+}
+
+const isNode = (hosts: PlacementView['hosts'], id: string, text: string): boolean =>
+  id === text || hosts.get(id)?.name === text
+
+/** The best one that all nodes have to which the guest might move; empty if one of them offers none. */
+function commonProcessorOf ({ nodeTags, parent }: Vm, hosts: PlacementView['hosts']): string {
+  const selector = nodeTags === '' ? null : parseSelector(nodeTags)
+  if (hosts.get(parent)?.offer === null) return '' // Nothing is known of its own node.
+  const possible = [...hosts.values()].filter(({ id, offer, tags }) =>
+    offer?.drivers.includes(QEMU_DRIVER) === true && (id === parent || selector === null || selects(selector, tags)))
+  if (possible.length === 0) return ''
+  return PROCESSOR_NAMES.find(name => possible.every(host => hasFeature(host.offer, processorFeature(name)))) ?? ''
+}
+
+/** An order that starts a virtual machine also fixes its processor, which it keeps on every node until the next one. */
+export const withProcessor = (order: Order, { hosts }: Pick<PlacementView, 'hosts'>): Order => vm => {
+  const change = order(vm)
+  if (change.run === undefined || !isQemuMachine(vm)) return change
+  const commonProcessor = (vm.processor ?? BEST) === BEST ? commonProcessorOf(vm, hosts) : ''
+  const host = hosts.get(vm.parent)
+  const refusals = host === undefined ? [] : machineRefusals({ ...vm, commonProcessor }, host)
+  if (refusals.length > 0)
+    throw new Error(`${host?.name} cannot start ${vm.name}: ${refusals.join(', ')}. Change the guest, or move it ` +
+      `first: hivemind vm migrate ${vm.name}. Nothing was changed`)
+  return commonProcessor === (vm.commonProcessor ?? '') ? change : { ...change, commonProcessor }
+}
+
+const MOVE_FIELDS: ReadonlySet<string> = new Set(['moveTo', 'move', 'problem', 'task'])
+
+/** @throws unless users may give this order */
+export function checkOrder (vm: Vm, change: Partial<VmFields>): void {
+  expectNoReplacement(vm)
+  if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends one that hangs.
+  if (isReplaceable(vm) || Object.keys(change).some(field => !MOVE_FIELDS.has(field))) expectNoReplica(vm)
+}
+
+/** The order of a person in words; undefined if its fields tell it as well. */
+export function orderText ({ wanted, moveTo }: Partial<VmFields>): string | undefined {
+  if (moveTo) return 'it is to move'
+  return wanted && `it is to be ${wanted}`
+}

@@ -1,0 +1,98 @@
+/** The state of a guest as users see it: what was ordered, and what its node says. Pure. */
+import { factName, type GuestFact } from '../../shared/facts.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { isOff } from '../cluster/nodes.ts'
+import { capacityOf } from '../scheduler/scorers.ts'
+import type { PlacementView } from '../view.ts'
+import { whyBlocked } from './revisions.ts'
+
+/** `placing`: it has no node yet. `unknown`: its node does not say, or is unreachable. */
+export const STATES = [
+  'running', 'stopped', 'installing', 'starting', 'restarting', 'stopping', 'migrating', 'wiping', 'placing', 'unknown'
+] as const
+export type ShownState = typeof STATES[number]
+
+export interface GuestState {
+  readonly state: ShownState
+  /** Name of its node; empty for none. */
+  readonly node: string
+  /** Why it is not as it was ordered; empty if it is. */
+  readonly problem: string
+  /** Whether its node has confirmed everything that was ordered. */
+  readonly isSettled: boolean
+}
+
+export function guestState (vm: Vm, view: PlacementView): GuestState {
+  const { hosts } = view
+  const host = hosts.get(vm.parent)
+  if (vm.parent === '') {
+    const isSettled = !vm.installed
+    return {
+      state: isSettled ? 'stopped' : 'placing',
+      node: '',
+      problem: whyBlocked(vm, view, capacityOf(view)),
+      isSettled
+    }
+  }
+  const unknown = (problem: string): GuestState =>
+    ({ state: 'unknown', node: host?.name ?? '', problem, isSettled: false })
+  if (host === undefined) return unknown('its node does not run the role hypervisor')
+  if (!host.reachable) return unknown(`${host.name} is unreachable`)
+  const fact = host.guests.get(factName(vm.id))
+  if (fact === undefined && vm.wanted === 'stopped') return unknown(`${host.name} has not reported it yet`)
+  return {
+    state: fact === undefined ? 'starting' : nextState(vm, fact), node: host.name,
+    // The next node of a move says how far it is.
+    problem: fact?.problem || hosts.get(vm.moveTo)?.guests.get(factName(vm.id))?.problem ||
+      vm.problem || whyBlocked(vm, view, capacityOf(view)),
+    isSettled: fact !== undefined && isAsOrdered(vm, fact)
+  }
+}
+
+const NO_HOLDER = 'the role placement does not answer'
+
+/** For a process that has the log, but may lack what the nodes report. */
+export function stateWithoutHolder (vm: Vm, view: PlacementView): GuestState {
+  if (vm.parent === '' && vm.installed) return { state: 'placing', node: '', problem: NO_HOLDER, isSettled: false }
+  if (vm.parent === '' || view.hosts.get(vm.parent)?.guests.has(factName(vm.id)) === true) return guestState(vm, view)
+  const node = view.members.get(vm.parent)?.name ?? ''
+  return { state: 'unknown', node, problem: `${NO_HOLDER}; it should be ${vm.wanted}`, isSettled: false }
+}
+
+/** A node learns of an order a moment after it was given. */
+function nextState (vm: Vm, { state, run, install, ended }: GuestFact): ShownState {
+  if (vm.moveTo !== '') return 'migrating'
+  if (state === 'running') {
+    if (vm.wanted === 'stopped' || !vm.installed) return 'stopping'
+    return run === vm.run ? 'running' : 'restarting'
+  }
+  if (state !== 'stopped') return state
+  if (vm.installed && install !== vm.install) return vm.made === vm.install ? 'stopped' : 'installing'
+  if (!vm.installed && install > 0) return 'wiping'
+  return vm.wanted === 'running' && ended !== vm.run ? 'starting' : 'stopped'
+}
+
+function isAsOrdered (vm: Vm, { state, run, install, young }: GuestFact): boolean {
+  if (vm.moveTo !== '' || install !== (vm.installed ? vm.install : 0)) return false
+  return vm.wanted === 'running' ? state === 'running' && run === vm.run && young !== true : state === 'stopped'
+}
+
+/** An installation that fails again and again must not keep a guest from being removed. */
+const WITHOUT_PROCESS: ReadonlySet<ShownState> = new Set(['stopped', 'placing', 'installing', 'wiping'])
+
+/** @throws {Error} with what to do first, unless a guest is stopped, or its node is certainly off */
+export function expectStopped (vm: Vm, view: PlacementView): void {
+  const { name, wanted, placed } = vm
+  const { state, node, problem } = guestState(vm, view)
+  // Without an installation, no node has ever run it.
+  if (wanted === 'stopped' && (placed === 0 || WITHOUT_PROCESS.has(state))) return
+  if (isOff(vm.parent, view)) return
+  const removal = `hivemind node remove ${node} --force --reason TEXT`
+  const advice =
+    wanted === 'running'
+      ? `shut it down first: hivemind vm shutdown ${name}`
+      : state === 'unknown'
+        ? `it may run: ${problem}${node && `. If that node does not come back, run: ${removal}`}`
+        : 'try again when it is stopped'
+  throw new Error(`${name} is ${state}; ${advice}. Nothing was changed`)
+}

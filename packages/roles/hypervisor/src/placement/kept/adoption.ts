@@ -1,0 +1,152 @@
+/** Defines a guest again from what its node has saved, with the image and the networks that the log lacks. */
+import type { ResourceRow, RoleFact } from '@hivemind/role'
+import { factName } from '../../shared/facts.ts'
+import { IMAGE_KIND } from '../../shared/image.ts'
+import { isInUse, type KeptFact, newStamp, readSaved, type SavedGuest, type SavedRow } from '../../shared/kept.ts'
+import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../../shared/network.ts'
+import { isVolume, type Vm, VM_KIND, type VmFields } from '../../shared/vm.ts'
+import { vmKeys } from '../addresses.ts'
+import { resourceProblem } from '../checks/resources.ts'
+import { containersOf } from '../cluster/groups.ts'
+import type { KeptDisks } from '../cluster/kept-disks.ts'
+import { expectVm } from '../cluster/lookup.ts'
+import { expectStopped } from '../guests/state.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+
+/**
+ * The order that describes exactly the kept disks, and leaves a guest that runs alone. Pure.
+ *
+ * @param saved - the guest as its node saw it last
+ * @param present - as the log has it: its numbers of moves are not used again
+ */
+export function adoptionOrder (
+  { install, origin, run }: Pick<KeptFact, 'install' | 'origin' | 'run'>, saved: Vm, present: Vm | undefined,
+  lineage: string
+): Partial<VmFields> {
+  return {
+    installed: true,
+    install,
+    placed: install,
+    made: install,
+    moveTo: '',
+    moved: origin,
+    move: Math.max(origin, saved.move, present?.move ?? 0),
+    adopted: `${lineage}/${newStamp()}`,
+    ...(run === null ? { run: saved.run + 1 } : { wanted: 'running', run }),
+    force: false,
+    problem: '',
+    task: '',
+    removed: 0
+  }
+}
+
+const NEW = { parent: '', keys: [], version: 1 }
+
+export interface Adopted { readonly name: string, readonly node: string, readonly note: string }
+
+/** @param wanted - its name from now on */
+export async function adopt (
+  kept: KeptDisks, wanted: string | undefined, context: PlacementAskContext, change: Partial<VmFields> = {}
+): Promise<Adopted> {
+  const { id, host } = kept
+  const saved = savedOf(kept)
+  const present = context.view.rows.get(id)
+  const name = wanted ?? present?.name ?? kept.name
+  checkFree(kept, name, context.view)
+  const added = await addDependencies(saved, context)
+  await freeAddresses(kept, context)
+  const { view } = context
+  const vm = expectVm({ ...saved.row, ...NEW, id, name })
+  const order = adoptionOrder(kept, vm, view.vms.get(id), view.lineage ?? '')
+  const networks = vm.networks.map(card => isTaken(card, id, view) ? { network: card.network } : card)
+  const definition = { ...saved.row.definition, ...change, ...order, ...networks.length === 0 ? {} : { networks } }
+  const keys = vmKeys(present ?? { keys: [], definition: {} }, definition)
+  const body = { id, name, parent: host.id, tags: saved.row.tags, definition, keys }
+  const fact: RoleFact = present === undefined
+    ? { type: 'resource-created', body: { ...body, kind: VM_KIND } }
+    : { type: 'resource-changed', body: { ...body, from: present.version } }
+  await context.propose(fact)
+  const lacking = vm.networks.map(({ network }) => network)
+    .filter(network => !added.includes(`network ${network}`) && !view.networks.some(one => one.name === network))
+  const notes = [
+    added.length > 0 && `with ${added.join(', ')}`,
+    networks.some(card => !('address' in card)) && 'its address was taken; it has another one from its next start on',
+    lacking.length > 0 && `it needs the network ${lacking.join(', ')}: hivemind network add`
+  ]
+  return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
+}
+
+/** With these fields, the word of a node would replace, stop or read another guest. */
+function withoutRestore (saved: SavedGuest | null): SavedGuest | null {
+  if (saved === null) return null
+  const { replaces, replaced: _replaced, resumes: _resumes, follows: _follows, ...definition } = saved.row.definition
+  if (replaces !== undefined) delete definition['secret']
+  return { ...saved, row: { ...saved.row, definition } }
+}
+
+function savedOf ({ id, name, host }: KeptDisks): SavedGuest {
+  const saved = withoutRestore(readSaved(id, host.facts ?? {}))
+  // No honest node keeps one. It would get the secret that it names.
+  if (saved !== null && ['replica', 'secret'].some(field => field in saved.row.definition))
+    throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)
+  if (saved !== null) return saved
+  throw new Error(`${host.name} has not told how ${name} was defined. It tells that for some hundred guests at a time: ` +
+    'adopt or discard others first')
+}
+
+/** @throws when its name is taken, or it may run on the node that the log names */
+function checkFree ({ id, host }: KeptDisks, name: string, view: PlacementView): void {
+  const row = view.rows.get(id)
+  if (row !== undefined && row.kind !== VM_KIND) throw new Error(`${id} is no guest`)
+  if ([...view.rows.values()].some(one => one.kind === VM_KIND && one.name === name && one.id !== id))
+    throw new Error(`there is another guest "${name}"; choose a name with --as NAME`)
+  const vm = view.vms.get(id)
+  if (vm === undefined || vm.parent === '' || vm.parent === host.id) return
+  const parent = view.hosts.get(vm.parent)
+  const fact = parent?.reachable === true ? parent.guests.get(factName(id)) : undefined
+  const isIdle = fact?.kept === undefined ? fact?.install === 0 && fact.state === 'stopped' : !isInUse(fact.kept)
+  if (!isIdle) for (const user of isVolume(vm) ? [...containersOf(vm, view), vm] : [vm]) expectStopped(user, view)
+}
+
+/** @throws when the guest is in order on another node: these disks are then probably an old copy */
+export function expectNoRollback ({ id, name, host, isShared }: KeptDisks, { vms, hosts }: PlacementView): void {
+  const vm = vms.get(id)
+  const parent = hosts.get(vm?.parent ?? '')
+  if (vm?.installed !== true || parent === undefined || parent.id === host.id) return
+  const fact = parent.guests.get(factName(id))
+  if (fact?.kept !== undefined || fact?.install !== vm.install) return
+  if (isShared && parent.offer?.storages[vm.storage]?.shared === true) return
+  throw new Error(`${name} has its disks on ${parent.name}. To use the copy on ${host.name} instead, which may be ` +
+    `older: hivemind vm adopt ${name} --node ${host.name}`)
+}
+
+/** A node may have got one before the disks were reported. It gets another one, which is easier for it. */
+async function freeAddresses ({ addresses }: KeptDisks, { view, resources }: PlacementAskContext): Promise<void> {
+  for (const { id, address } of view.nodeAddresses) {
+    const row = view.rows.get(id)
+    if (row !== undefined && addresses.includes(address)) await resources.remove(row)
+  }
+}
+
+function isTaken ({ address, mac }: Vm['networks'][number], id: string, { rows }: PlacementView): boolean {
+  const keys = [`ip-${address}`, `mac-${mac}`]
+  return [...rows.values()].some(row =>
+    row.id !== id && row.kind !== NODE_ADDRESS_KIND && row.keys.some(key => keys.includes(key)))
+}
+
+/** With their ids, by which nodes know their devices. @returns what was added, as `network lan` */
+async function addDependencies ({ needs }: SavedGuest, context: PlacementAskContext): Promise<readonly string[]> {
+  const added: string[] = []
+  for (const need of needs.filter(({ kind }) => kind === IMAGE_KIND || kind === NETWORK_KIND)) {
+    if (isInLog(need, context.view)) continue
+    const { version: _, ...body }: ResourceRow = { ...need, ...NEW }
+    const problem = resourceProblem({ ...body, version: 1 }, context.view)
+    if (problem !== null) throw new Error(`it needs the ${need.kind} ${need.name}: ${problem}. Add one of that name`)
+    await context.propose({ type: 'resource-created', body })
+    added.push(`${need.kind} ${need.name}`)
+  }
+  return added
+}
+
+const isInLog = ({ id, kind, name }: SavedRow, { rows }: PlacementView): boolean =>
+  rows.has(id) || [...rows.values()].some(row => row.kind === kind && row.name === name)

@@ -1,0 +1,69 @@
+/**
+ * Removes the resources of guests so that their disks expire.
+ *
+ * A node cannot tell a removed resource from one that the log has lost. So the resource is first marked, and removed
+ * when its node has saved that mark. If that fails, the disks stay until somebody discards them.
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { incomplete, type ResourceRow } from '@hivemind/role'
+import { supportsKeptDisks } from '../../compat.ts'
+import type { Vm } from '../../shared/vm.ts'
+import { rowsOf } from '../cluster/lookup.ts'
+import { lastFact } from '../cluster/nodes.ts'
+import { expectNoReplacement } from '../cluster/replacement-sets.ts'
+import type { PlacementAskContext, PlacementView } from '../view.ts'
+
+const POLL_MS = 20
+const WAIT_MS = 10_000
+
+/** Nodes of release 0.1.1 need no mark. */
+function needsMark ({ parent }: Pick<Vm, 'parent'>, { hosts }: PlacementView): boolean {
+  const host = hosts.get(parent)
+  return host?.reachable === true && supportsKeptDisks(host.offer)
+}
+
+const isNoted = (vm: Pick<Vm, 'id' | 'parent'>, view: PlacementView): boolean => lastFact(vm, view)?.mayExpire === true
+
+/**
+ * @param vms - as in the view, and stopped
+ * @returns for each what happens to its disks; empty if it has none
+ * @throws {HivemindError} HIVE_ROLE_INCOMPLETE with the guests that somebody has changed at the same time
+ */
+export async function undefine (vms: readonly Vm[], context: PlacementAskContext): Promise<readonly string[]> {
+  for (const vm of vms) expectNoReplacement(vm)
+  const before = rowsOf(vms, context.view)
+  const rows = context.dryRun ? before : await mark(before, context)
+  const notes = vms.map(vm => noteOf(vm, context))
+  const results = await context.proposeAll(rows.map(({ id, version: from }) => ({
+    type: 'resource-removed' as const, body: { id, from }
+  })))
+  const left = results.flatMap(({ error }, index) => error === undefined ? [] : [`${rows[index]?.name}: ${error.message}`])
+  if (left.length > 0)
+    throw incomplete(`${left.length} of ${rows.length} guests were not removed: ${left.slice(0, 5).join('; ')}`)
+  return notes
+}
+
+/** @returns the rows with the versions that may be removed */
+async function mark (rows: readonly ResourceRow[], context: PlacementAskContext): Promise<readonly ResourceRow[]> {
+  const wanted = rows.filter(row => needsMark(row, context.view))
+  if (wanted.length === 0) return rows
+  const results = await context.proposeAll(
+    wanted.map(({ id, version: from, name, tags, parent, keys, definition }) => ({
+      type: 'resource-changed' as const,
+      body: { id, from, name, tags, parent, keys, definition: { ...definition, removed: from + 1 } }
+    }))
+  )
+  const marked = new Set(wanted.filter((_, index) => results[index]?.error === undefined))
+  const endMs = performance.now() + WAIT_MS
+  while (performance.now() < endMs && [...marked].some(row => !isNoted(row, context.view)))
+    await delay(POLL_MS, undefined, { signal: context.signal })
+  return rows.map(row => marked.has(row) ? { ...row, version: row.version + 1 } : row)
+}
+
+function noteOf (vm: Vm, { view, dryRun }: PlacementAskContext): string {
+  const host = view.hosts.get(vm.parent)
+  if (!vm.installed || host === undefined) return ''
+  const isOld = !supportsKeptDisks(host.offer)
+  const time = isOld || dryRun || isNoted(vm, view) ? `for ${host.offer?.keepRemovedDays ?? 0} days` : 'until discarded'
+  return `its disks are kept on ${host.name} ${time}${isOld ? '' : `; to undo: hivemind vm adopt ${vm.name}`}`
+}

@@ -1,0 +1,60 @@
+/**
+ * Guests that run, and that no resource describes: with the policy `adopt` they get their resource again. All that is
+ * known of one is what its node says, and the guest may later move to others. Those that are left out here wait for an
+ * admin's `vm adopt`. Pure.
+ */
+import type { ResourceRow, RoleFact } from '@hivemind/role'
+import { isGuest, readVm, startDefinition, type Vm, VM_KIND } from '../../shared/vm.ts'
+import { vmKeys } from '../addresses.ts'
+import { applicationProblem } from '../checks/applications.ts'
+import { cardsProblem } from '../checks/networks.ts'
+import { volumeResource } from '../cluster/lookup.ts'
+import { successorOf } from '../cluster/replacement-sets.ts'
+import type { PlacementView } from '../view.ts'
+
+interface Adoption { readonly name: string, readonly fact: RoleFact }
+
+/** The resources to create. One has the same id as before, because its node knows the guest by that. */
+export function automaticAdoptions (view: PlacementView): readonly Adoption[] {
+  const { hosts, rows, vms } = view
+  // The policy is a setting of the other role, and the same on all its nodes. So one of them cannot make it up.
+  if ([...hosts.values()].some(({ reachable, offer }) => reachable && (offer === null || offer.adopts === false)))
+    return []
+  const names = new Set([...vms.values()].map(({ name }) => name))
+  const found = new Map<string, Adoption>()
+  for (const { id: parent, reachable, guests } of hosts.values()) {
+    if (!reachable) continue
+    for (const { unknown, run, install, origin } of guests.values()) {
+      if (unknown?.adopt !== true || rows.has(unknown.id) || found.has(unknown.id)) continue
+      if (successorOf(unknown.id, view) !== undefined) continue
+      const name = names.has(unknown.name) ? `${unknown.name}-${unknown.id.toLowerCase()}` : unknown.name
+      names.add(name)
+      const order = {
+        wanted: 'running', run, install, installed: true, placed: install, move: origin, moved: origin
+      }
+      const body = { id: unknown.id, kind: VM_KIND, name, parent, tags: {}, keys: [], definition: unknown.definition }
+      const vm = readVm({ ...body, version: 1 })
+      if (typeof vm === 'string') continue
+      // A node only says how it was started, and orders nothing with that.
+      const fields = Object.keys(startDefinition(vm))
+      const started = Object.fromEntries(Object.entries(unknown.definition).filter(([field]) => fields.includes(field)))
+      const keys = vmKeys(body, started)
+      const created = { ...body, keys, definition: { ...started, ...order } }
+      if (isSafeToAdopt(vm, { ...created, version: 1 }, view))
+        found.set(unknown.id, { name, fact: { type: 'resource-created', body: created } })
+    }
+  }
+  return [...found.values()]
+}
+
+/**
+ * A node must gain nothing by reporting a guest. So it must have the volumes of the guest already, and an operator must
+ * be allowed to give the guest those volumes and its networks.
+ */
+function isSafeToAdopt (reported: Vm, row: ResourceRow, view: PlacementView): boolean {
+  const { volumes = [], parent } = reported
+  const hasVolumes = volumes.every(({ name }) => volumeResource(name, view)?.parent === parent)
+  if (!isGuest(reported) || !hasVolumes) return false
+  const adopted = readVm(row)
+  return typeof adopted !== 'string' && (cardsProblem(adopted, view) ?? applicationProblem(row, view)) === null
+}

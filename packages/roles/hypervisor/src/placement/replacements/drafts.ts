@@ -1,0 +1,37 @@
+/** X */
+import { isStranded, type ReplacementDraft } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { definedFields, type Vm } from '../../shared/vm.ts'
+import { volumeNameOf } from '../../shared/volume.ts'
+import { storedCards } from '../addresses.ts'
+import { rowNamed } from '../cluster/lookup.ts'
+import { isReachable } from '../cluster/nodes.ts'
+import { mountedBy, usersOf } from '../cluster/replacement-sets.ts'
+import type { PlacementView } from '../view.ts'
+
+/** What the successor of a guest takes over from it. */
+export const guestLike = (vm: Vm): ResourceRow['definition'] => ({
+  ...definedFields(vm), wanted: vm.wanted, run: vm.run, commonProcessor: vm.commonProcessor, networks: storedCards(vm)
+})
+
+export const freshContainer = (vm: Vm): ReplacementDraft => ({
+  name: vm.name, tags: vm.tags, definition: { ...guestLike(vm), imported: vm.install === 1 ? vm.imported : undefined }
+})
+
+/**
+ * A container whose node is away cannot come to its new volumes, so it is installed afresh beside them.
+ *
+ * @throws when it has another volume there
+ */
+export function strandedContainers (names: ReadonlySet<string>, view: PlacementView): readonly ReplacementDraft[] {
+  const isAway = (name: string): boolean =>
+    !names.has(name) && isStranded(rowNamed(name, view), node => isReachable(node, view))
+  return usersOf(names, view).filter(({ name }) => !names.has(name)).flatMap(vm => {
+    const other = mountedBy(vm).find(isAway)
+    if (other !== undefined) {
+      throw new Error(`${vm.name} also needs the volume ${volumeNameOf({ name: other })}, whose node is away. ` +
+        'Restore it in the same command, or name it with --empty. Nothing was changed')
+    }
+    return vm.type === 'container' && isAway(vm.name) ? [freshContainer(vm)] : []
+  })
+}

@@ -1,0 +1,150 @@
+/**
+ * The steps in which a promotion differs from a restore. `replacements/step.ts` has the others, and the rules. Pure.
+ *
+ * A failover takes the standbys as they are. A switchover loses nothing: the standbys catch up, the containers stop,
+ * and a last transfer follows. Until that has arrived, the switch is tentative, and any obstacle cancels it, so that
+ * the containers start again where they were. A switchover never becomes a failover.
+ */
+import { type Replacement, replacementRows, type Replaces } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
+import { isStandby, type Standby, type Vm } from '../../shared/vm.ts'
+import { currentFact, isReachable } from '../cluster/nodes.ts'
+import type { RowSet } from '../cluster/replacement-sets.ts'
+import { isPendingJob } from '../cluster/replicas.ts'
+import { setsOf, type Site, standbyAt, type StandbyGroup, standbyGroupOf, transferFailure } from '../standbys/groups.ts'
+import { joinSet } from '../standbys/promotion.ts'
+import type { PlacementView } from '../view.ts'
+import { Writes } from '../writes.ts'
+import { freshContainer } from './drafts.ts'
+
+/** How long the preparation may take, during which the containers run; and how long if a node reports a failure. */
+const PREPARATION_MS = 600_000
+const FAILURE_MS = 30_000
+/** How long the containers may be down for the last transfer. */
+const LAST_TRANSFER_MS = 60_000
+const STOP_SECONDS_DEFAULT = 15
+
+interface Participants { readonly group: StandbyGroup, readonly site: Site }
+
+export class PromotionStep {
+  readonly #set: RowSet
+  readonly #head: Replacement<ResourceRow>
+  readonly #view: PlacementView
+  readonly #now: number
+  readonly #writes: Writes
+
+  constructor (set: RowSet, head: Replacement<ResourceRow>, view: PlacementView, now: number, writes: Writes) {
+    this.#set = set
+    this.#head = head
+    this.#view = view
+    this.#now = now
+    this.#writes = writes
+  }
+
+  /** Complete the set, and begin the switch when all its members are ready. */
+  prepare (): void {
+    const participants = this.#participantsOrCancel()
+    if (participants === undefined) return
+    const { id, at, promotion, members } = this.#set
+    const isSwitchover = promotion === 'switchover'
+    const isReady = this.#addMembers(participants) && participants.site.receivedAt !== null &&
+      (!isSwitchover || this.#transfer(participants.site, id, 'it catches up before the containers stop'))
+    const failure = transferFailure(participants.site, this.#view)
+    if (isReady) {
+      // A replica has this time twice: for its open requests, and to stop.
+      const stopSeconds = Math.max(0, ...participants.group.guests.map(vm => vm.stopSeconds ?? STOP_SECONDS_DEFAULT))
+      const limit = isSwitchover && { tentativeUntil: this.#now + 2_000 * stopSeconds + LAST_TRANSFER_MS }
+      this.#advance({ phase: 'switching', since: this.#now, count: members.length, ...limit }, 'its promotion begins')
+    } else if (this.#now > at + (failure === '' ? PREPARATION_MS : FAILURE_MS)) {
+      this.#cancel(failure || `${participants.site.host.name} has not caught up in time`)
+    }
+  }
+
+  /** Make a tentative switch final, or cancel it. @param busy - a container that has not stopped yet */
+  confirm (busy: Vm | undefined): void {
+    const participants = this.#participantsOrCancel()
+    if (participants === undefined) return
+    const { group, site } = participants
+    // A container that somebody has started in between makes another transfer necessary.
+    const handover = `${this.#set.id}/${group.guests.reduce((sum, { run }) => sum + run, 0)}`
+    if (busy === undefined && this.#transfer(site, handover, 'the containers have stopped')) {
+      this.#advance({ since: this.#now }, 'it has all data of its volume')
+    } else if (this.#now > (this.#head.replaces.head?.tentativeUntil ?? 0)) {
+      const failure = transferFailure(site, this.#view) || 'the last transfer has not ended in time'
+      this.#cancel(busy === undefined ? failure : `${busy.name} has not stopped`)
+    }
+  }
+
+  /** Order stopped containers to the new node, or their volumes would follow them back. @returns whether all are */
+  bringAlong (users: readonly Vm[]): boolean {
+    const { parent: moveTo } = this.#head.row
+    const left = users.filter(vm =>
+      vm.installed && !this.#set.names.has(vm.name) && vm.parent !== '' && (vm.moveTo || vm.parent) !== moveTo)
+    if (moveTo === '') return true
+    for (const vm of left) this.#writes.change(vm, { moveTo, move: vm.move + 1 }, 'it follows its promoted volumes')
+    return left.length === 0
+  }
+
+  #participantsOrCancel (): Participants | undefined {
+    const head = this.#view.vms.get(this.#head.row.id)
+    const group = head !== undefined && isStandby(head) ? standbyGroupOf(head.follows, this.#view) : undefined
+    const site = group?.sites.find(({ standbys }) => standbys.some(one => one === head))
+    const participants = group && site && { group, site }
+    const obstacle = participants === undefined ? 'its volume or its node is gone' : this.#obstacleOf(participants)
+    if (obstacle === '') return participants
+    this.#cancel(obstacle)
+    return undefined
+  }
+
+  #obstacleOf ({ group: { volumes, guests, node }, site }: Participants): string {
+    if (!site.host.reachable) return `${site.host.name} is unreachable`
+    if (setsOf(volumes, this.#view).some(set => set !== this.#set && set.phase !== 'cancelled'))
+      return 'another restore or promotion was ordered'
+    const lacking = volumes.find(volume => standbyAt(site, volume) === undefined)
+    if (lacking !== undefined) return `the volume ${lacking.volumeName} has no standby on ${site.host.name}`
+    if (this.#set.promotion === 'failover') return ''
+    if (!isReachable(node, this.#view)) return 'the node of the volume is unreachable'
+    const moving = [...volumes, ...guests].find(({ moveTo }) => moveTo !== '')
+    if (moving !== undefined) return `${moving.name} is moving`
+    const job = this.#set.phase === 'filling' ? guests.find(isPendingJob) : undefined
+    return job === undefined ? '' : `the job ${job.name} has not ended`
+  }
+
+  /**
+   * Add the other standbys, and a new installation of each container whose node is away. @returns whether all are in
+   */
+  #addMembers ({ group: { volumes, guests }, site }: Participants): boolean {
+    const { id: set, at, names } = this.#set
+    const missing = volumes.filter(({ name }) => !names.has(name))
+    for (const volume of missing) {
+      const standby = standbyAt(site, volume) as Standby
+      this.#writes.add(standby, 'it is promoted with its group', row => joinSet(row, volume, { set, at }))
+    }
+    const drafts = guests
+      .filter(vm => vm.type === 'container' && vm.installed && vm.placed > 0 && !isReachable(vm.parent, this.#view))
+      .filter(({ name }) => !names.has(name))
+      .map(vm => ({ ...freshContainer(vm), id: `R${set}${vm.id.slice(-8)}`, parent: site.host.id }))
+    const [, ...rows] = replacementRows([this.#head.row, ...drafts], set, at, [])
+    for (const row of rows) this.#writes.create(row, 'its node is away, so it is installed afresh', this.#head.row)
+    return missing.length + rows.length === 0
+  }
+
+  /** Ask for a transfer that begins from now on. @returns whether it is complete */
+  #transfer ({ standbys }: Site, handover: string, reason: string): boolean {
+    for (const standby of standbys.filter(({ follows }) => follows.handover !== handover))
+      this.#writes.change(standby, { follows: { ...standby.follows, handover } }, reason)
+    return standbys.every(one =>
+      one.follows.handover === handover && currentFact(one, this.#view)?.received?.handover === handover)
+  }
+
+  #advance (change: Partial<Replaces['head']>, reason: string, problem = ''): void {
+    const { row, replaces } = this.#head
+    const { tentativeUntil: _until, ...head } = replaces.head ?? {}
+    this.#writes.change(row, { replaces: { ...replaces, head: { ...head, ...change } }, problem }, reason)
+  }
+
+  #cancel (obstacle: string): void {
+    const problem = `its promotion was given up: ${obstacle}`.slice(0, 500)
+    this.#advance({ phase: 'cancelled' }, problem, problem)
+  }
+}

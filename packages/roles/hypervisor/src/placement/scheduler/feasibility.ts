@@ -1,0 +1,164 @@
+/**
+ * X
+ *
+ * Why a node cannot have a guest because of its volumes, and the containers that share them. Pure.
+ */
+import { parseSelector, type Selector, selects } from '@hivemind/role'
+import { predatesImageLayers, predatesReplicas, predatesRunOptions, supportsGuestNetworks } from '../../compat.ts'
+import { collides, portProblem, portText, type PublishedPort, WIREGUARD_FEATURE } from '../../shared/exposure.ts'
+import { hasFeature, storageProblem } from '../../shared/facts.ts'
+import type { Image } from '../../shared/image.ts'
+import type { Network } from '../../shared/network.ts'
+import { processorFeature, processorOf, UEFI_FEATURE } from '../../shared/processors.ts'
+import { RUN_FIELDS } from '../../shared/run-options.ts'
+import {
+  isContainer, isJob, isProtected, isQemuMachine, isReplica, isVolume, QEMU_DRIVER, type Vm
+} from '../../shared/vm.ts'
+import { PROTECTION_FEATURE, sizeOf, VOLUME_DRIVER } from '../../shared/volume.ts'
+import { groupOf, isLost, isPlaced, leaderOf, namespaceOf } from '../cluster/groups.ts'
+import { withRealSize } from '../cluster/nodes.ts'
+import { isGlobal } from '../cluster/replicas.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
+
+/** Why a node cannot run a guest; nothing if it can. */
+export function refusalsOf (vm: Vm, capacity: NodeCapacity): readonly string[] {
+  const { host: { reachable, isDraining, offer, tags }, freeMemoryMiB } = capacity
+  if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
+  if (!reachable) return ['it is unreachable']
+  if (offer === null) return ['it has not reported yet']
+  const refusals: string[] = []
+  if (isDraining) refusals.push('it is drained')
+  if (capacity.host.isLeaving) refusals.push('its machine is being deleted')
+  if (vm.nodeTags !== '' && !selects(selectorOf(vm.nodeTags), tags)) refusals.push(`it does not match ${vm.nodeTags}`)
+  if (!offer.drivers.includes(vm.driver))
+    refusals.push(`it cannot run ${vm.driver}: ${offer.problems[vm.driver] ?? 'it has no such driver'}`)
+  refusals.push(...[machineRefusals, runRefusals, backupRefusals].flatMap(check => check(vm, capacity.host)))
+  if (freeMemoryMiB < vm.memoryMiB)
+    refusals.push(`${sizeText(Math.max(0, freeMemoryMiB))} of memory are free, ${sizeText(vm.memoryMiB)} needed`)
+  if (cpuLoadWith(vm, capacity) > CPU_LOAD_MAX) refusals.push(`its ${offer.cpus} CPUs have too many guests`)
+  if (offer.storages[vm.storage] === undefined) {
+    const problem = offer.problems[storageProblem(vm.storage)]
+    return [
+      ...refusals,
+      problem === undefined ? `it has no storage ${vm.storage}` : `storage ${vm.storage}: ${problem}`
+    ]
+  }
+  const [free, needed] = [freeDisk(vm, capacity), diskMiB(vm)]
+  if (free < needed)
+    refusals.push(`${sizeText(Math.max(0, free))} are free in the storage ${vm.storage}, ${sizeText(needed)} needed`)
+  return refusals
+}
+
+/** For a replica of a global service, the hint is not a preference but the only possible node. */
+const isPinned = (vm: Vm): boolean => isGlobal(vm) && !isJob(vm) && vm.hint !== ''
+
+const selectors = new Map<string, Selector>()
+
+function selectorOf (text: string): Selector {
+  const known = selectors.get(text) ?? parseSelector(text)
+  if (selectors.size > 1_000) selectors.clear()
+  selectors.set(text, known)
+  return known
+}
+
+/** Why a node cannot give a guest its processor or its firmware; nothing if it can. */
+export function machineRefusals (vm: Vm, host: Pick<Host, 'offer'>): readonly string[] {
+  if (!isQemuMachine(vm) || host.offer?.drivers.includes(QEMU_DRIVER) !== true) return []
+  // One that is stopped gets the best one anew.
+  const processor = processorOf(vm.wanted === 'running' ? vm : { ...vm, commonProcessor: '' })
+  return [
+    ...processor === '' || hasFeature(host.offer, processorFeature(processor)) ? [] : [`it lacks the processor ${processor}`],
+    ...vm.firmware !== 'uefi' || hasFeature(host.offer, UEFI_FEATURE) ? [] : ['it lacks UEFI (apt-get install ovmf)']
+  ]
+}
+
+/** Why the release of a node cannot run a replica, or a guest with these run options. */
+export function runRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
+  if (isReplica(vm) && predatesReplicas(offer)) return ['a replica needs a newer release, and: hivemind upgrade finish']
+  const field = RUN_FIELDS.find(name => vm[name] !== undefined)
+  return field !== undefined && predatesRunOptions(offer) ? [`${field} needs a newer release`] : []
+}
+
+/** Why a node cannot have a guest; nothing if it can. */
+export function backupRefusals (vm: Vm, { offer }: Pick<Host, 'offer'>): readonly string[] {
+  const isNeeded = isProtected(vm) || vm.backup !== undefined || (vm.replaces && vm.restored) !== undefined
+  if (!isNeeded || offer === null || hasFeature(offer, PROTECTION_FEATURE)) return []
+  const task = vm.standbySeconds === undefined ? 'make or restore backups' : 'have volumes with standbys'
+  return [`it cannot ${task}: ${offer.problems[PROTECTION_FEATURE] ?? 'it runs an older release'}`]
+}
+
+export const canUseImage = (image: Image | undefined, { offer }: Host): boolean =>
+  image?.layers === undefined || !predatesImageLayers(offer)
+
+export const exposureOf = ({ aliases = [], services = [], ports = [] }: Vm) => ({ aliases, services, ports })
+
+export const networkNames = ({ networks }: Vm): readonly string[] => networks.map(({ network }) => network)
+
+/** Why the networks and ports of a guest keep it from a node; nothing if they do not. */
+export function networkRefusals (
+  vm: Vm, host: Host, neighbours: readonly Vm[], networks: readonly Network[]
+): readonly string[] {
+  const encrypted = networks.find(({ name, encrypted }) => encrypted === true && networkNames(vm).includes(name))
+  const isNew = encrypted !== undefined || Object.values(exposureOf(vm)).some(list => list.length > 0)
+  if (!isNew || host.offer === null) return []
+  if (!supportsGuestNetworks(host.offer)) return ['its release has no aliases, services, ports or encrypted networks']
+  const lacksWireGuard = encrypted !== undefined && !hasFeature(host.offer, WIREGUARD_FEATURE)
+  return [
+    ...lacksWireGuard ? [`network ${encrypted.name} is encrypted, and it lacks the package wireguard-tools`] : [],
+    ...portRefusals(vm, host, neighbours)
+  ]
+}
+
+/** @param neighbours - the guests of the node. Stopped ones keep their ports, so that they can always start */
+export function portRefusals ({ id, ports = [] }: Vm, { offer }: Host, neighbours: readonly Vm[]): readonly string[] {
+  const node = offer?.ports
+  const refusalOf = (port: PublishedPort): string | null => {
+    const holder = neighbours.find(other => other.id !== id && other.ports?.some(one => collides(one, port)) === true)
+    if (holder !== undefined) return `${holder.name} has the port ${portText(port)}`
+    if (node === undefined) return null
+    const isElsewhere = port.address !== undefined && !node.addresses.includes(port.address)
+    return isElsewhere ? `it does not have the address ${port.address}` : portProblem(port, node)
+  }
+  return ports.flatMap(port => refusalOf(port) ?? [])
+}
+
+/** @param more - what else keeps one of the others from the node */
+export function groupRefusals (
+  vm: Vm, capacity: NodeCapacity, view: Pick<PlacementView, 'vms' | 'hosts'>, more: (other: Vm) => readonly string[]
+): readonly string[] {
+  const { id: node, offer } = capacity.host
+  const needsFileSystem = isContainer(vm) && (sizeOf(vm) > 0 || (vm.volumes ?? []).length > 0)
+  if (needsFileSystem && offer?.drivers.includes(VOLUME_DRIVER) !== true)
+    return [`it has no volumes or limits for disks: ${offer?.problems[VOLUME_DRIVER] ?? 'it runs an older release'}`]
+  const others = groupOf(vm, view).filter(({ id }) => id !== vm.id).map(other => withRealSize(other, view.hosts))
+  if (vm.parent === '') {
+    const lost = others.find(one => isVolume(one) && isLost(one))
+    if (lost !== undefined) return [`${lost.name} was on a node that has left the cluster`]
+    const anchor = leaderOf(others, view) ?? others.find(isPlaced)
+    const home = anchor?.moveTo || anchor?.parent
+    if (home !== undefined && home !== node) return [`${anchor?.name} is on ${view.hosts.get(home)?.name ?? home}`]
+  }
+  const isFirst = ![vm, ...others].some(isPlaced)
+  let left = capacityAfter(capacity, vm)
+  for (const other of others) {
+    const needsRoom = isPlaced(other) || isVolume(other) || (isFirst && isWaitingPartner(other, vm))
+    if (other.parent === node || other.moveTo === node || !needsRoom) continue
+    const refusals = [
+      ...refusalsOf(isVolume(other) ? { ...other, cpus: 0, memoryMiB: 0 } : other, left),
+      ...more(other)
+    ]
+    if (refusals.length > 0) return refusals.map(refusal => `for ${other.name}, ${refusal}`)
+    left = capacityAfter(left, other)
+  }
+  return []
+}
+
+/** The first replica of a network namespace chooses the node for those of the other services. */
+const isWaitingPartner = (other: Vm, vm: Vm): boolean =>
+  namespaceOf(vm) !== undefined && namespaceOf(other) === namespaceOf(vm) && other.placed === 0
+
+const capacityAfter = (capacity: NodeCapacity, vm: Vm): NodeCapacity => ({
+  ...capacity, freeMemoryMiB: capacity.freeMemoryMiB - (isVolume(vm) ? 0 : vm.memoryMiB),
+  reservedMiB: new Map(capacity.reservedMiB).set(vm.storage, (capacity.reservedMiB.get(vm.storage) ?? 0) + diskMiB(vm))
+})

@@ -1,0 +1,179 @@
+/** On which node a guest fits best, and why. Pure. */
+import { factName } from '../../shared/facts.ts'
+import type { Image } from '../../shared/image.ts'
+import { isJob, isReplica, type Vm } from '../../shared/vm.ts'
+import { withRealSize } from '../cluster/nodes.ts'
+import { isReplaceable } from '../cluster/replicas.ts'
+import type { Host, PlacementView } from '../view.ts'
+import { canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
+import { cpusOf, diskMiB, type NodeCapacity, scoreNode, type Scorer } from './scoring.ts'
+
+/** Few enough for the reason to fit into an error. */
+const NAMES_SHOWN = 4
+
+const namesOf = (nodes: readonly RankedNode[]): string =>
+  nodes.slice(0, NAMES_SHOWN).map(({ name }) => name).join(', ') +
+  (nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : '')
+
+export interface RankedNode {
+  readonly id: string
+  readonly name: string
+  /** Larger is better; null if the guest cannot run there. */
+  readonly score: number | null
+  /** What speaks for it and against it, or why the guest cannot run there. */
+  readonly reasons: readonly string[]
+}
+
+interface Allocation {
+  memoryMiB: number
+  cpus: number
+  guests: number
+  /** Guests that move away. */
+  leaving: number
+  readonly reservedMiB: Map<string, number>
+  readonly tags: Map<string, number>
+  /** Memory of the running replicas with volumes, by their service. */
+  readonly handedOverMiB: Map<string, number>
+  /** Guests with published ports. */
+  readonly publishing: Vm[]
+}
+
+type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks'>>
+
+const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
+
+/** Guests that have one in common are spread over the nodes. */
+const spreadTags = (vm: Vm): readonly string[] => vm.type !== 'replica'
+  ? Object.entries(vm.tags).map(([key, value]) => `${key}=${value}`)
+  : [`revision ${serviceOf(vm)}/${vm.replica.revision}`]
+
+/** Such a replica stops before the next one of its service starts. */
+const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
+
+/** What guests use of each node. Made with one look at all guests, so that thousands are placed one after the other. */
+export class ClusterCapacity {
+  readonly #used = new Map<string, Allocation>()
+  /** Guests with each tag, on all nodes. */
+  readonly #tags = new Map<string, number>()
+  readonly #images: ReadonlyMap<string, Image>
+  readonly #hosts: PlacementView['hosts']
+  readonly #vms: PlacementView['vms']
+  readonly #networks: PlacementView['networks']
+  readonly #score: Scorer
+
+  constructor ({ hosts, vms, images = [], networks = [] }: View, score: Scorer = scoreNode) {
+    this.#hosts = hosts
+    this.#vms = vms
+    this.#networks = networks
+    this.#score = score
+    this.#images = new Map(images.map(image => [image.name, image]))
+    for (const vm of vms.values()) {
+      this.add(vm.parent, vm)
+      if (vm.moveTo === '') continue
+      this.add(vm.moveTo, vm)
+      this.#of(vm.parent).leaving++
+    }
+  }
+
+  #of (node: string): Allocation {
+    const known = this.#used.get(node)
+    if (known !== undefined) return known
+    const used = {
+      memoryMiB: 0, cpus: 0, guests: 0, leaving: 0, reservedMiB: new Map(), tags: new Map(), publishing: [],
+      handedOverMiB: new Map()
+    }
+    this.#used.set(node, used)
+    return used
+  }
+
+  /** Count a guest on a node. */
+  add (node: string, vm: Vm): void {
+    if (node === '') return
+    const used = this.#of(node)
+    used.guests++
+    if (vm.ports !== undefined) used.publishing.push(vm)
+    for (const tag of spreadTags(vm)) {
+      used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
+      this.#tags.set(tag, (this.#tags.get(tag) ?? 0) + 1)
+    }
+    // Its disks take space on the node as they are written. Until they are there, that space must stay free.
+    const isThere = this.#hosts.get(node)?.guests.get(factName(vm.id))?.install === vm.install
+    if (vm.installed && !isThere) {
+      const neededMiB = diskMiB(withRealSize(vm, this.#hosts))
+      used.reservedMiB.set(vm.storage, (used.reservedMiB.get(vm.storage) ?? 0) + neededMiB)
+    }
+    const isAboutToStart = isReplaceable(vm) && vm.run === 0
+    if (vm.wanted === 'stopped' && !isAboutToStart) return
+    used.memoryMiB += vm.memoryMiB
+    used.cpus += cpusOf(vm)
+    if (stopsFirst(vm)) used.handedOverMiB.set(serviceOf(vm), vm.memoryMiB)
+  }
+
+  /** Whether a node has a storage that others use, too. */
+  sharesStorage (node: string, storage: string): boolean {
+    return this.#hosts.get(node)?.offer?.storages[storage]?.shared === true
+  }
+
+  /** Memory that a node has for more guests; null if it has not reported yet. */
+  freeMemoryMiB (node: string): number | null {
+    const offer = this.#hosts.get(node)?.offer ?? null
+    return offer === null ? null : offer.memoryMiB - this.#of(node).memoryMiB
+  }
+
+  /** Guests that are moving away from a node. */
+  leaving (node: string): number { return this.#of(node).leaving }
+
+  /** Count a move that begins. */
+  move ({ parent }: Vm): void { this.#of(parent).leaving++ }
+
+  #capacityOf (host: Host, vm: Vm): NodeCapacity {
+    const { memoryMiB, cpus, guests, reservedMiB, tags, handedOverMiB } = this.#of(host.id)
+    const freedMiB = stopsFirst(vm) && vm.run === 0 ? handedOverMiB.get(serviceOf(vm)) ?? 0 : 0
+    const { offer } = host
+    let related = { share: 0, count: 0, tag: '' }
+    for (const tag of spreadTags(vm)) {
+      const count = tags.get(tag) ?? 0
+      const share = vm.type !== 'replica' ? count / Math.max(1, this.#tags.get(tag) ?? 0) : count
+      if (share > related.share) related = { share, count, tag }
+    }
+    return {
+      host, guests, related, reservedMiB,
+      freeMemoryMiB: (offer?.memoryMiB ?? 0) - memoryMiB + freedMiB, cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
+      hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
+    }
+  }
+
+  /** All nodes for a guest, the best one first. */
+  rank (vm: Vm): readonly RankedNode[] {
+    const grown = withRealSize(vm, this.#hosts)
+    return [...this.#hosts.values()].map(host => this.#rankHost(grown, host)).sort((one, other) =>
+      (other.score ?? -Infinity) - (one.score ?? -Infinity) || (one.name < other.name ? -1 : 1))
+  }
+
+  #rankHost (vm: Vm, host: Host): RankedNode {
+    const { id, name } = host
+    const capacity = this.#capacityOf(host, vm)
+    const byNetwork = (one: Vm): readonly string[] =>
+      networkRefusals(one, host, this.#of(id).publishing, this.#networks)
+    const own = [...refusalsOf(vm, capacity), ...byNetwork(vm)]
+    const refusals =
+      own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byNetwork)
+    if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
+    if (!canUseImage(this.#images.get(vm.image), host))
+      return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
+    const { score, reasons } = this.#score(vm, capacity)
+    const isHinted = vm.hint === id || vm.hint === name
+    return {
+      id, name, score: Math.round(10 * score) / 10 + (isHinted ? 1_000 : 0),
+      reasons: isHinted ? ['it was asked for', ...reasons] : reasons
+    }
+  }
+
+  /** Why no node can run a guest, besides the one that it leaves. */
+  explainRefusal (vm: Vm): string {
+    const nodes = this.rank(vm).filter(({ id }) => id !== vm.parent)
+    const byReason = [...Map.groupBy(nodes, ({ reasons }) => reasons.join(', '))]
+    return byReason.map(([reason, same]) => `${namesOf(same)}: ${reason}`).join('; ') ||
+      (vm.parent === '' ? 'no node has the role hypervisor' : 'there is no other node')
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Whether a guest can run on a node, and how well it fits there, in sentences for operators. Pure.
+ *
+ * A team can replace `score` by a module of its own; what a node cannot run stays refused.
+ */
+import { formatSize } from '@hivemind/system'
+import { isProtected, type Vm } from '../../shared/vm.ts'
+import { protectedFileMiB } from '../../shared/volume.ts'
+import type { Host } from '../view.ts'
+
+
+/** What a node has left for guests. */
+export interface NodeCapacity {
+  readonly host: Host
+  readonly freeMemoryMiB: number
+  /** CPUs that guests have been promised, for each CPU of the node. */
+  readonly cpuLoad: number
+  /** Guests on the node. */
+  readonly guests: number
+  /** Space that guests on their way there will use, by storage. */
+  readonly reservedMiB: ReadonlyMap<string, number>
+  /**
+   * Share of the guests with a tag in common that are on this node, and that tag: `service=web`. For a replica,
+   * the share is the number of those of its revision.
+   */
+  readonly related: { readonly share: number, readonly count: number, readonly tag: string }
+  /** Whether it has the image already. */
+  readonly hasImage: boolean
+}
+
+export interface Score {
+  /** Larger is better. The default is from -100 to 100. */
+  readonly score: number
+  /** What speaks for the node, and against it. */
+  readonly reasons: readonly string[]
+}
+export type Scorer = (vm: Vm, capacity: NodeCapacity) => Score
+
+/** Virtual CPUs for each real one, at most. */
+export const CPU_LOAD_MAX = 8
+/** What an image is worth that need not be fetched. */
+const IMAGE_POINTS = 5
+
+export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
+const percent = (share: number): string => `${Math.round(100 * share)} %`
+
+export const diskMiB = (vm: Vm): number =>
+  vm.disks.reduce((sum, { sizeMiB }) => sum + (isProtected(vm) ? protectedFileMiB(sizeMiB) : sizeMiB), 0)
+
+export const freeDisk = (vm: Vm, { host: { offer }, reservedMiB }: NodeCapacity): number =>
+  (offer?.storages[vm.storage]?.freeMiB ?? 0) - (reservedMiB.get(vm.storage) ?? 0)
+
+/** A replica without a limit is promised nothing, and most are idle. */
+export const cpusOf = ({ cpus, replica }: Vm): number => replica?.hasCpuLimit === false ? cpus / 8 : cpus
+
+export const cpuLoadWith = (vm: Vm, { cpuLoad, host: { offer } }: NodeCapacity): number =>
+  cpuLoad + cpusOf(vm) / Math.max(1, offer?.cpus ?? 1)
+
+const shareOf = (part: number, whole: number): number => Math.min(1, Math.max(0, part / Math.max(1, whole)))
+
+export const scoreNode: Scorer = (vm, capacity) => {
+  const { host: { offer }, freeMemoryMiB, guests, related, hasImage } = capacity
+  const memory = shareOf(freeMemoryMiB - vm.memoryMiB, offer?.memoryMiB ?? 0)
+  const cpus = 1 - cpuLoadWith(vm, capacity) / CPU_LOAD_MAX
+  const free = freeDisk(vm, capacity)
+  const disk = shareOf(free - diskMiB(vm), free)
+  const average = 100 * (memory + cpus + disk) / 3
+  return {
+    score: average - 100 * related.share + (hasImage ? IMAGE_POINTS : 0) - guests / 1_000,
+    reasons: [
+      ...related.count === 0 ? [] : [`it has ${related.count} of the guests with ${related.tag}`],
+      `${percent(memory)} of its memory and ${percent(cpus)} of its CPUs would stay free`,
+      ...hasImage ? ['it has the image'] : []
+    ]
+  }
+}

@@ -1,0 +1,62 @@
+/** Collects the writes of one step. Each names the version that was read, so an outdated one has no effect. Pure. */
+import type { GuestRow } from '@hivemind/contracts'
+import type { ResourceRow, RoleFact, WriteOptions } from '@hivemind/role'
+import type { Vm } from '../shared/vm.ts'
+import { currentFact } from './cluster/nodes.ts'
+import { mountedBy, setsIn } from './cluster/replacement-sets.ts'
+import type { PlacementView } from './view.ts'
+
+type Definition = ResourceRow['definition']
+
+export interface Write { readonly name: string, readonly fact: RoleFact & WriteOptions }
+
+/** @param change - a field that is undefined is removed */
+export function changeOf (row: ResourceRow, change: Definition): RoleFact {
+  const { id, version: from, name, tags, parent, keys } = row
+  const fields = Object.entries({ ...row.definition, ...change }).filter(([, value]) => value !== undefined)
+  const body = { id, from, name, tags, parent, keys, definition: Object.fromEntries(fields) }
+  return { type: 'resource-changed', body }
+}
+
+export class Writes {
+  readonly #byId = new Map<string, Write>()
+  readonly #view: PlacementView
+
+  constructor (view: PlacementView) { this.#view = view }
+
+  get all (): readonly Write[] { return [...this.#byId.values()] }
+
+  /** @param origin - the resource whose last change is the cause */
+  create (row: GuestRow, reason: string, origin: Pick<Vm, 'id'>): void {
+    const cause = this.#view.rows.get(origin.id)?.changedIndex
+    const body = { ...row, keys: [] }
+    this.#byId.set(row.id, { name: row.name, fact: { type: 'resource-created', body, reason, cause } })
+  }
+
+  change (vm: Pick<Vm, 'id'>, change: Definition, reason: string, more: Partial<ResourceRow> = {}): void {
+    this.add(vm, reason, row => changeOf({ ...row, ...more }, change))
+  }
+
+  /** Its node keeps the disks. */
+  remove (vm: Pick<Vm, 'id'>, reason: string): void {
+    this.add(vm, reason, ({ id, version: from }) => ({ type: 'resource-removed', body: { id, from } }))
+  }
+
+  /** Order its node to delete the disks, and remove it once that is done, or the node is silent. */
+  wipe (vm: Pick<Vm, 'id' | 'parent' | 'installed'>, reason: string): void {
+    const fact = currentFact(vm, this.#view)
+    const isEmpty = fact === undefined || fact.kept !== undefined || (fact.install === 0 && fact.state === 'stopped')
+    if (vm.installed) this.change(vm, { installed: false, problem: '' }, reason)
+    else if (isEmpty) this.remove(vm, reason)
+  }
+
+  /** The first write for a resource counts, because the log would refuse a second one for the same version. */
+  add ({ id }: Pick<Vm, 'id'>, reason: string, factOf: (row: ResourceRow) => RoleFact): void {
+    const row = this.#view.rows.get(id)
+    if (row === undefined || this.#byId.has(id)) return
+    const vm = this.#view.vms.get(id)
+    const names = [row.name, vm?.replaces?.name ?? '', ...vm === undefined ? [] : mountedBy(vm)]
+    const { head } = setsIn(this.#view).find(set => names.some(name => set.names.has(name))) ?? {}
+    this.#byId.set(id, { name: row.name, fact: { cause: (head?.row ?? row).changedIndex, ...factOf(row), reason } })
+  }
+}
