@@ -57,12 +57,12 @@ export const API: readonly Mutant[] = [
     becomes: "this.#end('deadline'), deadlineMs + graceMs + 3_600_000)"
   },
   {
-    id: 'api-follow-repeats', rows: ['C2'], file: 'client/log-streams.ts',
+    id: 'api-follow-repeats', rows: ['C2'], file: 'client/streams.ts',
     bug: 'a stream repeats entries after its connection broke',
     text: '        next = row.index + 1\n', becomes: '        next = row.index\n'
   },
   {
-    id: 'api-follow-skips', rows: ['C2'], file: 'client/log-streams.ts',
+    id: 'api-follow-skips', rows: ['C2'], file: 'client/streams.ts',
     bug: 'a stream skips entries after its connection broke',
     text: "const path = next === null ? PATHS['log-follow'].path",
     becomes: "const path = next === null || attempt >= 0 ? PATHS['log-follow'].path"

@@ -109,5 +109,3 @@ export const errors = defineErrors({
 export const apiErrors = { ...sharedErrors, ...errors }
 export const errorOf = errorFactory(apiErrors)
 export type ApiErrorCode = keyof typeof apiErrors
-/** The name of `errorOf` in the first release. */
-export const refuse = errorOf

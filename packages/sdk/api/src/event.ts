@@ -13,13 +13,14 @@ const TYPE = NAMES.event.pattern
  */
 export function eventJson (type: string, payload: unknown): string {
   if (!TYPE.test(type) || type.length > LIMITS.eventTypeBytesMax) {
-    throw wrong(
-      `event type "${type.slice(0, 140)}" must match ${TYPE.source}, with at most ${LIMITS.eventTypeBytesMax} characters`
+    throw badRequest(
+      `event type "${type.slice(0, 140)}" must match ${TYPE.source}, ` +
+        `with at most ${LIMITS.eventTypeBytesMax} characters`
     )
   }
   const flaw = valueFlaw(payload, 'payload', API_LIMITS.payloadDepthMax)
-  if (flaw !== null) throw wrong(`event "${type}": ${flaw}`)
-  const json = written(type, payload)
+  if (flaw !== null) throw badRequest(`event "${type}": ${flaw}`)
+  const json = serialise(type, payload)
   const bytes = type.length + Buffer.byteLength(json)
   if (bytes <= LIMITS.eventBytesMax) return json
   throw new HivemindError(
@@ -41,16 +42,16 @@ export function checkEvent (type: string, payload: unknown): void {
   if (!fits || type.length > LIMITS.eventTypeBytesMax || !TYPE.test(type)) eventJson(type, payload)
 }
 
-function written (type: string, payload: unknown): string {
+function serialise (type: string, payload: unknown): string {
   let json: string | undefined
   try {
     json = JSON.stringify(payload)
   } catch (cause) {
-    throw wrong(`the payload of event "${type}" is not a JSON value: ${String(cause)}`, cause)
+    throw badRequest(`the payload of event "${type}" is not a JSON value: ${String(cause)}`, cause)
   }
-  if (json === undefined) throw wrong(`the payload of event "${type}" is not a JSON value but ${typeof payload}`)
+  if (json === undefined) throw badRequest(`the payload of event "${type}" is not a JSON value but ${typeof payload}`)
   return json
 }
 
-const wrong = (message: string, cause?: unknown): HivemindError =>
+const badRequest = (message: string, cause?: unknown): HivemindError =>
   new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message), { cause })

@@ -4,10 +4,10 @@
  *
  * Pure, and without imports at run time, because a browser loads it too.
  */
+import type { Member } from './routes/cluster/members.ts'
+import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/monitoring/problems.ts'
+import type { Status } from './routes/monitoring/status.ts'
 import type { Meta } from './schemas/envelope.ts'
-import type { Member } from './schemas/members.ts'
-import type { ClusterProblem, ProblemGroup, ProblemSummary } from './schemas/monitoring.ts'
-import type { Status } from './schemas/status.ts'
 
 /** Why a cluster is not healthy. */
 export interface Reason {
@@ -15,7 +15,7 @@ export interface Reason {
   readonly severity: 'critical' | 'warning'
   readonly text: string
   readonly remedy: string
-  /** Whether the list of problems tells of it too. */
+  /** Whether `hivemind problems` also lists it, so that a view that shows both can avoid a repetition. */
   readonly listed: boolean
 }
 
@@ -27,7 +27,7 @@ export interface Verdict {
   readonly reasons: readonly Reason[]
 }
 
-/** What an agent tells every account of its machine: a fixed part of its status and of the members. */
+/** What an agent shows to every account on its machine, for `hivemind-lite`: a fixed part of its status and members. */
 export interface LiteSummary {
   readonly status: Pick<Status, 'name' | 'epoch' | 'appliedIndex'> & {
     readonly cluster: { readonly name: string } | null
@@ -48,7 +48,7 @@ interface Rule {
   /** @returns a text for each thing that is wrong */
   readonly find: (status: Status, age: Age) => readonly string[]
   readonly remedy: string
-  /** The type of the problem that agents list when it lasts. */
+  /** The type of the problem that agents report if this condition persists. */
   readonly listedAs?: string
 }
 
@@ -61,11 +61,16 @@ const JOIN_AGAIN = 'Run hivemind agent reset, and join again.'
 
 const when = (isSo: boolean, text: string): readonly string[] => isSo ? [text] : []
 
-/** The objects whose problem of a type that agents find is muted. */
+/**
+ * The objects for which a problem of this type is muted. Only problems that agents report count, not those of roles.
+ */
 const mutedAs = ({ problems }: Status, wanted: string): readonly string[] =>
   (problems?.muted ?? []).filter(({ role, type }) => role === '' && type === wanted).map(({ object }) => object)
 
-/** What the status of an agent shows at once. All else must last for some seconds, and is then a listed problem. */
+/**
+ * The conditions that can be read from an agent's status without a delay. Any other fault must persist for some
+ * seconds, and then counts as a listed problem.
+ */
 const RULES = {
   'fenced': {
     severity: 'critical', remedy: JOIN_AGAIN,
@@ -132,6 +137,11 @@ type RuleName = keyof typeof RULES
 
 const RANKS = { critical: 0, warning: 1, info: 2 } as const
 
+/**
+ * Judge a cluster by the status of one agent.
+ *
+ * @param age - how recent the status is, from the `meta` of its response
+ */
 export function verdictOf (status: Status, age: Age): Verdict {
   const { problems } = status
   const shown = problems === undefined ? [] : [...problems.worst, ...groupsOf(problems).map(({ problem }) => problem)]
@@ -145,7 +155,7 @@ export function verdictOf (status: Status, age: Age): Verdict {
   return { level, state: stateOf(status, level), reasons }
 }
 
-/** The state of the agent says more than the level, but it must not hide a critical problem. */
+/** Choose the word to show. A word such as `repairing` is more specific than `warning`, but never hides `critical`. */
 function stateOf (status: Status, level: Verdict['level']): Verdict['state'] {
   if (hasNoQuorum(status)) return 'degraded'
   if (status.phase !== 'member' || level === 'ok') return status.health
@@ -174,7 +184,8 @@ type Identity = Pick<ClusterProblem, 'role' | 'type' | 'object'>
 export const problemKey = ({ role, type, object }: Identity): string => `${role} ${type} ${object}`
 
 /**
- * Put each problem under its first cause.
+ * Group the problems by their root cause.
+ *
  *
  * @param problems - worst first. The groups then come in the order of their worst problems.
  */

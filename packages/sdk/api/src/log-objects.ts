@@ -1,5 +1,4 @@
-/** What an entry of the log is about, for searches. Pure. */
-
+/** Finds the resource and the actor that a log entry is about, for searches in the log. Pure. */
 /** A resource that an entry writes. A change lacks its kind, and a removal its name as well. */
 export interface WrittenResource {
   readonly id: string
@@ -8,7 +7,11 @@ export interface WrittenResource {
   readonly isRemoved: boolean
 }
 
-/** @returns null for other entries than those of resources, which a client or a role has written */
+/**
+ * The resource that an entry of a client or a role writes; null for all other entries.
+ *
+ * @returns null for other entries than those of resources, which a client or a role has written
+ */
 export function resourceIn (type: string, body: unknown): WrittenResource | null {
   if (type === 'role-wrote') {
     const fact = Object(Object(body).fact) as { readonly type?: unknown, readonly body?: unknown }
@@ -26,7 +29,7 @@ export const isObject = ({ kind, name }: Pick<WrittenResource, 'kind' | 'name'>,
 /** KIND:NAME, or KIND:NAME@NODE. */
 const WHOLE_NAME = /^(?:person|token|account|role|node):[^\s@]+(?:@[^\s@]+)?$/
 
-/** Whether a search finds an actor: by any part of it, but `person:ann` is not `person:anna`. */
+/** Whether an actor matches a search. Any substring matches, but the full name `person:ann` is not `person:anna`. */
 export const isActor = (actor: string, wanted: string): boolean => actor.includes(wanted) &&
   (!WHOLE_NAME.test(wanted) || actor.split(' ').some(one => one === wanted || one.startsWith(`${wanted}@`)))
 

@@ -1,9 +1,10 @@
 /** Makes the OpenAPI document for clients in other languages. Source: OpenAPI 3.1.1; JSON Schema 2020-12. */
 import * as z from 'zod'
-import { contract, problem, type RouteContract } from './contract.ts'
 import { type ApiErrorCode, apiErrors } from './errors.ts'
 import { PATHS, type RouteName } from './paths.ts'
-import { requestOf } from './requests.ts'
+import { ROUTES } from './routes/index.ts'
+import { problem } from './schemas/envelope.ts'
+import type { Route } from './schemas/route.ts'
 
 type Json = { [key: string]: unknown }
 
@@ -22,9 +23,9 @@ const REFERENCE = '#/components/schemas/'
 export function openapi (version: string): Json {
   const schemas = new Schemas()
   const paths: { [path: string]: Json } = {}
-  for (const name of Object.keys(contract) as RouteName[]) {
-    const { method, path } = PATHS[name]
-    paths[path] = { ...paths[path], [method.toLowerCase()]: operation(name, contract[name], schemas) }
+  for (const name of Object.keys(ROUTES) as RouteName[]) {
+    const { method, path } = ROUTES[name]
+    paths[path] = { ...paths[path], [method.toLowerCase()]: operation(name, ROUTES[name], schemas) }
   }
   schemas.add(problem, 'output')
   return {
@@ -50,9 +51,9 @@ export function openapi (version: string): Json {
   }
 }
 
-function operation (name: RouteName, route: RouteContract, schemas: Schemas): Json {
+function operation (name: RouteName, route: Route, schemas: Schemas): Json {
   const { access } = PATHS[name]
-  const { params, query, body } = requestOf(name)
+  const { params, query, body } = route
   const parameters = [
     ...parametersOf(params, 'path', schemas),
     ...parametersOf(query, 'query', schemas),
@@ -63,7 +64,7 @@ function operation (name: RouteName, route: RouteContract, schemas: Schemas): Js
   return {
     operationId: name,
     summary: route.about,
-    tags: [PATHS[name].path.split('/')[2] ?? 'probes'],
+    tags: [route.path.split('/')[2] ?? 'probes'],
     'x-hivemind-access': access,
     ...(access === 'probe' ? { security: [{}] } : {}),
     ...(parameters.length > 0 ? { parameters } : {}),
@@ -79,7 +80,7 @@ function operation (name: RouteName, route: RouteContract, schemas: Schemas): Js
   }
 }
 
-function success (route: RouteContract, schemas: Schemas): Json {
+function success (route: Route, schemas: Schemas): Json {
   const content: Json = {}
   if (route.stream?.when !== 'always') {
     content[route.media ?? 'application/json'] = { schema: schemas.add(route.response, 'output') }
@@ -89,7 +90,7 @@ function success (route: RouteContract, schemas: Schemas): Json {
   return { description: route.about, content }
 }
 
-function failures (name: RouteName, route: RouteContract, schemas: Schemas): Json {
+function failures (name: RouteName, route: Route, schemas: Schemas): Json {
   const probe = name === 'livez' || name === 'readyz' || name === 'healthz'
   const byStatus = Map.groupBy(new Set([...ANYWHERE, ...route.errors]), code => apiErrors[code].status)
   const responses: Json = {}

@@ -38,4 +38,3 @@ export interface CallOptions {
 export type CallArguments<Name extends RouteName> = Record<never, never> extends Args<Name>
   ? [args?: Args<Name>, options?: CallOptions]
   : [args: Args<Name>, options?: CallOptions]
-

@@ -1,4 +1,4 @@
-/** Where an agent is looked for: what is said explicitly comes before the environment. */
+/** The client finds its agent by explicit options first, and otherwise by the environment. */
 import t from 'tap'
 import { parseAddress, resolveAddress } from '../src/index.ts'
 

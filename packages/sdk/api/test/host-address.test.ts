@@ -1,7 +1,7 @@
 /** The address of a machine follows its default route, of which the routing tables here are real examples. */
 import type { NetworkInterfaceInfo } from 'node:os'
 import t from 'tap'
-import { defaultRoutes, hostAddress, withPort } from '../src/host-address.ts'
+import { defaultRoutes, hostAddress, withPort } from '../src/host/host-address.ts'
 
 const IPV4_ROUTES = `Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT
 wlan0\t00000000\t010200C0\t0003\t0\t0\t600\t00000000\t0\t0\t0

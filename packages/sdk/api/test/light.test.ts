@@ -1,4 +1,4 @@
-/** A short-lived command must start fast: the client's entrance loads no validator. */
+/** A short-lived command must start fast: importing the client must not load zod. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
 
@@ -14,5 +14,5 @@ t.test('importing the client loads no validator', async t => {
     execFileSync(process.execPath, ['--conditions=hivemind-src', '--input-type=module', '-e', script], options)
   ) as string[]
   t.ok(loaded.some(url => url.endsWith('/client.ts')))
-  t.same(loaded.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas)/.test(url)), [])
+  t.same(loaded.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas|src\/routes)/.test(url)), [])
 })

@@ -2,7 +2,7 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { openPlaces } from '../src/open-permissions.ts'
+import { openPlaces } from '../src/host/open-permissions.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-open-'))
 t.teardown(() => rmSync(root, { recursive: true }))

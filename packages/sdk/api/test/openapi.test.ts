@@ -1,4 +1,4 @@
-/** The OpenAPI document is whole: every route is in it, every reference leads somewhere, every failure is told. */
+/** The OpenAPI document is complete: it has every route with its errors, and every reference can be resolved. */
 import t from 'tap'
 import { contract, type RouteContract } from '../src/contract.ts'
 import { PATHS, type RouteName } from '../src/index.ts'
@@ -70,7 +70,7 @@ t.test('each operation has an answer and says how it can fail', async t => {
   }
 })
 
-t.test('the document names its version, and its schemas leak no words of zod', async t => {
+t.test('the document names its version, and its schemas contain no keywords that zod adds', async t => {
   for (const [at, object] of objects(document)) {
     t.notOk('$schema' in object || '$defs' in object || '~standard' in object, at)
   }
@@ -82,7 +82,7 @@ t.test('each path begins with its version, but for probes and metrics', async t 
   for (const [name, { path, method, access }] of Object.entries(PATHS)) {
     if (['livez', 'readyz', 'healthz', 'metrics'].includes(name)) continue
     t.match(path, /^\/v1\//)
-    // What holds the hashes of tokens is not for whoever may only read.
+    // These two responses contain the hashes of tokens, so read access is not enough for them.
     const secret = name === 'state-export' || name === 'backup-save'
     t.equal(access, method === 'GET' && !secret ? 'read' : 'write', name)
     const route: RouteContract = contract[name as RouteName]

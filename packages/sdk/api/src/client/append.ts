@@ -3,12 +3,12 @@
  * session and sequence numbers until its deadline. Source: Raft thesis 6.3.
  */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
-import { randomBytes } from '../crypto.ts'
+import { randomBytes } from '../credentials/crypto.ts'
 import { errorOf } from '../errors.ts'
 import { eventJson } from '../event.ts'
 import { API_LIMITS, API_TIMES, DEADLINE_HEADER } from '../limits.ts'
 import { PATHS } from '../paths.ts'
-import type { AppendResult } from '../schemas/log.ts'
+import type { AppendResult } from '../routes/cluster/log.ts'
 import type { CallOptions } from '../types.ts'
 import { unreachable } from './call.ts'
 import { Deadline, pause, retryDelayMs } from './deadline.ts'
@@ -231,8 +231,10 @@ export class Appender {
   }
 
   /**
-   * @param applied - whether the error is about this event. A final `no` then also resolves an ambiguous earlier
-   *   attempt: if that had been appended, the session would have returned its result.
+   * Fail an event, unless the error allows another attempt.
+   *
+   * @param applied - whether the error is about this event and not about the whole request. A final `no` then also
+   *   resolves an ambiguous earlier attempt: if that had been appended, the session would have returned its result.
    */
   #rejected (event: PendingEvent, error: ErrorDetails, applied: boolean): void {
     event.last = error
@@ -244,6 +246,7 @@ export class Appender {
     event.settle(new HivemindError(event.ambiguous && !sure ? { ...error, changed: 'unknown' } : error))
   }
 
+  /** Fail an event whose caller no longer waits. The error says whether the event may have been appended. */
   #giveUp (event: PendingEvent, why: 'deadline' | 'cancelled'): void {
     const unsure = event.ambiguous || event.inFlight
     const { last, deadlineMs } = event

@@ -10,7 +10,7 @@ import type { RpcCall } from './ndjson-rpc.ts'
 import { ConnectionFailed } from './response-errors.ts'
 import type { Outgoing, Transport } from './transport.ts'
 
-/** A payload and what is around it. Agents accept no more. */
+/** The deepest nesting that agents accept in a body: that of a payload, plus the objects that contain it. */
 const BODY_LEVELS_MAX = 100
 
 /** Arguments of any route. types.ts has the types of each one. */

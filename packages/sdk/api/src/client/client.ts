@@ -6,18 +6,18 @@
 import { resolveAddress } from '../address.ts'
 import { API_TIMES } from '../limits.ts'
 import type { RouteName } from '../paths.ts'
-import type { Consistency } from '../requests/log.ts'
-import type { Broadcast } from '../schemas/broadcasts.ts'
-import type { Joining } from '../schemas/joins.ts'
-import type { LogPage, LogRow } from '../schemas/log.ts'
-import type { ControlPlanePeer, Member } from '../schemas/members.ts'
-import type { Status } from '../schemas/status.ts'
+import type { Broadcast } from '../routes/cluster/broadcasts.ts'
+import type { ControlPlanePeer } from '../routes/cluster/control-plane.ts'
+import type { Joining } from '../routes/cluster/joining.ts'
+import type { Consistency, LogPage, LogRow } from '../routes/cluster/log.ts'
+import type { Member } from '../routes/cluster/members.ts'
+import type { Status } from '../routes/monitoring/status.ts'
 import type { CallArguments, CallOptions, Reply } from '../types.ts'
 import { type Appended, Appender, type AppendOptions } from './append.ts'
 import { type AnyArgs, callRoute } from './call.ts'
 import { endpointOf } from './endpoint.ts'
-import { exportLog, followJoining, followLog, readBackup, watchBroadcasts } from './log-streams.ts'
-import { askRole, fitsInQuery, type RoleReply, type RoleRequest } from './role-answers.ts'
+import { exportLog, followJoining, followLog, readBackup, watchBroadcasts } from './streams.ts'
+import { askRole, fitsInQuery, type RoleReply, type RoleRequest } from './role-asks.ts'
 import { Transport } from './transport.ts'
 import { type Vms, vmsOf } from './vms.ts'
 
@@ -111,8 +111,8 @@ export function connect (options: ConnectOptions = {}): Client {
   const defaultDeadlineMs = options.deadlineMs ?? API_TIMES.deadlineMs
 
   const call = async <Name extends RouteName>(name: Name, ...given: CallArguments<Name>): Promise<Reply<Name>> => {
-    const [args, choices] = given as [args?: AnyArgs, options?: CallOptions]
-    const callOptions = { deadlineMs: defaultDeadlineMs, ...choices }
+    const [args, overrides] = given as [args?: AnyArgs, options?: CallOptions]
+    const callOptions = { deadlineMs: defaultDeadlineMs, ...overrides }
     return await callRoute(transport, name, args ?? {}, callOptions, closed) as Reply<Name>
   }
 
@@ -125,14 +125,14 @@ export function connect (options: ConnectOptions = {}): Client {
     addr,
     call,
     vms: vmsOf(ask),
-    status: async choices => (await call('status', {}, choices)).item,
-    members: async choices => (await call('member-list', {}, choices)).items,
-    controlPlane: async choices => (await call('control-plane-list', {}, choices)).items,
-    joining: choices => followJoining(transport, choices?.signal, closed),
-    broadcasts: (topic, choices) => watchBroadcasts(transport, topic, choices?.signal, closed),
+    status: async overrides => (await call('status', {}, overrides)).item,
+    members: async overrides => (await call('member-list', {}, overrides)).items,
+    controlPlane: async overrides => (await call('control-plane-list', {}, overrides)).items,
+    joining: overrides => followJoining(transport, overrides?.signal, closed),
+    broadcasts: (topic, overrides) => watchBroadcasts(transport, topic, overrides?.signal, closed),
     askRole: ask,
     log: logClient(transport, call, defaultDeadlineMs, closed),
-    backup: choices => readBackup(transport, choices?.signal, closed),
+    backup: overrides => readBackup(transport, overrides?.signal, closed),
     close () {
       closing.abort()
       transport.close()
@@ -150,12 +150,12 @@ function logClient (
       return appender.append(event, { deadlineMs: defaultDeadlineMs, ...options })
     },
     read: (options = {}) => {
-      const { from, tail, limit, type, consistency, ...choices } = options
-      return call('log-read', { query: { from, tail, limit, type, consistency } }, choices)
+      const { from, tail, limit, type, consistency, ...overrides } = options
+      return call('log-read', { query: { from, tail, limit, type, consistency } }, overrides)
     },
     show: async (index, options = {}) => {
-      const { consistency, ...choices } = options
-      return (await call('log-show', { params: { index }, query: { consistency } }, choices)).item
+      const { consistency, ...overrides } = options
+      return (await call('log-show', { params: { index }, query: { consistency } }, overrides)).item
     },
     follow: (options = {}) => followLog(transport, options, closed),
     export: (options = {}) => exportLog(transport, options, closed)

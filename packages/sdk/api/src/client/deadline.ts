@@ -1,5 +1,4 @@
-/** Combines the deadline of a call and the signals of its caller; and backoff between retries. */
-
+/** The deadline of a call, combined with the caller's abort signals, and the backoff between retries. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { backoffMs } from '@hivemind/base'
 

@@ -4,12 +4,12 @@ import type { ConnectionOptions } from 'node:tls'
 import { parseAddress } from '../address.ts'
 
 export interface Endpoint {
-  /** For errors. */
+  /** The address as error messages show it. */
   readonly name: string
   readonly options: RequestOptions & ConnectionOptions
   readonly request: typeof request
   readonly agent: (options: AgentOptions) => Agent
-  /** The event of a new connection before which nothing is sent. */
+  /** The event that a socket emits once it is connected. If a request fails earlier, the agent has not seen it. */
   readonly connected: 'connect' | 'secureConnect'
 }
 

@@ -32,6 +32,3 @@ export class NdjsonReader {
     return this.#bytes > this.#bytesMax ? null : lines
   }
 }
-
-/** The former name. */
-export { NdjsonReader as LineReading }

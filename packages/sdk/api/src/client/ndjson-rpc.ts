@@ -34,13 +34,14 @@ const RETRY_MS = 1_000
  * Maximum characters of one write. V8 maps and unmaps memory for each string from 128 KiB, which took half of the CPU
  * time of a busy client.
  */
-const TOGETHER_MAX = 64 * 1024
+const WRITE_CHARACTERS_MAX = 64 * 1024
 
 export class RpcConnection {
   readonly #endpoint: Endpoint
   readonly #headers: Readonly<Record<string, string>>
   readonly #pending = new Map<number, Pending>()
-  #state: 'closed' | 'opening' | 'open' | 'unknown-there' = 'closed'
+  /** `disabled` is final: the agent has declined the upgrade, or the client was closed. */
+  #state: 'closed' | 'opening' | 'open' | 'disabled' = 'closed'
   #socket: Socket | null = null
   #calls = 0
   #notBefore = 0
@@ -69,10 +70,10 @@ export class RpcConnection {
     const { promise, resolve, reject } = Promise.withResolvers<unknown>()
     const aborted = (): void => this.#end(id)?.reject(failed('the call was cancelled', signal.reason))
     if (this.#pending.size === 0) socket.ref()
-    const over = (): void => signal.removeEventListener('abort', aborted)
+    const stopListening = (): void => signal.removeEventListener('abort', aborted)
     this.#pending.set(id, {
-      resolve: answer => { over(); resolve(answer) },
-      reject: error => { over(); reject(error) }
+      resolve: answer => { stopListening(); resolve(answer) },
+      reject: error => { stopListening(); reject(error) }
     })
     if (signal.aborted) aborted()
     else {
@@ -83,7 +84,7 @@ export class RpcConnection {
   }
 
   close (): void {
-    this.#state = 'unknown-there'
+    this.#state = 'disabled'
     this.#socket?.destroy()
   }
 
@@ -100,7 +101,7 @@ export class RpcConnection {
   /** Calls of one turn of the event loop share a write. */
   #send (socket: Socket, text: string): void {
     if (this.#unsent === '') queueMicrotask(() => this.#flush(socket))
-    else if (this.#unsent.length + text.length > TOGETHER_MAX) this.#flush(socket)
+    else if (this.#unsent.length + text.length > WRITE_CHARACTERS_MAX) this.#flush(socket)
     this.#unsent += text
   }
 
@@ -118,7 +119,7 @@ export class RpcConnection {
     request.once('socket', socket => socket.unref()) // Calls that use HTTP meanwhile keep the process alive.
     request.once('upgrade', (_, socket: Socket, head: Buffer) => this.#opened(socket, head))
     request.once('response', response => {
-      this.#state = 'unknown-there'
+      this.#state = 'disabled'
       response.destroy()
     })
     request.once('error', () => this.#closed())
@@ -129,9 +130,9 @@ export class RpcConnection {
     if (this.#state !== 'opening') return void socket.destroy()
     this.#state = 'open'
     this.#socket = socket
-    const reading = new NdjsonReader(API_LIMITS.answerBytesMax)
+    const reader = new NdjsonReader(API_LIMITS.answerBytesMax)
     const take = (chunk: Buffer): void => {
-      const lines = reading.take(chunk)
+      const lines = reader.take(chunk)
       if (lines === null) return void socket.destroy(malformed('a line is too long'))
       for (const line of lines) this.#answered(line, socket)
     }
@@ -147,7 +148,7 @@ export class RpcConnection {
   }
 
   #closed (): void {
-    if (this.#state !== 'unknown-there') this.#state = 'closed'
+    if (this.#state !== 'disabled') this.#state = 'closed'
     this.#notBefore = performance.now() + RETRY_MS
     this.#socket = null
   }
@@ -177,5 +178,5 @@ export class RpcConnection {
   }
 }
 
-/** Marked as reused, so that a read is retried. */
+/** The error of a broken connection. It is marked as a reused connection, so that the caller retries a read. */
 const failed = (message: string, cause: unknown): ConnectionFailed => new ConnectionFailed(message, true, true, cause)

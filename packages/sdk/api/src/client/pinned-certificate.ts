@@ -1,4 +1,4 @@
-/** Gets the certificate that an agent made for itself, and compares it with its pin before anything is sent. */
+/** Certificate pinning: fetches an agent's self-signed certificate, and compares its hash before anything is sent. */
 import { HivemindError } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 
@@ -14,7 +14,7 @@ export async function pinnedCertificate (host: string, port: number, pin: string
   const { promise, resolve, reject } = Promise.withResolvers<string>()
   const unreachable = (message: string, cause?: unknown): void =>
     reject(new HivemindError(errorOf('HIVE_AGENT_UNREACHABLE', `${host}:${port}: ${message}`), { cause }))
-  // Nobody vouches for the certificate: its pin does.
+  // No certificate authority has signed the certificate, so the comparison with the pin replaces the usual check.
   const socket = tls.connect({ host, port, servername: '', rejectUnauthorized: false, timeout: TIMEOUT_MS })
   socket.once('secureConnect', () => {
     const certificate = socket.getPeerX509Certificate()

@@ -18,7 +18,7 @@ export class Transport {
   readonly #endpoint: Endpoint
   readonly #agent: Agent
   readonly #headers: Readonly<Record<string, string>>
-  readonly #line: RpcConnection
+  readonly #rpc: RpcConnection
   /** Whether the agent has ever responded. Only then may an unreachable agent be restarting. */
   reached = false
 
@@ -26,13 +26,13 @@ export class Transport {
     this.#endpoint = endpoint
     this.#agent = endpoint.agent({ keepAlive: true, maxFreeSockets: 8, scheduling: 'lifo' })
     this.#headers = { host: 'agent', ...(token === undefined ? {} : { authorization: `Bearer ${token}` }) }
-    this.#line = new RpcConnection(endpoint, this.#headers)
+    this.#rpc = new RpcConnection(endpoint, this.#headers)
   }
 
   /** Make a call by NDJSON RPC. @returns null when it must use HTTP */
   callRpc (call: RpcCall, signal: AbortSignal): Promise<unknown> | null {
-    const answer = this.#line.call(call, signal)
-    if (answer !== null) this.reached = true // It accepted the connection.
+    const answer = this.#rpc.call(call, signal)
+    if (answer !== null) this.reached = true // The agent accepted the connection.
     return answer
   }
 
@@ -84,7 +84,7 @@ export class Transport {
   }
 
   close (): void {
-    this.#line.close()
+    this.#rpc.close()
     this.#agent.destroy()
   }
 

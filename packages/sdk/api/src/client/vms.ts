@@ -1,10 +1,119 @@
-/** Virtual machines and containers, as objects: `const vm = await client.vms.get('web'); await vm.start()`. */
+/**
+ * `client.vms`: virtual machines and containers as objects, as in `const vm = await client.vms.get('web')`.
+ *
+ * Both are called guests here. Every method sends an ask to the role `placement`, or to the role `hypervisor` on the
+ * guest's node.
+ */
 import { HivemindError } from '@hivemind/base'
 import { errorIn } from './response-errors.ts'
-import type { RoleReply, RoleRequest } from './role-answers.ts'
-import type {
-  Hypervisor, OrderOptions, VmDefinition, VmFilter, VmLogOptions, VmMetadata, VmOptions, VmSnapshot, VmStatus
-} from './vm-types.ts'
+import type { RoleReply, RoleRequest } from './role-asks.ts'
+
+/** What the cluster knows of a guest. */
+export interface VmStatus {
+  readonly name: string
+  /**
+   * `running`, `stopped`, or what happens to it, such as `starting` or `migrating`. `unknown`: its node is unreachable,
+   * and the guest may run. `placing`: no node is found yet. `invalid`: its definition cannot be used.
+   */
+  readonly state: string
+  /** Name of its node; empty for none. */
+  readonly node: string
+  /** Its addresses, with spaces between them; empty for none. */
+  readonly address: string
+  /** Why the guest is not in its desired state; empty if it is. */
+  readonly problem: string
+}
+
+/** What the guest's node has observed about it. Observations are not stored in the log. */
+export interface VmMetadata extends Omit<VmStatus, 'name'> {
+  /** When the guest entered its present state. */
+  readonly since: string | null
+  /** Whether its definition has changed since it was started. */
+  readonly changed: boolean
+  /** Absent without a health check. */
+  readonly health?: 'starting' | 'healthy' | 'unhealthy'
+  /** 100 percent are one CPU. */
+  readonly usage?: { readonly cpuPercent?: number, readonly memoryMiB: number }
+  /** How the main process of a container last exited. */
+  readonly exit?: { readonly code: number, readonly outcome: 'finished' | 'failed' | 'out-of-memory' | 'asked' }
+}
+
+/** The desired configuration of a guest. docs/reference/kinds.md describes all fields. */
+export interface VmDefinition {
+  readonly driver: string
+  readonly image: string
+  readonly cpus: number
+  readonly memoryMiB: number
+  readonly disks: ReadonlyArray<{ readonly name: string, readonly sizeMiB: number }>
+  readonly networks: ReadonlyArray<{ readonly network: string, readonly address: string, readonly mac: string }>
+  readonly command: readonly string[]
+  readonly environment: Readonly<Record<string, string>>
+  readonly [field: string]: unknown
+}
+
+/** The options of `hivemind vm define`. Those that are left out stay as they are. */
+export interface VmOptions {
+  readonly driver?: string
+  readonly image?: string
+  readonly cpus?: number
+  /** Sizes, such as `2G`. */
+  readonly memory?: string
+  readonly disk?: string
+  /** More disks, each as for `--data-disk`. */
+  readonly dataDisk?: readonly string[]
+  /** Names of networks, or `NETWORK:ADDRESS`. */
+  readonly network?: readonly string[]
+  readonly command?: readonly string[]
+  readonly environment?: Readonly<Record<string, string>>
+  readonly tags?: Readonly<Record<string, string>>
+  /** The content of the user data, and not the path of a file. */
+  readonly userData?: string
+  readonly nodeTags?: string
+  readonly whenLost?: 'wait' | 'restart'
+  /** All others, as `hivemind vm define --help` lists them, in camel case. A time is a number: `stopTimeoutSeconds`. */
+  readonly [option: string]: unknown
+}
+
+/** A node that runs guests. Its sizes are null until it has reported them. */
+export interface Hypervisor {
+  readonly id: string
+  readonly name: string
+  readonly state: 'ready' | 'drained' | 'unreachable' | 'unknown'
+  readonly guests: number
+  readonly cpus: number | null
+  readonly memoryMiB: number | null
+  readonly freeMemoryMiB: number | null
+  readonly drivers: readonly string[]
+  /** How it runs virtual machines; null if it runs none, or does not say. */
+  readonly virtualization?: 'kvm' | 'emulated' | null
+}
+
+export interface VmSnapshot { readonly name: string, readonly createdAt: string, readonly sizeMiB: number }
+
+export interface VmFilter {
+  /** A name, in which * stands for any characters. */
+  readonly name?: string
+  readonly state?: string
+  /** Name or id of a node. */
+  readonly node?: string
+  /** A selector, such as `service=web`. */
+  readonly tags?: string
+}
+
+export interface OrderOptions {
+  /** How long to wait for the desired state; 10 minutes by default. A timeout does not cancel the operation. */
+  readonly waitMs?: number
+  /** Stops the wait, but does not cancel the operation. */
+  readonly signal?: AbortSignal
+}
+
+export interface VmLogOptions {
+  /** The number of lines to return from the end of the output. */
+  readonly tail?: number
+  /** Go on with new lines until `signal` aborts. */
+  readonly follow?: boolean
+  readonly signal?: AbortSignal
+}
 
 const ROLE = 'placement'
 const WAIT_MS = 600_000
@@ -40,7 +149,7 @@ export function vmsOf (ask: Ask): Vms {
   }
 }
 
-/** As the command line sends them. What is undefined is left out. */
+/** Convert options to the input that `hivemind vm define` sends. Undefined fields disappear in JSON. */
 function inputOf ({ environment, tags, userData, nodeTags, whenLost, dataDisk, ...rest }: VmOptions): object {
   const words = (pairs: VmOptions['tags']) => pairs && Object.entries(pairs).map(pair => pair.join('='))
   return {
@@ -56,8 +165,8 @@ interface ShownVm extends VmStatus {
 }
 
 /**
- * A guest. Its fields are as of the last call. Each order resolves when the guest is as ordered, and throws
- * HIVE_ROLE_INCOMPLETE when it is not.
+ * A guest. Its fields show the state that the latest method call has read. A method such as `start` resolves when the
+ * guest has reached the desired state, and throws HIVE_ROLE_INCOMPLETE if it does not reach it.
  */
 export class Vm implements VmStatus {
   readonly #ask: Ask
@@ -89,7 +198,7 @@ export class Vm implements VmStatus {
   /** Its definition and everything else that is known. */
   get details (): Readonly<Record<string, unknown>> { return { ...this.#shown } }
 
-  /** Start it. One without a node gets the best one, and one without disks is installed. */
+  /** Start the guest. If it has no node, it is placed on the best one; if it has no disks, it is installed first. */
   async start (options?: OrderOptions): Promise<void> { await this.#order('vm-start', {}, options) }
   /** Stop it at once, as if its power was cut. */
   async stop (options?: OrderOptions): Promise<void> { await this.#order('vm-stop', {}, options) }
@@ -171,7 +280,7 @@ function answerIn (reply: RoleReply): unknown {
   throw new TypeError('a query was answered with a stream')
 }
 
-/** A voter of 0.1.1 that passes a stream on makes a list of it. */
+/** The values of a streamed answer. A voter of release 0.1.1 that forwards a stream collects it into one list. */
 async function * valuesIn (reply: RoleReply): AsyncGenerator<unknown, void, void> {
   if (reply.type === 'reply') return yield * [reply.reply.item.answer].flat()
   for await (const { value, problem } of reply.rows) {

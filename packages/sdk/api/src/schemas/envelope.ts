@@ -45,8 +45,8 @@ export type Problem = z.output<typeof problem>
 export const written = z.object({
   index, term, epoch, txid,
   unchanged: z.boolean().optional().meta({
-    description: 'True if the request repeats an earlier one and changed nothing. The position is that of the earlier ' +
-      'entry; term, epoch and txid are 0 or empty when the log no longer has it.'
+    description: 'True if the request repeats an earlier one and changed nothing. The position is that of the ' +
+      'earlier entry; term, epoch and txid are 0 or empty when the log no longer has it.'
   }),
   dryRun: z.boolean().optional().meta({
     description: 'True if the request was only checked. The index is the latest that was considered, and the rest of ' +
@@ -54,5 +54,8 @@ export const written = z.object({
   })
 }).meta({ id: 'Written' })
 export type Written = z.output<typeof written>
+
+/** The log position of a write; null for a dry run. */
+export const place = written.nullable()
 
 export const counts = z.record(z.string(), count)

@@ -1,4 +1,4 @@
-/** Common fields: numbers, names, times and bounded texts. */
+/** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
 import { LIMITS, NAMES, type NameForm, tagProblem } from '@hivemind/base'
 import * as z from 'zod'
 
@@ -28,7 +28,7 @@ export const tags = z.record(z.string(), z.string()).superRefine((given, context
   }
 })
 
-/** A text in one of the forms of names. */
+/** A string that must match one of the patterns in `NAMES`. The error says what was expected. */
 export const named = ({ pattern, expected }: NameForm) => z.string().regex(pattern, `expected ${expected}`)
 
 /** A name or ID in a path. */
@@ -42,3 +42,15 @@ export const session = named(NAMES.identifier)
 
 /** A whole number in a query string. */
 export const queryNumber = (min: number, max: number) => z.coerce.number<number>().int().min(min).max(max)
+
+export const strings = z.array(z.string())
+
+/** The parameters of a path with `{name}`. */
+export const byName = z.strictObject({ name: label })
+/** The parameters of a path with `{id}`. */
+export const byId = z.strictObject({ id: label })
+
+/** The body of a POST that takes nothing but the reason for the change. */
+export const reasonBody = z.strictObject({ reason: reason.optional() })
+/** A DELETE has no body, so it takes the reason in its query. */
+export const reasonQuery = z.strictObject({ reason: reason.optional() })

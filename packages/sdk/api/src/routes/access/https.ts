@@ -1,0 +1,48 @@
+/** The routes for the HTTPS port of an agent. */
+import * as z from 'zod'
+import { one } from '../../schemas/envelope.ts'
+import type { Routes } from '../../schemas/route.ts'
+
+const file = z.string().regex(/^\/[^\0]{1,4094}$/, 'expected an absolute path on the node')
+
+/** A setting that the request omits keeps its value. */
+const httpsBody = z.strictObject({
+  on: z.boolean(),
+  listen: z.string().min(1).max(280).optional(),
+  files: z.strictObject({ certificateFile: file, keyFile: file }).nullable().optional(),
+  monitors: z.array(z.string().min(1).max(64)).max(64).optional()
+})
+
+const https = z.object({
+  on: z.boolean(),
+  listen: z.string().meta({ description: 'host:port; empty when the port is off.' }),
+  url: z.string().meta({ description: 'Where other machines reach it.' }),
+  certificate: z.string().meta({ description: 'PEM.' }),
+  pin: z.string().meta({
+    description: 'SHA-256 of the certificate in base64url. Empty if an authority signed it, which clients then trust.'
+  }),
+  certificateFile: z.string().meta({ description: 'Empty for a certificate that the agent made for itself.' }),
+  keyFile: z.string(),
+  monitors: z.array(z.string()).meta({ description: 'Networks that read metrics and health without a token.' }),
+  problem: z.string().meta({ description: 'Why the port is not open; empty when it is.' })
+}).meta({ id: 'Https' })
+export type Https = z.output<typeof https>
+
+export const routes = {
+  'https-show': {
+    about: 'Show the HTTPS port of this agent, with its certificate.',
+    method: 'GET', path: '/v1/https',
+    permission: 'viewer',
+    response: one('Https', https),
+    errors: []
+  },
+
+  'https-set': {
+    about: 'Open, change or close the HTTPS port of this agent.',
+    method: 'POST', path: '/v1/https',
+    permission: 'admin', needsNoVoter: true,
+    body: httpsBody,
+    response: one('HttpsChanged', https),
+    errors: ['HIVE_API_LISTEN', 'HIVE_API_CERTIFICATE']
+  }
+} as const satisfies Routes

@@ -1,0 +1,26 @@
+/** The route for draining a member, which moves its roles to other members. */
+import * as z from 'zod'
+import { one, place } from '../../schemas/envelope.ts'
+import { byName, nodeId, reason } from '../../schemas/primitive.ts'
+import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+
+const drained = z.object({
+  place,
+  member: z.object({ id: nodeId, name: z.string() }),
+  draining: z.boolean(),
+  roles: z.array(z.string()).meta({ description: 'Roles that move to other members.' })
+}).meta({ id: 'MemberDrained' })
+
+export const routes = {
+  'member-drain': {
+    about: 'Drain a member and move its roles, or cancel the drain.',
+    method: 'POST', path: '/v1/members/{name}/drain',
+    permission: 'operator',
+    params: byName,
+    body: z.strictObject({
+      draining: z.boolean().default(true), dryRun: z.boolean().default(false), reason: reason.optional()
+    }),
+    response: one('MemberDrained', drained),
+    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+  }
+} as const satisfies Routes

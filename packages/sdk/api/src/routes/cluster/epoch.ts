@@ -1,0 +1,38 @@
+/** The routes for the epoch of the cluster: show its history, and increase it. */
+import * as z from 'zod'
+import { one, written } from '../../schemas/envelope.ts'
+import { count, epoch, index, reason, time } from '../../schemas/primitive.ts'
+import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+
+const epochState = z.object({
+  epoch,
+  lineage: count,
+  history: z.array(z.object({ epoch, index, at: time, reason: z.string(), actor: z.string() })),
+  tombstones: count
+}).meta({ id: 'Epoch' })
+export type EpochState = z.output<typeof epochState>
+
+const epochBumped = written.meta({ id: 'EpochBumped' })
+
+export const routes = {
+  'epoch-show': {
+    about: 'Show the epoch and its history.',
+    method: 'GET', path: '/v1/epoch',
+    permission: 'viewer',
+    response: one('Epoch', epochState),
+    errors: []
+  },
+
+  'epoch-bump': {
+    about: 'Increase the epoch.',
+    method: 'POST', path: '/v1/epoch/bump',
+    permission: 'admin',
+    body: z.strictObject({
+      from: epoch.optional()
+        .meta({ description: 'Expected current epoch. The default is the one known to the agent.' }),
+      reason: reason.optional()
+    }),
+    response: one('EpochBumped', epochBumped),
+    errors: LEADER_ERRORS
+  }
+} as const satisfies Routes

@@ -1,0 +1,146 @@
+/** The routes for the replicated log: append events, and read, follow and search its entries. */
+import * as z from 'zod'
+import { API_LIMITS } from '../../limits.ts'
+import { list, one, problem } from '../../schemas/envelope.ts'
+import {
+  epoch, eventType, index, queryNumber, reason, session, sha256, term, time, txid
+} from '../../schemas/primitive.ts'
+import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+
+const consistency = z.enum(['linearizable', 'stale'])
+export type Consistency = z.output<typeof consistency>
+
+const newEvent = z.strictObject({ type: eventType, payload: z.unknown() })
+export type NewEvent = z.output<typeof newEvent>
+
+const logRow = z.object({
+  index,
+  term,
+  epoch: epoch.meta({ description: 'Epoch in force after the entry.' }),
+  kind: z.enum(['event', 'decision', 'configuration', 'noop']),
+  type: z.string().meta({ description: 'Type of the event, or of the internal entry.' }),
+  payload: z.unknown(),
+  hash: sha256.meta({ description: 'SHA-256 hash chain over the log up to this entry.' }),
+  at: time.nullable().meta({ description: 'Time by the clock of the leader that appended it.' }),
+  txid: txid.nullable().meta({ description: 'Transaction ID. A repeated request keeps it.' }),
+  actor: z.string().nullable(),
+  cause: z.string().optional().meta({
+    description: 'Index or transaction ID of the entry that led to this one, the task or cron job, or removed ' +
+      'KIND/NAME.'
+  }),
+  reason: z.string()
+}).meta({ id: 'LogRow' })
+export type LogRow = z.output<typeof logRow>
+
+const logPage = list('LogRowList', logRow).extend({
+  page: z.object({
+    first: index.meta({ description: 'First index on the disk of this agent.' }),
+    next: index.meta({ description: 'First index of the next page.' }),
+    end: index.meta({ description: 'Last applied index when the page was read.' })
+  })
+})
+export type LogPage = z.output<typeof logPage>
+
+const logMatches = list(
+  'LogMatchList',
+  logRow
+    .extend({
+      object: z.string().optional()
+        .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' }),
+      member: z.string().optional().meta({ description: 'Name of the removed node that the entry is about.' })
+    })
+    .meta({ id: 'LogMatch' })
+).extend({
+  page: z.object({
+    next: index.nullable()
+      .meta({ description: '`through` of the next page; null after the last. A page may be empty.' }),
+    ids: z.string().meta({ description: 'Removed resources that had the name of the object.' })
+  })
+})
+
+/** The log position of an event, or its error. */
+const appendResult = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('appended'), index, term, epoch, txid }),
+  z.object({ type: z.literal('refused'), problem })
+]).meta({ id: 'AppendResult' })
+export type AppendResult = z.output<typeof appendResult>
+
+export const routes = {
+  'log-append': {
+    about: 'Append events. The response has a log position or an error for each event, in the same order.',
+    method: 'POST', path: '/v1/log',
+    permission: 'operator', needsNoVoter: true,
+    body: z.strictObject({
+      events: z.array(newEvent).min(1).max(API_LIMITS.batchEventsMax),
+      session: session.optional().meta({
+        description: 'Together with `sequence`, prevents duplicates when a request is repeated.'
+      }),
+      sequence: z.int().min(1).optional()
+        .meta({ description: 'Sequence number of the first event. The others follow consecutively.' }),
+      reason: reason.optional()
+    }).refine(
+      body => (body.session === undefined) === (body.sequence === undefined),
+      'session and sequence must be used together'
+    ),
+    response: list('AppendResultList', appendResult),
+    errors: [...LEADER_ERRORS, 'HIVE_API_TOO_LARGE']
+  },
+
+  'log-read': {
+    about: 'Read a page of the log; with Accept: application/x-ndjson, all entries from an index on.',
+    method: 'GET', path: '/v1/log',
+    permission: 'viewer',
+    query: z.strictObject({
+      from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional()
+        .meta({ description: 'First index. The default is the first one on disk.' }),
+      tail: queryNumber(1, 10_000).optional().meta({
+        description: 'Instead of `from`: number of entries at the end of the log.'
+      }),
+      limit: queryNumber(1, 10_000).optional().meta({ description: 'Maximum number of entries, 100 by default.' }),
+      type: eventType.optional().meta({ description: 'Return only entries of this type.' }),
+      consistency: consistency.optional().meta({ description: 'The default is linearizable, or stale for an export.' })
+    }),
+    response: logPage,
+    stream: { media: 'application/x-ndjson', row: logRow, when: 'accepted' },
+    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED']
+  },
+
+  'log-follow': {
+    about: 'Stream new entries of the log. The event ID is the index; Last-Event-ID resumes after it.',
+    method: 'GET', path: '/v1/log/follow',
+    permission: 'viewer',
+    query: z.strictObject({
+      from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional()
+        .meta({ description: 'First index. The default is the next new entry.' })
+    }),
+    response: logRow,
+    stream: { media: 'text/event-stream', row: logRow, when: 'always' },
+    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED']
+  },
+
+  'log-search': {
+    about: 'Find entries on the disk of this agent by actor and object, the latest first.',
+    method: 'GET', path: '/v1/log-search',
+    permission: 'viewer',
+    query: z.strictObject({
+      actor: z.string().max(256).optional().meta({ description: 'KIND:NAME, or another part of the actor.' }),
+      object: z.string().max(256).optional().meta({ description: 'A name or an ID; for a resource also KIND/NAME.' }),
+      ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the page before.' }),
+      from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),
+      through: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The highest index.' }),
+      limit: queryNumber(1, 1_000).optional().meta({ description: 'Maximum number of entries, 100 by default.' })
+    }),
+    response: logMatches,
+    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED']
+  },
+
+  'log-show': {
+    about: 'Show an entry of the log.',
+    method: 'GET', path: '/v1/log/{index}',
+    permission: 'viewer',
+    params: z.strictObject({ index: queryNumber(1, Number.MAX_SAFE_INTEGER) }),
+    query: z.strictObject({ consistency: consistency.optional() }),
+    response: one('LogRow', logRow),
+    errors: [...LEADER_ERRORS, 'HIVE_LOG_COMPACTED', 'HIVE_NOT_FOUND']
+  }
+} as const satisfies Routes
