@@ -1,19 +1,18 @@
 /** Makes the interfaces of this node match the log: takes, renews, hands over and removes addresses. */
-
 import { uptime } from 'node:os'
 import { ANYBODY } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import type { Address, AddressDefinition } from './address.ts'
 import { Assignments } from './assignments.ts'
-import { groundsOf } from './causes.ts'
 import type { Config } from './config.ts'
 import {
-  COMMAND_MS, type Decision, decide, type FormerLease, formerAfterTake, freeAt, RENEW_MS, renewableUntil
+  COMMAND_MS, decide, type Decision, explainChange, formerAfterTake, type FormerLease, freeAt, RENEW_MS, renewableUntil
 } from './decisions.ts'
 import { HolderWatch } from './holder-watch.ts'
-import { announce, isPresent, type Place, placeOf, removeAddress, renewAddress } from './interfaces.ts'
-import type { ReadinessReports } from './readiness-reports.ts'
+import { announce, type Binding, bindingOf, isPresent, removeAddress, renewAddress } from './interfaces.ts'
+import { ReadinessReports } from './readiness-reports.ts'
 import type { AddressView, View } from './view.ts'
+
 
 type KeeperContext = Context<Config, View>
 
@@ -29,7 +28,7 @@ const WATCHERS = 2
 const bootMs = (): number => Math.round(uptime() * 1_000)
 
 /** What a new holder knows about the former one, since a version of the resource. */
-interface Taken extends FormerLease {
+interface Takeover extends FormerLease {
   readonly version: number
   answer: FormerLease['answer']
   /** When the leader was asked last. */
@@ -37,19 +36,19 @@ interface Taken extends FormerLease {
 }
 
 /** What this process knows about an address. */
-interface Knowledge {
+interface LocalState {
   /** Start of the last read that showed this node as the holder. */
   readMs: number
   /** Start of the last read, answered or not. */
   askedMs: number
   /** Where it is, while this process renews it. */
-  place: Place | null
+  binding: Binding | null
   renewedMs: number
   addedMs: number
   /** Repeated announcements since it was added. */
   announced: number
   /** Null until this node became the holder while another one might still have the address. */
-  taken: Taken | null
+  takeover: Takeover | null
   /** The present holder, and since when this node knows it. */
   holder: { readonly id: string, readonly sinceMs: number } | null
   /** Since when no node that is present holds it. */
@@ -65,7 +64,7 @@ export class AddressKeeper {
   readonly #startedMs = bootMs()
   readonly #readiness: ReadinessReports
   /** By IP address. */
-  readonly #known = new Map<string, Knowledge>()
+  readonly #states = new Map<string, LocalState>()
   readonly #holders = new HolderWatch(bootMs)
   readonly #assignments: Assignments
   #context: KeeperContext | null = null
@@ -86,12 +85,12 @@ export class AddressKeeper {
   /** This node stops its work: let others have its addresses at once. */
   async release (context: KeeperContext, reason: string): Promise<void> {
     await this.#running?.catch(() => {}) // It may be adding an address.
-    await Promise.allSettled(context.view.addresses.map(async one => {
-      if (one.address.holder !== context.self.id) return await removeAddress(one.address.ip)
-      const next = this.#readyFor(one, context).find(id => id !== context.self.id) ?? ''
-      await removeAddress(one.address.ip)
-      const former = one.address.former === '' ? '' : ANYBODY
-      await this.#write(one, { holder: next, former, moveTo: '', reason, since: Date.now() }, context)
+    await Promise.allSettled(context.view.addresses.map(async entry => {
+      if (entry.address.holder !== context.self.id) return await removeAddress(entry.address.ip)
+      const next = this.#readyFor(entry, context).find(id => id !== context.self.id) ?? ''
+      await removeAddress(entry.address.ip)
+      const former = entry.address.former === '' ? '' : ANYBODY
+      await this.#write(entry, { holder: next, former, moveTo: '', reason, since: Date.now() }, context)
     }))
   }
 
@@ -106,12 +105,12 @@ export class AddressKeeper {
 
   async #keepAll (context: KeeperContext): Promise<void> {
     const { addresses } = context.view
-    const gone = [...this.#known.keys()].filter(ip => !addresses.some(({ address }) => address.ip === ip))
+    const gone = [...this.#states.keys()].filter(ip => !addresses.some(({ address }) => address.ip === ip))
     const results = await Promise.allSettled([
-      ...addresses.map(async one => await this.#keep(one, context)),
+      ...addresses.map(async entry => await this.#keep(entry, context)),
       ...gone.map(async ip => {
         await removeAddress(ip)
-        this.#known.delete(ip)
+        this.#states.delete(ip)
         this.#assignments.forget(ip)
       })
     ])
@@ -123,24 +122,24 @@ export class AddressKeeper {
    * the leader the answer may take seconds.
    */
   #confirm (context: KeeperContext): void {
-    const held = (): readonly Knowledge[] => context.view.addresses
-      .filter(({ address }) => address.holder === context.self.id).map(one => this.#knowledge(one))
+    const held = (): readonly LocalState[] => context.view.addresses
+      .filter(({ address }) => address.holder === context.self.id).map(entry => this.#stateOf(entry))
     const readMs = bootMs()
-    if (context.degraded || !held().some(known => readMs - known.askedMs >= CONFIRM_MS)) return
-    for (const known of held()) known.askedMs = readMs
+    if (context.degraded || !held().some(state => readMs - state.askedMs >= CONFIRM_MS)) return
+    for (const state of held()) state.askedMs = readMs
     void context.refresh().then(() => {
-      for (const known of held()) known.readMs = Math.max(known.readMs, readMs)
+      for (const state of held()) state.readMs = Math.max(state.readMs, readMs)
       return this.run(context)
     }).catch(() => {}) // Without a quorum the lease ends, and the kernel removes the address.
   }
 
-  #knowledge ({ address: { ip } }: AddressView): Knowledge {
-    const known = this.#known.get(ip) ?? {
-      readMs: -Infinity, askedMs: -Infinity, place: null, renewedMs: -Infinity, addedMs: -Infinity, announced: 0,
-      taken: null, holder: null, unheldSinceMs: null, foreignUntilMs: -Infinity
+  #stateOf ({ address: { ip } }: AddressView): LocalState {
+    const state = this.#states.get(ip) ?? {
+      readMs: -Infinity, askedMs: -Infinity, binding: null, renewedMs: -Infinity, addedMs: -Infinity, announced: 0,
+      takeover: null, holder: null, unheldSinceMs: null, foreignUntilMs: -Infinity
     }
-    this.#known.set(ip, known)
-    return known
+    this.#states.set(ip, state)
+    return state
   }
 
   /** Ids of the nodes that are ready, in their order. This node knows about itself before it hears its own report. */
@@ -149,136 +148,136 @@ export class AddressKeeper {
       ready && (id !== self.id || this.#readiness.of(address.ip)?.ready !== false)).map(({ id }) => id)
   }
 
-  async #keep (one: AddressView, context: KeeperContext): Promise<void> {
-    const decision = this.#decide(one, context)
-    if (decision.type === 'hold') await this.#hold(one, context)
-    else if (decision.type === 'hand-over') await this.#handOver(one, decision.to, decision.reason, context)
-    else if (decision.type === 'take') await this.#take(one, decision.reason, context)
-    else await this.#leave(one, context)
+  async #keep (entry: AddressView, context: KeeperContext): Promise<void> {
+    const decision = this.#decide(entry, context)
+    if (decision.type === 'hold') await this.#hold(entry, context)
+    else if (decision.type === 'hand-over') await this.#handOver(entry, decision.to, decision.reason, context)
+    else if (decision.type === 'take') await this.#take(entry, decision.reason, context)
+    else await this.#leave(entry, context)
   }
 
-  #decide (one: AddressView, context: KeeperContext): Decision {
-    const { address, holderName, isHolderPresent } = one
+  #decide (entry: AddressView, context: KeeperContext): Decision {
+    const { address, holderName, isHolderPresent } = entry
     const { self: { id: self } } = context
-    const [known, now] = [this.#knowledge(one), bootMs()]
-    known.unheldSinceMs = isHolderPresent ? null : known.unheldSinceMs ?? now
-    const ready = this.#readyFor(one, context)
+    const [state, now] = [this.#stateOf(entry), bootMs()]
+    state.unheldSinceMs = isHolderPresent ? null : state.unheldSinceMs ?? now
+    const ready = this.#readyFor(entry, context)
     const isWatcher = isHolderPresent && ready.filter(id => id !== address.holder).slice(0, WATCHERS).includes(self)
-    const unheldMs = now - (known.unheldSinceMs ?? now)
+    const unheldMs = now - (state.unheldSinceMs ?? now)
     const problem = this.#readiness.of(address.ip)?.problem ?? ''
-    if (known.holder?.id !== address.holder) known.holder = { id: address.holder, sinceMs: now }
+    if (state.holder?.id !== address.holder) state.holder = { id: address.holder, sinceMs: now }
     // A new holder may have been silent before: it had nothing to confirm.
     const silentMs = isWatcher
-      ? silenceSince(this.#holders.silentMs(address.holder, context), now - known.holder.sinceMs)
+      ? silenceSince(this.#holders.silentMs(address.holder, context), now - state.holder.sinceMs)
       : null
     return decide({ self, address, ready, isHolderPresent, holderName, silentMs, unheldMs, problem })
   }
 
-  async #hold (one: AddressView, context: KeeperContext): Promise<void> {
-    const { address: { ip, former } } = one
-    const known = this.#knowledge(one)
+  async #hold (entry: AddressView, context: KeeperContext): Promise<void> {
+    const { address: { ip, former } } = entry
+    const state = this.#stateOf(entry)
     if (this.#readiness.isRejected(ip)) return
-    const isFree = former === '' || this.#isFree(one, known, context)
-    const isHere = await (isFree ? this.#renew(one, known) : this.#prepare(one, known)).catch((error: Error) => {
+    const isFree = former === '' || this.#isFree(entry, state, context)
+    const isHere = await (isFree ? this.#renew(entry, state) : this.#prepare(entry, state)).catch((error: Error) => {
       this.#readiness.reject(ip, error.message)
       context.log('error', `cannot add ${ip}: ${error.message}`)
       return false
     })
-    if (!isHere || known.place === null) return
-    void this.#assignments.keep(one.address, context, () => {
-      if (known.place === null || bootMs() > renewableUntil(known.readMs)) throw new Error('the lease has ended')
+    if (!isHere || state.binding === null) return
+    void this.#assignments.keep(entry.address, context, () => {
+      if (state.binding === null || bootMs() > renewableUntil(state.readMs)) throw new Error('the lease has ended')
     })
     await Promise.all([
-      this.#announceIfDue(one, known, known.place),
-      former === '' ? null : this.#write(one, { former: '' }, context)
+      this.#announceIfDue(entry, state, state.binding),
+      former === '' ? null : this.#write(entry, { former: '' }, context)
     ])
   }
 
   /** Find out where the address will be, so that it can be added at once. */
-  async #prepare ({ address }: AddressView, known: Knowledge): Promise<false> {
-    await this.#placeOf(address, known)
+  async #prepare ({ address }: AddressView, state: LocalState): Promise<false> {
+    await this.#bindingOf(address, state)
     return false
   }
 
   /** @returns whether this node has the address now */
-  async #renew ({ address }: AddressView, known: Knowledge): Promise<boolean> {
-    if (bootMs() - known.renewedMs < RENEW_MS) return true
+  async #renew ({ address }: AddressView, state: LocalState): Promise<boolean> {
+    if (bootMs() - state.renewedMs < RENEW_MS) return true
     const isNew = !isPresent(address.ip)
-    const place = await this.#placeOf(address, known)
-    const [nowMs, untilMs] = [bootMs(), renewableUntil(known.readMs)]
+    const binding = await this.#bindingOf(address, state)
+    const [nowMs, untilMs] = [bootMs(), renewableUntil(state.readMs)]
     if (nowMs + COMMAND_MS > untilMs) return false
     const [isRenewed] = await Promise.all([
-      renewAddress(address.ip, place, untilMs),
+      renewAddress(address.ip, binding, untilMs),
       // It is repeated, so a failure is no reason to give up the address.
-      isNew ? announce(address.ip, place, untilMs).catch(() => {}) : null
+      isNew ? announce(address.ip, binding, untilMs).catch(() => {}) : null
     ])
     if (!isRenewed) return false
-    known.renewedMs = nowMs
-    if (isNew) Object.assign(known, { addedMs: nowMs, announced: 0 })
+    state.renewedMs = nowMs
+    if (isNew) Object.assign(state, { addedMs: nowMs, announced: 0 })
     return true
   }
 
-  async #placeOf (address: Address, known: Knowledge): Promise<Place> {
-    known.place ??= await placeOf(address)
-    return known.place
+  async #bindingOf (address: Address, state: LocalState): Promise<Binding> {
+    state.binding ??= await bindingOf(address)
+    return state.binding
   }
 
-  async #announceIfDue ({ address: { ip } }: AddressView, known: Knowledge, place: Place): Promise<void> {
-    const [nowMs, untilMs] = [bootMs(), renewableUntil(known.readMs)]
-    if (nowMs - known.addedMs < (ANNOUNCE_MS[known.announced] ?? Infinity) || nowMs + COMMAND_MS > untilMs) return
-    known.announced++
-    await announce(ip, place, untilMs)
+  async #announceIfDue ({ address: { ip } }: AddressView, state: LocalState, binding: Binding): Promise<void> {
+    const [nowMs, untilMs] = [bootMs(), renewableUntil(state.readMs)]
+    if (nowMs - state.addedMs < (ANNOUNCE_MS[state.announced] ?? Infinity) || nowMs + COMMAND_MS > untilMs) return
+    state.announced++
+    await announce(ip, binding, untilMs)
   }
 
   /** Whether no other node can have an address any more. */
-  #isFree ({ address: { former, version } }: AddressView, known: Knowledge, context: KeeperContext): boolean {
+  #isFree ({ address: { former, version } }: AddressView, state: LocalState, context: KeeperContext): boolean {
     const nowMs = bootMs()
-    if (known.taken?.version !== version) known.taken = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }
-    const { taken } = known
-    if (former !== ANYBODY && taken.answer === null && nowMs - taken.askedMs >= RENEW_MS) {
-      taken.askedMs = nowMs
+    if (state.takeover?.version !== version) state.takeover = { version, seenMs: nowMs, answer: null, askedMs: -Infinity }
+    const { takeover } = state
+    if (former !== ANYBODY && takeover.answer === null && nowMs - takeover.askedMs >= RENEW_MS) {
+      takeover.askedMs = nowMs
       void context.silentMs({ id: former }).catch(() => null).then(silentMs => {
-        if (silentMs !== null) taken.answer ??= { atMs: bootMs(), silentMs }
+        if (silentMs !== null) takeover.answer ??= { atMs: bootMs(), silentMs }
       })
     }
-    return nowMs >= freeAt(taken)
+    return nowMs >= freeAt(takeover)
   }
 
-  #forgetPlace (one: AddressView): void {
-    Object.assign(this.#knowledge(one), { place: null, renewedMs: -Infinity })
-    this.#assignments.forget(one.address.ip)
+  #forgetBinding (entry: AddressView): void {
+    Object.assign(this.#stateOf(entry), { binding: null, renewedMs: -Infinity })
+    this.#assignments.forget(entry.address.ip)
   }
 
   /** The next holder prepares itself, while this node removes the address in `#leave`. */
-  async #handOver (one: AddressView, to: string | null, reason: string, context: KeeperContext): Promise<void> {
-    const former = one.address.former === '' ? context.self.id : ANYBODY
-    await this.#write(one, { holder: to ?? '', former, moveTo: '', reason, since: Date.now() }, context)
+  async #handOver (entry: AddressView, to: string | null, reason: string, context: KeeperContext): Promise<void> {
+    const former = entry.address.former === '' ? context.self.id : ANYBODY
+    await this.#write(entry, { holder: to ?? '', former, moveTo: '', reason, since: Date.now() }, context)
   }
 
-  async #take (one: AddressView, reason: string, context: KeeperContext): Promise<void> {
-    const { address } = one
+  async #take (entry: AddressView, reason: string, context: KeeperContext): Promise<void> {
+    const { address } = entry
     const next = { holder: context.self.id, former: formerAfterTake(address), moveTo: '', reason, since: Date.now() }
-    await this.#write(one, next, context)
+    await this.#write(entry, next, context)
   }
 
-  async #leave (one: AddressView, context: KeeperContext): Promise<void> {
-    const { address: { ip, former } } = one
-    const known = this.#knowledge(one)
-    this.#forgetPlace(one)
-    if (bootMs() >= known.foreignUntilMs) {
+  async #leave (entry: AddressView, context: KeeperContext): Promise<void> {
+    const { address: { ip, former } } = entry
+    const state = this.#stateOf(entry)
+    this.#forgetBinding(entry)
+    if (bootMs() >= state.foreignUntilMs) {
       await removeAddress(ip)
-      if (isPresent(ip)) known.foreignUntilMs = bootMs() + FOREIGN_MS
+      if (isPresent(ip)) state.foreignUntilMs = bootMs() + FOREIGN_MS
     }
     if (former === context.self.id && bootMs() - this.#startedMs > COMMAND_MS)
-      await this.#write(one, { former: '' }, context)
+      await this.#write(entry, { former: '' }, context)
   }
 
   /** Change the resource, unless another node was faster. */
-  async #write (one: AddressView, change: Partial<AddressDefinition>, { resources }: KeeperContext) {
-    const { row, address } = one
+  async #write (entry: AddressView, change: Partial<AddressDefinition>, { resources }: KeeperContext) {
+    const { row, address } = entry
     await resources.change({ id: row.id }, ({ definition }) =>
       definition['holder'] === address.holder && definition['former'] === address.former
         ? { definition: { ...definition, ...change } }
-        : {}, groundsOf(one, change))
+        : {}, explainChange(entry, change))
   }
 }

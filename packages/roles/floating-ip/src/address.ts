@@ -1,10 +1,10 @@
 /** The resource `address`: an IP address that one node has at a time, and which node that is. Pure. */
-
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { ADDRESS, type DefinitionOf, defineKind, readDefinition } from '@hivemind/contracts'
-import { ipFamily, type ResourceRow, withPort } from '@hivemind/role'
+import { ADDRESS, defineKind, type DefinitionOf, readDefinition } from '@hivemind/contracts'
+import { ipFamily, type ResourceRow } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import * as z from 'zod'
+
 
 /** The kind as the log checks it: with the providers of this release. */
 export const ADDRESSES = defineKind(ADDRESS.name, {
@@ -33,19 +33,13 @@ export function readAddress (
   return checkProblem(check) ?? { ...read, id, name, version }
 }
 
-function checkProblem (check: string): string | null {
+export function checkProblem (check: string): string | null {
   try {
     if (check !== '') parseProbe(check)
     return null
   } catch {
     return `check: expected http://HOST:PORT/PATH or tcp:HOST:PORT, found "${check.slice(0, 80)}"`
   }
-}
-
-/** A check as the log has it: nodes of release 0.1.1 read only `tcp://HOST:PORT`. */
-export function storedCheck (check: string): string {
-  const probe = check === '' || checkProblem(check) !== null ? null : parseProbe(check)
-  return probe?.type === 'tcp' ? `tcp://${withPort(probe.host, probe.port)}` : check
 }
 
 /** Parse an address with the length of its prefix, such as `203.0.113.10/24`. @throws {Error} when it is invalid */

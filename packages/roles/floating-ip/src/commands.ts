@@ -1,13 +1,14 @@
 /** `hivemind address`: commands that add, show, move and remove addresses. */
-
 import { CLOUD_NAMES } from '@hivemind/clouds'
 import { type Ask, type AskContext, type CommandInput, defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { ADDRESSES, parseAddress, storedCheck } from './address.ts'
+import { ADDRESSES, parseAddress } from './address.ts'
+import { storedCheck } from './compat.ts'
 import type { Config } from './config.ts'
 import { LEASE_MS } from './decisions.ts'
 import { problemOf } from './problems.ts'
 import { type AddressView, type View, writeProblem } from './view.ts'
+
 
 type ViewContext = AskContext<Config, View>
 

@@ -6,9 +6,13 @@
  * holder waits until the lease of the former one has ended, unless that one has removed the address.
  *
  * All times are milliseconds since the system started, suspension included, so no clock that is set matters.
+ *
+ * What has led to a change of an address, for `hivemind why`. Pure.
  */
 import { ANYBODY } from '@hivemind/contracts'
-import type { Address } from './address.ts'
+import type { WriteOptions } from '@hivemind/role'
+import type { Address, AddressDefinition } from './address.ts'
+import type { AddressView } from './view.ts'
 
 /** After the start of the last read that confirmed a holder, no node has the address on account of it. */
 export const LEASE_MS = 4_100
@@ -45,7 +49,7 @@ export interface FormerLease {
 export const freeAt = ({ seenMs, answer }: FormerLease): number =>
   Math.min(seenMs, answer === null ? Infinity : answer.atMs - answer.silentMs) + LEASE_MS + MARGIN_MS
 
-export interface Situation {
+export interface Observation {
   readonly self: string
   readonly address: Pick<Address, 'holder' | 'former' | 'moveTo'>
   /** Ids of the nodes that are ready to have it, in their order of preference. */
@@ -71,13 +75,13 @@ export type Decision =
   /** Do not have it. */
   | { readonly type: 'leave' }
 
-export function decide (situation: Situation): Decision {
-  const { self, address: { holder } } = situation
-  return holder === self ? decideAsHolder(situation) : decideAsOther(situation)
+export function decide (observation: Observation): Decision {
+  const { self, address: { holder } } = observation
+  return holder === self ? decideAsHolder(observation) : decideAsOther(observation)
 }
 
-function decideAsHolder (situation: Situation): Decision {
-  const { self, address: { moveTo }, ready, isHolderPresent, holderName, problem } = situation
+function decideAsHolder (observation: Observation): Decision {
+  const { self, address: { moveTo }, ready, isHolderPresent, holderName, problem } = observation
   if (moveTo !== self && ready.includes(moveTo))
     return { type: 'hand-over', to: moveTo, reason: 'an operator moved it' }
   if (ready.includes(self)) return { type: 'hold' }
@@ -88,8 +92,8 @@ function decideAsHolder (situation: Situation): Decision {
   return { type: 'hand-over', to: next, reason: `${holderName} was not ready: ${problem || 'it is drained'}` }
 }
 
-function decideAsOther (situation: Situation): Decision {
-  const { self, address: { holder, moveTo }, ready, isHolderPresent, holderName, silentMs, unheldMs } = situation
+function decideAsOther (observation: Observation): Decision {
+  const { self, address: { holder, moveTo }, ready, isHolderPresent, holderName, silentMs, unheldMs } = observation
   const others = ready.filter(id => id !== holder)
   const turn = moveTo === self && others.includes(self) ? 0 : others.indexOf(self)
   if (turn < 0) return { type: 'leave' }
@@ -104,3 +108,13 @@ function decideAsOther (situation: Situation): Decision {
 /** Which other nodes may still have the address when a node takes it. */
 export const formerAfterTake = ({ holder, former }: Pick<Address, 'holder' | 'former'>): string =>
   former === '' ? holder : ANYBODY
+
+/** A move has no cause if it follows from what the nodes have seen of each other. */
+export function explainChange (
+  { address, row, candidates, departure }: AddressView, { holder, reason }: Partial<AddressDefinition>
+): WriteOptions {
+  if (holder === undefined) return { cause: row.changedIndex, reason: 'no other node has it any more' }
+  const name = holder === '' ? 'no node' : candidates.find(({ id }) => id === holder)?.name ?? holder
+  const isOrdered = address.holder === '' || (holder !== '' && holder === address.moveTo)
+  return { cause: isOrdered ? row.changedIndex : departure, reason: `${name} gets it, because ${reason}` }
+}

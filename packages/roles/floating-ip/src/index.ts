@@ -2,12 +2,11 @@
  * The role `floating-ip`: IP addresses that one node has at a time, and another one when it fails. See
  * docs/how-to/floating-ip.md.
  */
-
 import { TOKEN_SECRETS } from '@hivemind/clouds'
 import { logSchemas, MACHINE } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
-import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
+import { ADDRESSES } from './address.ts'
 import { addressAsks, commands } from './commands.ts'
 import { config } from './config.ts'
 import { isPresent } from './interfaces.ts'
@@ -15,6 +14,7 @@ import { addressMetrics } from './metrics.ts'
 import { addressProblems } from './problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView, writeProblem } from './view.ts'
+
 
 const readiness = new ReadinessReports()
 const keeper = new AddressKeeper(readiness)

@@ -3,7 +3,6 @@
  *
  * Addresses of the role have a lifetime of seconds. Others are never touched.
  */
-
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { ipFamily } from '@hivemind/role'
@@ -12,6 +11,7 @@ import * as z from 'zod'
 import type { Address } from './address.ts'
 import { announcement } from './announcement.ts'
 import { COMMAND_MS, LIFETIME_S } from './decisions.ts'
+
 
 /** Numbers of the system call setitimer(2): Perl's own timers take whole seconds. */
 const SETITIMER: Readonly<Record<string, number>> = {
@@ -47,7 +47,7 @@ const interfaceList = z.array(z.looseObject({
 type Interface = z.output<typeof interfaceList>[number]
 
 /** Where an address is, or is to be. */
-export interface Place {
+export interface Binding {
   readonly interface: string
   readonly index: number
   readonly mac: string
@@ -85,7 +85,7 @@ const isOurs = ({ dynamic, valid_life_time: seconds }: Interface['addr_info'][nu
   dynamic && seconds <= LIFETIME_S
 
 /** Find the interface for an address. @throws when there is none, or something else has put the address there */
-export async function placeOf ({ ip, prefix, interface: name }: Wanted): Promise<Place> {
+export async function bindingOf ({ ip, prefix, interface: name }: Wanted): Promise<Binding> {
   const all = await listInterfaces()
   const other = all.find(({ addr_info: rows }) => rows.some(row => row.local === ip && !isOurs(row)))
   if (other !== undefined) throw new Error(`${ip} is on ${other.ifname} already, and this role did not put it there`)
@@ -118,14 +118,14 @@ export async function runUntil (untilMs: number, command: readonly string[]): Pr
  * @param untilMs - it is not changed after that time
  * @returns false if it was too late
  */
-export async function renewAddress (ip: string, { interface: name, prefix }: Place, untilMs: number): Promise<boolean> {
+export async function renewAddress (ip: string, { interface: name, prefix }: Binding, untilMs: number): Promise<boolean> {
   const lifetime = ['valid_lft', String(LIFETIME_S), 'preferred_lft', String(LIFETIME_S)]
   const options = ipFamily(ip) === 4 ? [] : ['nodad']
   return await runUntil(untilMs, ['ip', 'address', 'replace', `${ip}/${prefix}`, 'dev', name, ...lifetime, ...options])
 }
 
 /** Tell all neighbours that an address is here. @param untilMs - nothing is sent after that time */
-export async function announce (ip: string, { index, mac }: Place, untilMs: number): Promise<void> {
+export async function announce (ip: string, { index, mac }: Binding, untilMs: number): Promise<void> {
   if (!/^([\da-f]{2}:){5}[\da-f]{2}$/.test(mac)) return // Not an Ethernet interface: it has no neighbours to tell.
   await runUntil(untilMs, ['perl', '-e', SEND_FRAME, String(index), announcement(ip, mac)])
 }

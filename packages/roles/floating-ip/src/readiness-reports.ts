@@ -1,9 +1,9 @@
 /** Whether this node is ready for each address, as it publishes it for the others. */
-
 import type { Context } from '@hivemind/role'
 import { parseProbe, runProbe } from '@hivemind/system'
 import { interfaceProblem } from './interfaces.ts'
 import { type AddressView, READINESS, type Readiness, type View } from './view.ts'
+
 
 /** A check has failed when it fails so often in a row. */
 const FAILURES = 2

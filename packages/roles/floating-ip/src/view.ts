@@ -1,9 +1,9 @@
 /** What the role reads from the state of the cluster: addresses, and the nodes that may have them. Pure. */
-
 import { hash } from 'node:crypto'
 import { ANYBODY, isLeaving, isUnreached, MACHINE, pickFields, readRows } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow, RoleState } from '@hivemind/role'
-import { ADDRESSES, type Address, readAddress } from './address.ts'
+import { type Address, ADDRESSES, readAddress } from './address.ts'
+
 
 /** Topic on which each node publishes whether it is ready for each IP address. */
 export const READINESS = 'addresses'

@@ -2,7 +2,8 @@
 
 import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
-import { parseAddress, readAddress, storedCheck } from '../src/address.ts'
+import { parseAddress, readAddress } from '../src/address.ts'
+import { storedCheck } from '../src/compat.ts'
 
 t.test('an address is read with the length of its prefix', async t => {
   t.same(parseAddress('203.0.113.10/24'), { ip: '203.0.113.10', prefix: 24 })

@@ -1,7 +1,7 @@
 /** What a move of an address names as its cause. */
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { groundsOf } from '../src/causes.ts'
+import { explainChange } from '../src/decisions.ts'
 import { READINESS, selectView } from '../src/view.ts'
 
 const row = (kind: string, name: string, changedIndex: number, definition: ResourceRow['definition']): ResourceRow =>
@@ -17,7 +17,7 @@ function groundsFor (held: object, a: Partial<MemberRow> = {}, state = 'ready') 
       row('machine', 'a', 6, { state })
     ]
   })
-  return address && groundsOf(address, { holder: 'Nb', reason: 'a was lost' })
+  return address && explainChange(address, { holder: 'Nb', reason: 'a was lost' })
 }
 
 t.test('a move follows from an order, or from what has taken its holder away', async t => {

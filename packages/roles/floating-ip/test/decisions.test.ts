@@ -2,24 +2,24 @@
 import { ANYBODY } from '@hivemind/contracts'
 import t from 'tap'
 import {
-  type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, renewableUntil, type Situation
+  type Decision, decide, formerAfterTake, freeAt, LEASE_MS, LIFETIME_S, renewableUntil, type Observation
 } from '../src/decisions.ts'
 
-const base: Situation = {
+const base: Observation = {
   self: 'a', address: { holder: 'a', former: '', moveTo: '' }, ready: ['a', 'b', 'c'], isHolderPresent: true,
   holderName: 'node-a', problem: '', silentMs: null, unheldMs: 0
 }
-const heldBy = (holder: string, over: Partial<Situation> = {}): Situation =>
+const heldBy = (holder: string, over: Partial<Observation> = {}): Observation =>
   ({ ...base, address: { ...base.address, holder }, holderName: `node-${holder}`, ...over })
 
 const hold: Decision = { type: 'hold' }
 const leave: Decision = { type: 'leave' }
 const take = (reason: string): Decision => ({ type: 'take', reason })
 const handOver = (to: string | null, reason: string): Decision => ({ type: 'hand-over', to, reason })
-const movedTo = (moveTo: string): Situation => ({ ...base, address: { ...base.address, moveTo } })
-const free: Partial<Situation> = { isHolderPresent: false, holderName: '' }
+const movedTo = (moveTo: string): Observation => ({ ...base, address: { ...base.address, moveTo } })
+const free: Partial<Observation> = { isHolderPresent: false, holderName: '' }
 
-const TABLE: ReadonlyArray<readonly [what: string, Situation, Decision]> = [
+const TABLE: ReadonlyArray<readonly [what: string, Observation, Decision]> = [
   ['a holder that is ready keeps it', base, hold],
   ['a holder that is not ready hands over to the first that is',
     heldBy('a', { ready: ['c', 'b'], problem: 'no nginx' }), handOver('c', 'node-a was not ready: no nginx')],

@@ -9,9 +9,9 @@
 import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { replaceFileSync } from '@hivemind/system'
-import { makeSessionDirectory } from './ssh-proxy/accounting-files.ts'
+import { makeSessionDirectory } from './ssh-proxy/accounting/journal.ts'
+import { serveRequests } from './ssh-proxy/gate/control-socket.ts'
 import { Gate, log } from './ssh-proxy/gate/gate.ts'
-import { serveQuestions } from './ssh-proxy/gate/questions.ts'
 import {
   digestOf, FILES, LISTENER_VERSION, type ListenerSettings, type ListenerState, readState
 } from './ssh-proxy/sessions.ts'
@@ -92,5 +92,5 @@ process.on('SIGTERM', () => {
 })
 makeSessionDirectory()
 listener.gate.adopt(readState()?.connections ?? [])
-serveQuestions(listener.gate)
+serveRequests(listener.gate)
 listener.apply()

@@ -5,8 +5,8 @@ import t from 'tap'
 import {
   countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, publishedUsage, usageFact, usageFacts
 } from '../src/shared/accounting.ts'
-import { Accounting } from '../src/ssh-proxy/accounting-files.ts'
-import { parseSockets } from '../src/ssh-proxy/accounting-session.ts'
+import { Accounting } from '../src/ssh-proxy/accounting/journal.ts'
+import { parseSockets } from '../src/ssh-proxy/accounting/socket-counters.ts'
 
 const NOW = Date.parse('2030-01-15T12:00:00Z') // A Tuesday.
 const DAY_MS = 86_400_000

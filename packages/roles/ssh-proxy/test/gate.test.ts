@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expireForwards, logForward } from '../src/ssh-proxy/gate/forward-log.ts'
+import { expireForwards, logForward } from '../src/ssh-proxy/gate/logs.ts'
 import { applyKeys, makeGate, visit, writeKeys } from './gate.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hivemind-gate-'))

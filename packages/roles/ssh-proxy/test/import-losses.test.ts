@@ -1,7 +1,7 @@
 /** An import loses and merges nothing without saying so. */
 import t from 'tap'
-import { planImport } from '../src/accounts/import-plan.ts'
-import { readUserFile } from '../src/accounts/user-file.ts'
+import { planImport } from '../src/accounts/import/plan.ts'
+import { readUserFile } from '../src/accounts/import/user-file.ts'
 import { expiryTime, parseExpiry } from '../src/shared/expiry.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'
 import { ADA, BOB, RSA } from './keys.ts'

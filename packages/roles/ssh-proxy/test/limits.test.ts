@@ -3,7 +3,7 @@ import t from 'tap'
 import { decideAccess } from '../src/shared/access.ts'
 import { sourceOf } from '../src/shared/address-ranges.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'
-import { type Client, DEFAULT_LIMITS, decideEntry, sessionRefusal } from '../src/ssh-proxy/gate/limits.ts'
+import { type Client, DEFAULT_LIMITS, decideEntry, sessionRefusal } from '../src/ssh-proxy/limits.ts'
 import { authorizedKeys, refusedKeys, withoutPatterns } from '../src/ssh-proxy/sshd/files.ts'
 import { ADA } from './keys.ts'
 

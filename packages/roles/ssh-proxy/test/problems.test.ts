@@ -1,8 +1,8 @@
 /** The problems of a proxy, as a table. */
 import t from 'tap'
-import { proxyProblems, type Situation } from '../src/ssh-proxy/problems.ts'
+import { proxyProblems, type ProxyHealth } from '../src/ssh-proxy/problems.ts'
 
-const CASES: ReadonlyArray<readonly [string, Partial<Situation>, RegExp]> = [
+const CASES: ReadonlyArray<readonly [string, Partial<ProxyHealth>, RegExp]> = [
   ['a proxy that serves', {}, /^$/],
   ['one without a quorum at its start', { isWaiting: true }, /^users-not-applied node\/a: .*quorum/],
   ['one whose port is in use', { failure: 'EADDRINUSE' }, /^users-not-applied node\/a: .*EADDRINUSE$/],

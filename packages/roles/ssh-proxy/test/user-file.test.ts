@@ -1,8 +1,8 @@
 /** Users in the files that people have, and what an import of them writes. */
 import fc from 'fast-check'
 import t from 'tap'
-import { planImport } from '../src/accounts/import-plan.ts'
-import { readUserFile } from '../src/accounts/user-file.ts'
+import { planImport } from '../src/accounts/import/plan.ts'
+import { readUserFile } from '../src/accounts/import/user-file.ts'
 import { parseExpiry } from '../src/shared/expiry.ts'
 import { bytesIn, parseQuota, periodAt, quotaText } from '../src/shared/quota.ts'
 import { NEW_USER, type User } from '../src/shared/user.ts'

@@ -49,8 +49,8 @@ async function checkUsers (users: readonly User[], context: AccountsContext, are
   const { view } = context
   const isComplete = view.present.missing().length === 0
   const found: User[] = []
-  for (const [at, user] of users.entries()) {
-    if (at % CHECKED_AT_ONCE === CHECKED_AT_ONCE - 1) await nextTurn()
+  for (const [index, user] of users.entries()) {
+    if (index % CHECKED_AT_ONCE === CHECKED_AT_ONCE - 1) await nextTurn()
     if (suspensionChange(user, usageFor(user, view), isComplete, Date.now()) !== null) found.push(user)
   }
   const left = found.values()
@@ -78,7 +78,7 @@ async function change (
       view.present.reportersOf(user, period, Date.now()))
   const expected = fieldsFor(known)
   if (expected === null) return
-  const grounds = {
+  const explanation = {
     cause: isChanged ? view.rows.get(id)?.changedIndex : undefined,
     reason: expected.suspended === '' ? 'the suspension has ended' : `the user is suspended (${expected.suspended})`
   }
@@ -87,7 +87,7 @@ async function change (
     // The opposite change has another reason, and follows with the next check.
     const isExpected = fields !== null && (fields.suspended === '') === (expected.suspended === '')
     return isExpected ? { definition: { ...present.definition, ...fields } } : null
-  }, grounds)
+  }, explanation)
   const { name, suspended } = userOf(row)
   context.log('info', suspended === '' ? `${name} has access again` : `suspended ${name}: ${suspended}`)
   if (suspended !== '') await announceWithdrawn([row], context)

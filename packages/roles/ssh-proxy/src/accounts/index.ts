@@ -4,11 +4,10 @@
  *
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
-
 import { logSchemas, USER } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
+import { OWN_PERIODS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
-import { OWN_PERIODS } from '../shared/admission.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
@@ -19,6 +18,7 @@ import { userMetrics } from './metrics.ts'
 import { usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage-log.ts'
 import { trackAccounts } from './view.ts'
+
 
 export const role = defineRole({
   name: 'accounts',
@@ -41,7 +41,7 @@ export const role = defineRole({
     compaction: { ms: 600_000, run: compactUsage }
   },
   schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
-  problems: ({ view }) => usageProblems(view.present.situation()),
+  problems: ({ view }) => usageProblems(view.present.reportHealth()),
   metrics: ({ view }) => userMetrics(view.users, Date.now()),
   asks: userAsks,
   commands: userCommands

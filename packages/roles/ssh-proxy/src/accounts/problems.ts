@@ -1,7 +1,7 @@
 /** Nodes whose reports of usage are missing, or cannot be true. No problem is about a user. Pure. */
 import type { Problem } from '@hivemind/role'
 
-export interface Situation {
+export interface ReportHealth {
   /** Names of nodes whose usage is unknown, if anybody has a quota. */
   readonly missing: readonly string[]
   /** Names of nodes that report more than they can have moved. */
@@ -9,7 +9,7 @@ export interface Situation {
   readonly megabits: number
 }
 
-export const usageProblems = ({ missing, exaggerating, megabits }: Situation): readonly Problem[] => [
+export const usageProblems = ({ missing, exaggerating, megabits }: ReportHealth): readonly Problem[] => [
   ...exaggerating.map((node): Problem => ({
     type: 'false-report', object: `node/${node}`, severity: 'warning', adminOnly: true,
     cause: `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,

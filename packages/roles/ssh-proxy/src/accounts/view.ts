@@ -1,38 +1,23 @@
 /** What the role `accounts` needs from the state of the cluster: users, and what they have moved on all nodes. Pure. */
 import { USER } from '@hivemind/contracts'
 import {
-  type Context,
-  type FeedRow,
-  type MemberRow,
-  type MissingFacts,
-  missing,
-  type ResourceRow,
-  type RoleFact,
-  type StateChanges,
-  type StateTracker
+  type Context, type FeedRow, type MemberRow, missing, type MissingFacts, type ResourceRow, type RoleFact,
+  type StateChanges, type StateTracker
 } from '@hivemind/role'
 import * as z from 'zod'
+import { upgradeProblem } from '../compat.ts'
 import type { TargetSettings } from '../shared/access.ts'
 import { periodStarts, USAGE, usageFact } from '../shared/accounting.ts'
-import { ownPeriodsOf, upgradeProblem } from '../shared/admission.ts'
+import { ownPeriodsOf } from '../shared/admission.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../shared/quota.ts'
-import { USERS, type User, userOf } from '../shared/user.ts'
+import { type User, userOf, USERS } from '../shared/user.ts'
 import type { Config } from './config.ts'
-import type { Situation } from './problems.ts'
+import type { ReportHealth } from './problems.ts'
 import { MEGABITS_MAX, ReportLimit } from './report-limit.ts'
-import { expiredResets, planReset, type Reset, readReset, usageSince } from './resets.ts'
 import {
-  addUp,
-  type Compaction,
-  type NodeUsage,
-  planCompaction,
-  planSave,
-  readUsage,
-  type SavedUsage,
-  USAGE_KIND,
-  type UserBytes,
-  usageByNode
+  addUp, type Compaction, expiredResets, type NodeUsage, planCompaction, planReset, planSave, readReset, readUsage,
+  type Reset, type SavedUsage, USAGE_KIND, usageByNode, usageSince, type UserBytes
 } from './usage-log.ts'
 
 export interface AccountsView {
@@ -40,7 +25,7 @@ export interface AccountsView {
   /** The present resources of the users by id, to change them. */
   readonly rows: ReadonlyMap<string, ResourceRow>
   /** The present state, which is no part of the view: usage comes every few seconds, and is looked at then. */
-  readonly present: PresentUsage
+  readonly present: LiveUsage
   readonly allowances: AllowanceQueue
   /** @throws if a node of the previous release would misread one of these users */
   readonly requireUnderstood: (users: Parameters<typeof upgradeProblem>[0]) => void
@@ -50,7 +35,7 @@ export type AccountsContext = Context<unknown, AccountsView>
 
 export interface Reporter { readonly node: string, readonly bytes: number }
 
-export interface PresentUsage {
+export interface LiveUsage {
   /** Settings in which the same users have targets as in those of the proxies. */
   readonly targets: () => TargetSettings
   /** What a user has moved on all nodes since the last reset, by day. */
@@ -64,7 +49,7 @@ export interface PresentUsage {
   readonly proxies: () => number
   /** Count the reports that were held back, if their time has come. */
   readonly admitHeld: () => void
-  readonly situation: () => Situation
+  readonly reportHealth: () => ReportHealth
   /** Nodes whose usage is unknown or may be out of date. */
   readonly missing: () => readonly MissingFacts[]
   /** What to write to the log now, so that usage outlives its node: one node after the other, since each takes time. */
@@ -120,7 +105,7 @@ const userBytes = z.object({ bytes: z.number().min(0), days: z.record(z.string()
 const groupsWithTargets = z.array(z.string()).nullable()
 const ANY_TARGET = ['*:*']
 
-class UsageTable implements PresentUsage {
+class UsageTable implements LiveUsage {
   readonly #users: ReadonlyMap<string, User>
   readonly #members = new Map<string, MemberRow>()
   readonly #published = new Map<string, FeedRow>()
@@ -204,7 +189,7 @@ class UsageTable implements PresentUsage {
 
   #heldRows (): readonly FeedRow[] { return [...this.#limit.held].flatMap(node => this.#published.get(node) ?? []) }
 
-  readonly situation = (): Situation => ({
+  readonly reportHealth = (): ReportHealth => ({
     missing: [...this.#users.values()].some(({ quota }) => quota !== '') ? this.missing().map(({ name }) => name) : [],
     exaggerating: this.#heldRows().map(({ origin }) => this.#nameOf(origin)), megabits: this.#megabits
   })

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isAdmitted } from './admission.ts'
 import { expiryTime } from './expiry.ts'
-import { type PublicKey, parsePublicKeys } from './public-key.ts'
+import { parsePublicKeys, type PublicKey } from './public-key.ts'
 import type { User } from './user.ts'
 
 /** What the proxies allow a user. */
@@ -35,7 +35,7 @@ const NAME = /^[a-z0-9_][a-z0-9._-]{0,62}$/
 export function decideAccess (
   users: readonly User[], settings: TargetSettings, now: number
 ): readonly Access[] {
-  const changed = redecide(users, settings, now)
+  const changed = updateLastResult(users, settings, now)
   if (changed !== null) return changed
   const owners = new Map<string, string>()
   const access = users.toSorted((one, other) => one.name < other.name ? -1 : 1)
@@ -62,12 +62,12 @@ const lastResults = new WeakMap<TargetSettings, {
 }>()
 
 /** @returns null when more changed than single users, whose keys are the same */
-function redecide (users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
+function updateLastResult (users: readonly User[], settings: TargetSettings, now: number): readonly Access[] | null {
   const last = lastResults.get(settings)
   if (last === undefined || last.users.length !== users.length || now < last.from || now >= last.until) return null
   const access = [...last.access]
-  for (const [at, user] of users.entries()) {
-    const before = last.users[at]
+  for (const [index, user] of users.entries()) {
+    const before = last.users[index]
     if (user === before) continue
     const decision = before === undefined ? undefined : decisions.get(before)
     if (decision === undefined || user.id !== before?.id || user.name !== before.name) return null
@@ -90,12 +90,12 @@ interface Decision {
 }
 
 /** A change of one user must not cost reading and deciding about thousands. */
-const known = new WeakMap<User, ReadKeys>()
+const parsedKeys = new WeakMap<User, ReadKeys>()
 const decisions = new WeakMap<User, Decision>()
 
 /** All keys of a user, also those that belong to another one. */
 export function keysOf (user: User): ReadKeys {
-  const before = known.get(user)
+  const before = parsedKeys.get(user)
   if (before !== undefined) return before
   const problems: string[] = []
   const keys = new Map<string, PublicKey>()
@@ -105,7 +105,7 @@ export function keysOf (user: User): ReadKeys {
     } catch (error) { problems.push((error as Error).message) }
   }
   const read = { keys: [...keys.values()], problems }
-  known.set(user, read)
+  parsedKeys.set(user, read)
   return read
 }
 

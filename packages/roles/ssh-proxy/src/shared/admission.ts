@@ -3,11 +3,11 @@
  *
  * Pure: a node and the holder of the role `accounts` decide alike.
  */
-
 import { formatDecimalSize } from '@hivemind/system'
 import { expiryTime } from './expiry.ts'
 import { bytesIn, type DailyBytes, namesFirstDay, type OwnPeriods, parseQuota, periodAt } from './quota.ts'
 import type { User } from './user.ts'
+
 
 /** `until`: when that ends by itself, in milliseconds; Infinity for never. */
 export type Admission =
@@ -46,12 +46,3 @@ export const ownPeriodsOf = (users: readonly User[]): OwnPeriods => new Map(user
   const limit = namesFirstDay(quota) ? quotaOf(quota) : null
   return limit === null || limit === 'invalid' ? [] : [[name, limit.period]]
 }))
-
-/** Release 0.1.2 lacks this capability, and would suspend a user whose quota names a first day. */
-export const OWN_PERIODS = 'accounts.own-periods/1'
-
-/** @returns why these users cannot be written yet; null if they can */
-export const upgradeProblem = (
-  users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>, capabilities: readonly string[]
-): string | null => capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? '')) ? null
-  : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'

@@ -53,7 +53,7 @@ function partsOf (date: string): Parts {
   const words = date.toLowerCase().split(/[\s,.-]+/)
   const named = words.findIndex(word => MONTHS.includes(word.slice(0, 3)))
   const numbers = words
-    .filter((_, at) => at !== named)
+    .filter((_, index) => index !== named)
     .map(word => Number(/^(\d{1,4})(?:st|nd|rd|th)?$/.exec(word)?.[1]))
   if (named === -1 || numbers.length !== 2) throw noDate(date)
   const [first = 0, second = 0] = numbers

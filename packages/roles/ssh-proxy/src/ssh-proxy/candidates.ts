@@ -52,7 +52,7 @@ const headroomOf = ({ used, capacity }: Candidate): number => Math.floor(capacit
  */
 function withRoomForShare (nodes: readonly Candidate[], room: number): readonly Candidate[] {
   const headrooms = nodes.map(headroomOf).sort((one, other) => other - one)
-  const bursts = headrooms.map((headroom, at) => Math.min(room, headroom * (at + 1)))
+  const bursts = headrooms.map((headroom, index) => Math.min(room, headroom * (index + 1)))
   const least = headrooms[bursts.lastIndexOf(Math.max(...bursts))] ?? 0
   return nodes.filter(node => headroomOf(node) >= least)
 }

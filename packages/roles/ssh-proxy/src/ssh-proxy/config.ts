@@ -2,8 +2,8 @@
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
 import { GROUP } from '../shared/access.ts'
-import { DEFAULT_LIMITS, PENDING_MAX } from './gate/limits.ts'
 import { isDeniable, isTarget } from './gate/targets.ts'
+import { DEFAULT_LIMITS, PENDING_MAX } from './limits.ts'
 
 const target = z.string().refine(isTarget, {
   error: ({ input }) =>

@@ -2,25 +2,25 @@
  * The role `ssh-proxy`: each node runs an sshd of its own, through which the users of the cluster forward connections
  * to permitted targets. See docs/how-to/ssh-proxy.md.
  */
-
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
+import { upgradeProblem } from '../compat.ts'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
-import { upgradeProblem } from '../shared/admission.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
-import { USERS, userOf } from '../shared/user.ts'
+import { userOf, USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { SESSIONS } from './candidates.ts'
 import { reportAsks, reportCommands } from './commands.ts'
-import { addressOf, config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
-import { expireForwards } from './gate/forward-log.ts'
+import { addressOf, config } from './config.ts'
+import { expireForwards } from './gate/logs.ts'
 import { SshProxy } from './proxy.ts'
 import { NODE_OPTIONS, scriptPath } from './scripts.ts'
 import { readState } from './sessions.ts'
 import { PROGRAM } from './statistics.ts'
 import { trackView } from './view.ts'
+
 
 const proxy = new SshProxy()
 

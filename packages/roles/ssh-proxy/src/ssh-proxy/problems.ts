@@ -2,7 +2,7 @@
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 
-export interface Situation {
+export interface ProxyHealth {
   readonly node: string
   /** Whether it admits nobody until a quorum has confirmed the users. */
   readonly isWaiting: boolean
@@ -29,7 +29,7 @@ export function proxyProblems ({
   areAllFull,
   lacksTargets,
   partlyClosed
-}: Situation): readonly Problem[] {
+}: ProxyHealth): readonly Problem[] {
   const problems: Problem[] = []
   if (isWaiting || failure !== '') {
     problems.push({

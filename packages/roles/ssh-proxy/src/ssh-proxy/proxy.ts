@@ -1,5 +1,4 @@
 /** Applies users to the sshd of this node, and tells others about it: which users it has, and how full it is. */
-
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -14,11 +13,12 @@ import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
 import { digestOf, endSession, FILES, LISTENER_VERSION, type ListenerSettings, readState } from './sessions.ts'
 import { authorizedKeys, linesOf, linesOfPresentKeys, refusedKeys, withoutPatterns } from './sshd/files.ts'
+import { prepareAccounts, removeAccounts } from './sshd/login.ts'
 import { SshdSetup } from './sshd/setup.ts'
 import { PROGRAM, Statistics } from './statistics.ts'
-import { prepareAccounts, removeAccounts } from './system-accounts/login.ts'
 import { removePamService } from './system-accounts/pam.ts'
-import type { View } from './view.ts'
+import type { SyncFacts, View } from './view.ts'
+
 
 const APPLY_MS = 5_000
 const POLL_MS = 10
@@ -26,18 +26,6 @@ const POLL_MS = 10
 const ACCOUNTS_RETRY_MS = 60_000
 
 type ProxyContext = Context<Config, View>
-
-/** What a node has applied. */
-export interface SyncFacts {
-  /** Log index up to which it has applied users. */
-  readonly index: number
-  /** Equal on nodes that allow the same. */
-  readonly digest: string
-  readonly users: number
-  readonly allowed: number
-  /** Why it could not apply later ones; empty when it could. */
-  readonly problem: string
-}
 
 const digests = new WeakMap<Access, string>()
 

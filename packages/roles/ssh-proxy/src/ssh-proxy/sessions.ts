@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny, sendSignal, statOf } from '@hivemind/system'
-import type { Limits } from './gate/limits.ts'
+import type { Limits } from './limits.ts'
 
 export interface Connection {
   /** Unique, also over restarts. */

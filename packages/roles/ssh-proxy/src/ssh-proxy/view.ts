@@ -1,19 +1,30 @@
 /** What the role needs from the state of the cluster: users, what other nodes have applied, and this machine. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import {
-  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, POOL, pickFields,
+  type AdminNetwork, adminNetworksIn, type DefinitionOf, isLeaving, isUnreached, type Kind, MACHINE, pickFields, POOL,
   readRows, USER
 } from '@hivemind/contracts'
 import {
   addressesOf, type FeedRow, type MemberRow, missing, type ResourceRow, type RoleState, type StateChanges,
   type StateTracker
 } from '@hivemind/role'
-import { USERS, type User, userOf } from '../shared/user.ts'
+import { type User, userOf, USERS } from '../shared/user.ts'
 import { type Candidate, candidatesOf, type Load, SESSIONS } from './candidates.ts'
-import type { SyncFacts } from './proxy.ts'
 
 const MACHINE_STATE = pickFields(MACHINE, 'pool', 'state', 'reached', 'spare')
 const POOL_CAPACITY = pickFields(POOL, 'connections', 'freeLow')
+
+/** What a node has applied. */
+export interface SyncFacts {
+  /** Log index up to which it has applied users. */
+  readonly index: number
+  /** Equal on nodes that allow the same. */
+  readonly digest: string
+  readonly users: number
+  readonly allowed: number
+  /** Why it could not apply later ones; empty when it could. */
+  readonly problem: string
+}
 
 /** What a node has applied; null when that is unknown. */
 export interface NodeRow { readonly name: string, readonly reachable: boolean, readonly facts: SyncFacts | null }

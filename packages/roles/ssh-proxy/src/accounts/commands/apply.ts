@@ -7,7 +7,7 @@ import { fieldProblem, onlyDisables, ownKeys, problemOfName } from '../../shared
 import { NEW_USER, type User, userName } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
-import { changeOf } from '../import-plan.ts'
+import { changeOf } from '../import/plan.ts'
 import type { AccountsView } from '../view.ts'
 
 const order = z.strictObject({
@@ -38,12 +38,12 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(input, async (give
   const results = await context.proposeAll(steps.map(step => factOf(step, given.tags)))
   const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
   if (unknown !== undefined) throw unknown // These may be written, so they must not be listed as refused.
-  await announceWithdrawn(steps.flatMap(({ row, settings }, at) =>
-    row === undefined || settings?.enabled === true || results[at]?.error !== undefined
+  await announceWithdrawn(steps.flatMap(({ row, settings }, index) =>
+    row === undefined || settings?.enabled === true || results[index]?.error !== undefined
       ? []
       : [{ id: row.id, version: row.version + 1 }]), context)
-  const refused = steps.flatMap(({ name }, at) => {
-    const error = results[at]?.error
+  const refused = steps.flatMap(({ name }, index) => {
+    const error = results[index]?.error
     return error === undefined ? [] : [{ name, problem: error.message }]
   })
   return { refused, isWritten: true } satisfies UserBatchAnswer

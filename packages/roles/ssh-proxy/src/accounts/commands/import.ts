@@ -1,14 +1,14 @@
 /** `hivemind user import`: writes the users of a file. */
-
 import { randomBytes } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { USER } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
 import { resetUsage } from '../enforcement.ts'
-import { type ImportStep, planImport } from '../import-plan.ts'
-import { type FileProblem, readUserFile } from '../user-file.ts'
+import { type ImportStep, planImport } from '../import/plan.ts'
+import { type FileProblem, readUserFile } from '../import/user-file.ts'
 import type { AccountsView } from '../view.ts'
+
 
 /** Refused lines that the answer lists, and notes. */
 const LISTED_MAX = 1_000
@@ -32,8 +32,8 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
   const results = dryRun ? [] : await context.proposeAll(plan.steps.map(step => factOf(step, rows)))
   const unknown = results.find(({ error }) => error?.details.changed === 'unknown')?.error
   if (unknown !== undefined) throw unknown // These users may exist, so they must not be listed as refused.
-  for (const [at, { line, name, user }] of plan.steps.entries()) {
-    const error = results[at]?.error
+  for (const [index, { line, name, user }] of plan.steps.entries()) {
+    const error = results[index]?.error
     if (error !== undefined) refused.push({ line, name, problem: error.message })
     else count[user === null ? 'created' : 'changed']++
   }

@@ -1,20 +1,58 @@
-/** Commands of `hivemind user` that change the users of the proxies. Only the role `accounts` may do that. */
+/**
+ * Commands of `hivemind user` that change the users of the proxies. Only the role `accounts` may do that.
+ *
+ * `hivemind user usage`: what users have moved.
+ */
 import { USER, type UserDefinition } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound } from '@hivemind/role'
+import { formatDecimalSize } from '@hivemind/system'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
 import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
-import { parseQuota, quotaText } from '../../shared/quota.ts'
-import { NEW_USER, userName as name, USER_COLUMNS, type User, unknownUser, userOf } from '../../shared/user.ts'
+import { bytesIn, parseQuota, periodAt, quotaText } from '../../shared/quota.ts'
+import { NEW_USER, unknownUser, type User, USER_COLUMNS, userName as name, userOf } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
-import { changeOf } from '../import-plan.ts'
-import { expected, linesOf } from '../user-file.ts'
+import { changeOf } from '../import/plan.ts'
+import { expected, linesOf } from '../import/user-file.ts'
+import { reportersText } from '../suspension.ts'
 import type { AccountsContext, AccountsView } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
-import { usageAsk, usageCommand } from './usage.ts'
+
+/** What a user has moved, and how much is left. */
+function usageRow (user: User, { present }: AccountsView, now: number) {
+  const days = present.usageOf(user)
+  const quota = user.quota === '' ? null : parseQuota(user.quota)
+  const period = quota?.period ?? 'month'
+  const bytes = bytesIn(period, days, now)
+  return {
+    name: user.name, used: formatDecimalSize(bytes), bytes, quota: user.quota, quotaBytes: quota?.bytes ?? null,
+    left: quota === null ? '' : formatDecimalSize(Math.max(0, quota.bytes - bytes)), period,
+    until: new Date(periodAt(period, now).end).toISOString().slice(0, 10),
+    'reported-by': reportersText(present.reportersOf(user, period, now)),
+    days: Object.fromEntries(Object.entries(days).sort())
+  }
+}
+
+export const usageAsk: Ask<unknown, AccountsView> = defineAsk(z.strictObject({
+  name: z.string().max(63).optional().describe('Name of the user; by default all who have a quota or moved anything.')
+}), ({ name }, { view }) => {
+  const users = view.users.toSorted((one, other) => one.name < other.name ? -1 : 1)
+  const now = Date.now()
+  if (name === undefined) return users.map(user => ({ ...usageRow(user, view, now), days: undefined }))
+    .filter(({ quota, bytes }) => quota !== '' || bytes > 0)
+  const user = users.find(user => user.name === name)
+  if (user === undefined) throw unknownUser(name)
+  return usageRow(user, view, now)
+}, { reads: true })
+
+export const usageCommand: CommandInput = {
+  about: 'Show what users have moved, and their quotas.', arguments: ['name'],
+  columns: ['name', 'used', 'quota', 'left', 'until', 'reported-by'],
+  examples: ['hivemind user usage', 'hivemind user usage ada -o json']
+}
 
 const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub file; several on lines of their own.')
 const groups = z.array(z.string().max(63)).max(64)

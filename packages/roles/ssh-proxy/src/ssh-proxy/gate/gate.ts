@@ -7,19 +7,18 @@ import { createInterface } from 'node:readline'
 import type { AdminNetwork } from '@hivemind/contracts'
 import { readIfAny } from '@hivemind/system'
 import { isFrom, sourceOf } from '../../shared/address-ranges.ts'
-import { recordUser, sessionFile } from '../accounting-files.ts'
-import { endpointOf, SHELL, sessionArguments } from '../accounting-session.ts'
+import { recordUser, sessionFile } from '../accounting/journal.ts'
+import { endpointOf, sessionArguments, SHELL } from '../accounting/socket-counters.ts'
+import { type Client, decideEntry, DEFAULT_LIMITS, type Limits, sessionRefusal } from '../limits.ts'
 import {
   type Connection, endSession, FILES, type ListenerSettings, makeRuntimeDirectory, startOf
 } from '../sessions.ts'
 import { explainsRefusals, type PamService } from '../system-accounts/pam.ts'
+import type { RequestHandlers } from './control-socket.ts'
 import { coverNames, mayConnect, ownAddresses } from './destinations.ts'
-import { logForward } from './forward-log.ts'
 import { GUARD_COMMAND } from './guard.ts'
 import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lines.ts'
-import { type Client, DEFAULT_LIMITS, decideEntry, type Limits, sessionRefusal } from './limits.ts'
-import { logLogin } from './login-log.ts'
-import type { Answers } from './questions.ts'
+import { logForward, logLogin } from './logs.ts'
 import { denies, hasManyHosts, isPattern, isUnchecked, lostTargets, parseTarget, type Target } from './targets.ts'
 
 /** How often it looks whether connections of an earlier listener have ended, which it gets no event for. */
@@ -46,7 +45,7 @@ interface Session extends Connection, Client {
   isProven?: boolean
 }
 
-export class Gate implements Answers {
+export class Gate implements RequestHandlers {
   #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
   #sshd: PamService = FILES.sshd
   #guards = false

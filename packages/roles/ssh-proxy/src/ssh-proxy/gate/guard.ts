@@ -8,7 +8,7 @@
  * It is written in Perl, because Node cannot make these system calls, and would need 30 MB for each session.
  */
 import { run } from '@hivemind/system'
-import { PERL } from '../accounting-session.ts'
+import { PERL } from '../accounting/socket-counters.ts'
 import { FILES } from '../sessions.ts'
 
 /** AUDIT_ARCH of linux/audit.h, and the numbers of connect, prctl and seccomp. */

@@ -105,8 +105,8 @@ export function permits (
  */
 export function partlyClosed (texts: readonly string[], networks: readonly AdminNetwork[]): readonly string[] {
   const ranges = texts.map(text => parseRange(parseTarget(text).host))
-  return texts.filter((_, at) => {
-    const inside = closedRanges(networks).filter(({ range }) => containsRange(ranges[at] ?? null, range))
+  return texts.filter((_, index) => {
+    const inside = closedRanges(networks).filter(({ range }) => containsRange(ranges[index] ?? null, range))
     return inside.length > 0 && !inside.some(({ range }) => ranges.some(named => containsRange(range, named)))
   })
 }

@@ -84,7 +84,7 @@ export function linesOfPresentKeys (next: readonly string[], present: readonly s
   const left = next.map(lines => before.has(lines)
     ? lines
     : linesOf(lines).filter(line => replaced.has(keyAndUser(line))).join(''))
-  return left.every((lines, at) => lines === next[at]) ? next : left
+  return left.every((lines, index) => lines === next[index]) ? next : left
 }
 
 export const linesOf = (text: string): readonly string[] => text.split(/(?<=\n)/)

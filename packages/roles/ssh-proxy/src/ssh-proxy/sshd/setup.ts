@@ -5,15 +5,15 @@ import { userInfo } from 'node:os'
 import { resolve } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { replaceFileSync, run } from '@hivemind/system'
-import { allTargets, type Config, guardsAll, LOGIN_SECONDS } from '../config.ts'
 import { GREP, SSHD } from '../config-check.ts'
+import { allTargets, type Config, guardsAll, LOGIN_SECONDS } from '../config.ts'
 import { probeGuard } from '../gate/guard.ts'
 import { isPattern, parseTarget } from '../gate/targets.ts'
 import { FILES, type ListenerSettings, makeRuntimeDirectory } from '../sessions.ts'
-import { Logins } from '../system-accounts/login.ts'
 import type { View } from '../view.ts'
 import { sshdConfigText } from './files.ts'
 import { HostKey } from './host-key.ts'
+import { Logins } from './login.ts'
 
 export class SshdSetup {
   readonly #hostKey = new HostKey()

@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { readIfAny, replaceFileSync } from '@hivemind/system'
-import { PERL } from '../accounting-session.ts'
+import { PERL } from '../accounting/socket-counters.ts'
 import { FILES } from '../sessions.ts'
 import { commentOf, directoryOf } from './comment.ts'
 

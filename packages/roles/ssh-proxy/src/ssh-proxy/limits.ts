@@ -1,5 +1,5 @@
 /** Limits that keep one host or one key from taking a proxy away from the others. Pure. */
-import { siteOf } from '../../shared/address-ranges.ts'
+import { siteOf } from '../shared/address-ranges.ts'
 
 export interface Limits {
   readonly connectionsMax: number

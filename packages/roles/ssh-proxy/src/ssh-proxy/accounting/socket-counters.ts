@@ -57,7 +57,7 @@ export function parseSockets (output: string): ReadonlyMap<string, number> {
 /** Measure the open connections to local ports. */
 export async function measureSockets (ports: ReadonlySet<number>): Promise<ReadonlyMap<string, number>> {
   if (ports.size === 0) return new Map()
-  const filter = [...ports].flatMap((port, at) => [...at === 0 ? [] : ['or'], 'sport', '=', `:${port}`])
+  const filter = [...ports].flatMap((port, index) => [...index === 0 ? [] : ['or'], 'sport', '=', `:${port}`])
   const { stdout } = await run(SS, ['-tniHO', ...filter])
   return parseSockets(stdout)
 }

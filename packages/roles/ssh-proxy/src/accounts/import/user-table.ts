@@ -55,10 +55,10 @@ export function readUserTable (text: string, ignored: readonly string[]): UserTa
   if (header === null) checkPlain(table)
   const read = new Set(Object.values(COLUMNS).map(form => headings.findIndex(heading => form.test(heading))))
   const skipped = [...headings.entries()]
-    .filter(([at]) => !read.has(at) && rows.some(({ cells }) => (cells[at] ?? '') !== ''))
-  const important = skipped.find(([at, heading]) =>
-    mayBeAboutAccess(heading, rows.map(({ cells }) => cells[at] ?? '')) &&
-    !ignored.some(one => one.toLowerCase() === (heading || String(at + 1)).toLowerCase()))
+    .filter(([index]) => !read.has(index) && rows.some(({ cells }) => (cells[index] ?? '') !== ''))
+  const important = skipped.find(([index, heading]) =>
+    mayBeAboutAccess(heading, rows.map(({ cells }) => cells[index] ?? '')) &&
+    !ignored.some(one => one.toLowerCase() === (heading || String(index + 1)).toLowerCase()))
   if (important !== undefined) {
     throw new Error(`the column ${shown(...important)} may be about access, and is unknown or repeats another one. ` +
       `Name it as one of ${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`)

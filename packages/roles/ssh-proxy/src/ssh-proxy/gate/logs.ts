@@ -1,13 +1,29 @@
 /**
+ * The file `logins.log`, for fail2ban: a line for each connection. It has no text that a client chose, so nobody can
+ * have another address banned.
+ *
  * The log of forwards, with which an owner answers a complaint: a file for each day (UTC), and a line for each
  * connection. The guard reports the address, so the log has no text that a client chose.
  */
-import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { appendFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { dayOf } from '../../shared/accounting.ts'
 import { plainAddress } from '../../shared/address-ranges.ts'
 import { type Connection, FILES } from '../sessions.ts'
 import type { Target } from './targets.ts'
+
+const LOGIN_LOG_BYTES_MAX = 5_000_000
+
+/** `refused` is for the owner of a known key and for limits, and must get nobody banned. */
+type Outcome = 'accepted' | 'refused' | 'failed'
+
+export function logLogin (outcome: Outcome, address: string, detail: string): void {
+  const from = address.replace(/^::ffff:(?=\d+\.)|%.*$/g, '')
+  try {
+    appendFileSync(FILES.log, `${new Date().toISOString()} ${outcome} ${from}: ${detail}\n`, { mode: 0o600 })
+    if (statSync(FILES.log).size > LOGIN_LOG_BYTES_MAX) renameSync(FILES.log, `${FILES.log}.1`)
+  } catch (error) { process.stdout.write(`cannot write ${FILES.log}: ${(error as Error).message}\n`) }
+}
 
 const DAY_MS = 86_400_000
 const DAY_FILE = /^\d{4}-\d\d-\d\d\.log$/

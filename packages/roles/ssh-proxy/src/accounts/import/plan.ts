@@ -3,14 +3,14 @@
  *
  * Pure.
  */
-
 import { isDeepStrictEqual } from 'node:util'
 import type { UserDefinition } from '@hivemind/contracts'
-import { fieldProblem, keysOf, onlyDisables, ownKeys, problemOfName } from '../shared/access.ts'
-import { expiryNotes } from '../shared/expiry.ts'
-import { lineOf, parsePublicKeys } from '../shared/public-key.ts'
-import { NEW_USER, type User } from '../shared/user.ts'
+import { fieldProblem, keysOf, onlyDisables, ownKeys, problemOfName } from '../../shared/access.ts'
+import { expiryNotes } from '../../shared/expiry.ts'
+import { lineOf, parsePublicKeys } from '../../shared/public-key.ts'
+import { NEW_USER, type User } from '../../shared/user.ts'
 import type { FileProblem, UserFile } from './user-file.ts'
+
 
 /** A user to write. */
 export interface ImportStep {

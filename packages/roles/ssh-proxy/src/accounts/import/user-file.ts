@@ -4,9 +4,9 @@
  * Pure.
  */
 import type { UserDefinition } from '@hivemind/contracts'
-import { parseExpiry } from '../shared/expiry.ts'
-import { lineOf, parsePublicKeys, withoutRfc4716 } from '../shared/public-key.ts'
-import { parseQuota, quotaText } from '../shared/quota.ts'
+import { parseExpiry } from '../../shared/expiry.ts'
+import { lineOf, parsePublicKeys, withoutRfc4716 } from '../../shared/public-key.ts'
+import { parseQuota, quotaText } from '../../shared/quota.ts'
 import { readUserTable, type UserRow, type UserTable, withHeading } from './user-table.ts'
 
 export type ImportedFields = Partial<Pick<UserDefinition, 'keys' | 'groups' | 'expires' | 'quota' | 'enabled'>>
@@ -84,7 +84,7 @@ function wholeUsers ({ users, problems }: Collected): Collected {
 }
 
 const readAuthorizedKeys = (text: string, name?: string): UserFile => {
-  const lines = withoutRfc4716(text).split(/\r\n|\r|\n/).map((line, at) => ({ line: at + 1, text: line.trim() }))
+  const lines = withoutRfc4716(text).split(/\r\n|\r|\n/).map((line, index) => ({ line: index + 1, text: line.trim() }))
     .filter(({ text }) => text !== '' && !text.startsWith('#'))
   const read = collect(lines, ({ text }) => name ?? nameIn(text), ({ text }) => {
     if (name === undefined && SHARED.test(nameIn(text)))

@@ -1,12 +1,12 @@
 /** How users log in on this node: all as one account, or each as one that the role creates for him. */
-
 import { run } from '@hivemind/system'
-import type { Config } from '../config.ts'
 import { loginOf, SSHD } from '../config-check.ts'
+import type { Config } from '../config.ts'
 import { FILES } from '../sessions.ts'
-import type { Login } from '../sshd/files.ts'
-import { explainsRefusals, removePamService, writePamService } from './pam.ts'
-import { type SyncedAccounts, syncAccounts } from './passwd-sync.ts'
+import { explainsRefusals, removePamService, writePamService } from '../system-accounts/pam.ts'
+import { syncAccounts, type SyncedAccounts } from '../system-accounts/passwd-sync.ts'
+import type { Login } from './files.ts'
+
 
 /** Who may log in; `names` is null for everybody. */
 export interface PreparedAccounts extends Pick<SyncedAccounts, 'problem'> {

@@ -1,0 +1,12 @@
+/** X */
+import { namesFirstDay } from './shared/quota.ts'
+import type { User } from './shared/user.ts'
+
+/** Release 0.1.2 lacks this capability, and would suspend a user whose quota names a first day. */
+export const OWN_PERIODS = 'accounts.own-periods/1'
+
+/** @returns why these users cannot be written yet; null if they can */
+export const upgradeProblem = (
+  users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>, capabilities: readonly string[]
+): string | null => capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? '')) ? null
+  : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'
