@@ -58,7 +58,7 @@ const WAITING: readonly string[] = [
   ...inPackage('role', 'scaffold lease'),
   ...inPackage('role-dns', 'name-server'),
   ...inPackage('role-fleet', 'user-data machine-namespaces'),
-  ...inPackage('role-hypervisor', `container-programs container-images containers kept-disks networks node-trouble
+  ...inPackage('role-hypervisor', `container-programs container-images containers placement/disks/kept-disks networks node-trouble
     volume-moves volumes backup-jobs protected-volumes standby-transfers forged-streams`),
   ...inPackage('role-backup', 'store'),
   ...inPackage('role-nginx', `slow-paths slow-path-rules bad-instances calibration clusters ejection groups shadows

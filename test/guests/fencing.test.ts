@@ -15,7 +15,7 @@ import { checkConfig, config } from '../../packages/roles/hypervisor/src/placeme
 import { role } from '../../packages/roles/hypervisor/src/placement/index.ts'
 import { factName, GUESTS, HYPERVISORS } from '../../packages/roles/hypervisor/src/shared/facts.ts'
 import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/roles/hypervisor/src/shared/volume.ts'
-import { OFFER } from '../../packages/roles/hypervisor/test/placement-cluster.ts'
+import { OFFER } from '../../packages/roles/hypervisor/test/placement/placement-cluster.ts'
 import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 
 /** The clock moves only when a test moves it. */

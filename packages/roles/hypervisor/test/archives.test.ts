@@ -15,7 +15,7 @@ import { createDisks } from '../src/hypervisor/drivers/qemu/disks.ts'
 import { snapshots } from '../src/hypervisor/drivers/qemu/snapshots.ts'
 import { description } from '../src/shared/archive.ts'
 import { restoreVm } from '../src/shared/vm.ts'
-import { randomFrom } from './random.ts'
+import { randomFrom } from './model/random.ts'
 import { type TarEntry, tarArchive } from './tar-archive.ts'
 
 const root = t.testdir()

@@ -34,7 +34,7 @@ import type { GuestFact } from '../src/shared/facts.ts'
 import { StoreNode } from './image-node.ts'
 import { inVolume } from './moving-node.ts'
 import { addAttributes, describeFiles, FILES, shell } from './odd-files.ts'
-import { replicaOf } from './replica-order.ts'
+import { replicaOf } from './placement/replica-order.ts'
 import { tarArchive } from './tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'

@@ -7,7 +7,7 @@ import t from 'tap'
 import { decodeOutput } from '../src/hypervisor/drivers/container/running/output.ts'
 import { LINE_BYTES_MAX, LineJoiner, readOutput } from '../src/hypervisor/drivers/output-files.ts'
 import { beginConsoleLog, consoleFiles } from '../src/hypervisor/drivers/qemu/console.ts'
-import { randomFrom } from './random.ts'
+import { randomFrom } from './model/random.ts'
 
 t.test('lines are the same wherever conmon and the reader cut them', async t => {
   const wrong = Array.from({ length: 200 }, (_, seed) => seed).filter(seed => {

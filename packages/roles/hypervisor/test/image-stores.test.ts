@@ -11,7 +11,7 @@ import { type ImageNode, imagesToFetch, unusedImages } from '../src/hypervisor/i
 import type { Image } from '../src/shared/image.ts'
 import { lacksForGuests } from './guest-image.ts'
 import { StoreNode } from './image-node.ts'
-import { randomFrom } from './random.ts'
+import { randomFrom } from './model/random.ts'
 
 const HOST = '127.0.0.1'
 const DAY_MS = 86_400_000

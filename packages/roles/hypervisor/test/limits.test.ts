@@ -3,7 +3,7 @@ import t from 'tap'
 import { sharedCapMiB } from '../src/hypervisor/memory/shared-memory.ts'
 import { floorMiB, nextSizeMiB } from '../src/hypervisor/volumes/growth.ts'
 import { restoreVm, type Vm } from '../src/shared/vm.ts'
-import { replicaOf } from './replica-order.ts'
+import { replicaOf } from './placement/replica-order.ts'
 
 const GIB = 1_024
 const WEB = restoreVm('web', 'web', { ...replicaOf({ runtime: {} }), wanted: 'running' })

@@ -16,7 +16,7 @@ import { sharedGuest, writeInstallation } from '../src/hypervisor/guests/shared-
 import { role } from '../src/hypervisor/index.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
 import { restoreVm } from '../src/shared/vm.ts'
-import { replicaOf } from './replica-order.ts'
+import { replicaOf } from './placement/replica-order.ts'
 import { begun, snapshot } from './snapshot-driver.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-moves-'))

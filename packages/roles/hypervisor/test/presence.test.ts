@@ -14,7 +14,7 @@ import { hostsFile } from '../src/hypervisor/networks/resolver/scopes.ts'
 import { trackView } from '../src/hypervisor/view.ts'
 import { type Network, readNetwork } from '../src/shared/network.ts'
 import { readVm, type Vm } from '../src/shared/vm.ts'
-import { replicaOf } from './replica-order.ts'
+import { replicaOf } from './placement/replica-order.ts'
 
 const self = { id: 'a', name: 'a' }
 const row = (number: number, parent: string, more: object = {}): ResourceRow => ({

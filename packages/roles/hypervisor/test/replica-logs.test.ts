@@ -12,7 +12,7 @@ import { NodeLogs } from '../src/hypervisor/logs/node-logs.ts'
 import { beyondNodeLimits, KEPT_MS, REPLICA_BYTES_MAX, SEGMENT_BYTES } from '../src/hypervisor/logs/retention.ts'
 import { listSegments } from '../src/hypervisor/logs/segments.ts'
 import { restoreVm } from '../src/shared/vm.ts'
-import { randomFrom } from './random.ts'
+import { randomFrom } from './model/random.ts'
 
 const timeAt = (second: number): string => new Date(second * 1_000).toISOString()
 const record = (second: number, text: string, part = 'F'): string => `${timeAt(second)} stdout ${part} ${text}\n`

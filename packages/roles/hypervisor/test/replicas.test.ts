@@ -29,7 +29,7 @@ import { shutDownGuests } from '../src/hypervisor/power/shut-down.ts'
 import { canGrowMounted, fileSystemProblem } from '../src/hypervisor/volumes/file-system.ts'
 import type { GuestFact } from '../src/shared/facts.ts'
 import { shell } from './container-node.ts'
-import { replicaOf } from './replica-order.ts'
+import { replicaOf } from './placement/replica-order.ts'
 import { imageFile, type TarEntry, tarArchive } from './tar-archive.ts'
 
 const BUSYBOX = '/bin/busybox'

@@ -6,7 +6,7 @@ import {
 import { UsageHistory, UsageMeter } from '../src/hypervisor/usage-meter.ts'
 import { factName } from '../src/shared/facts.ts'
 import { RUN_OPTIONS, runFieldsOf, signalNumber } from '../src/shared/run-options.ts'
-import { Cluster, OFFER } from './placement-cluster.ts'
+import { Cluster, OFFER } from './placement/placement-cluster.ts'
 
 /** Only `c` has this release. */
 function clusterOf (t: Test): Cluster {

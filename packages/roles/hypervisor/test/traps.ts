@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { lstatSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { randomFrom } from './random.ts'
+import { randomFrom } from './model/random.ts'
 import type { TarEntry } from './tar-archive.ts'
 
 export const SECRET = 'a secret of the node'

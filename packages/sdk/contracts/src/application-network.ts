@@ -29,6 +29,15 @@ function rangesOf (text: string, prefix: number): Array<readonly [number, number
 
 const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
+/**
+ * The gateway of a network whose owner has chosen none. A VXLAN gets the first address of its subnet, which the caller
+ * validates. A network on an existing bridge gets `none`, because only its owner knows the router there.
+ */
+export function defaultGateway (subnet: string, isBridged: boolean): string {
+  const [address = ''] = subnet.split('/')
+  return isBridged ? 'none' : addressOf(address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) + 1)
+}
+
 /** The smallest VXLAN number that is not in use. */
 export function freeVxlan (used: Iterable<unknown>): number {
   const taken = new Set(used)

@@ -89,15 +89,6 @@ export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | 
   ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
   : null
 
-/**
- * The gateway of a network whose owner has chosen none. A VXLAN gets the first address of its subnet. A network on an
- * existing bridge gets `none`, because only its owner knows the router there.
- */
-export function defaultGateway (network: { readonly subnet: string, readonly bridge?: string | undefined }): string {
-  const subnet = parseSubnet(network.subnet)
-  return network.bridge === undefined && subnet !== null ? addressOf(subnet.first + 1) : 'none'
-}
-
 export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`
 
 export function contains ({ subnet: { first, last } }: Pick<Network, 'subnet'>, address: string): boolean {

@@ -1,8 +1,8 @@
 /** `hivemind network`: commands that add, show and remove networks of guests. */
-import { freeVxlan } from '@hivemind/contracts'
+import { defaultGateway, freeVxlan } from '@hivemind/contracts'
 import { defineAsk, notFound } from '@hivemind/role'
 import * as z from 'zod'
-import { defaultGateway, type Network, NETWORK_KIND, readNetwork, subnetText } from '../../shared/network.ts'
+import { type Network, NETWORK_KIND, readNetwork, subnetText } from '../../shared/network.ts'
 import { numberOf } from '../../shared/subnet.ts'
 import { checkNetwork, guestsIn } from '../checks/networks.ts'
 import type { PlacementAskContext, PlacementView } from '../view.ts'
@@ -66,7 +66,7 @@ export const networkAsks: Asks = {
     }),
     async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
       await context.refresh()
-      const router = gateway ?? defaultGateway({ subnet, bridge })
+      const router = gateway ?? defaultGateway(subnet, bridge !== undefined)
       const definition = {
         subnet,
         ...(router === 'none' ? {} : { gateway: router }),

@@ -1,0 +1,78 @@
+/** Which kept disks `vm adopt` and `vm discard` take when other nodes have a part in them. */
+import type { ResourceRow } from '@hivemind/role'
+import { harness } from '@hivemind/role/harness'
+import t from 'tap'
+import { role as placement } from '../../../src/placement/index.ts'
+import { GUESTS, HYPERVISORS } from '../../../src/shared/facts.ts'
+import { type KeptFact, savedFacts } from '../../../src/shared/kept.ts'
+
+type Facts = Readonly<Record<string, unknown>>
+
+const row = (id: string, name: string, parent: string, more: object = {}): ResourceRow => ({
+  id, kind: 'vm', name, parent, tags: {}, keys: [], version: 1,
+  definition: { driver: 'container', installed: true, install: 1, placed: 1, made: 1, ...more }
+})
+const db = row('V1', 'db', 'B')
+const stopped = { state: 'stopped', install: 1 }
+
+function kept (saved: ResourceRow, more: Partial<KeptFact> = {}): Facts {
+  const { id, name } = saved
+  const fact = { id, name, why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0 }
+  const parts = Object.fromEntries(savedFacts({ row: saved, needs: [] }))
+  return { [id.toLowerCase()]: { state: 'unknown', kept: { ...fact, ...more } }, ...parts }
+}
+
+/** @param said - by the nodes A and B; null for one that is unreachable. @returns a dry run of a command */
+function cluster (resources: readonly ResourceRow[], said: Record<'A' | 'B', Facts | null>) {
+  const log = harness(placement, { self: { id: 'A', name: 'a' }, secrets: {} })
+  const nodes = Object.entries(said)
+  log.apply({
+    resources,
+    members: nodes.map(([id, facts]) =>
+      ({ id, name: id.toLowerCase(), addresses: [], reachable: facts !== null, publishes: [HYPERVISORS] })),
+    feeds: nodes.map(([origin, facts]) => ({ topic: GUESTS, origin, boot: 1, seq: 1, at: 0, facts: facts ?? {} }))
+  }).grant()
+  t.teardown(async () => await log.revoke('stopping'))
+  return async (command: string, input: object) =>
+    await log.ask(`vm-${command}`, input, { dryRun: command !== 'disks' })
+}
+
+t.test('among several kept disks of one name, the list marks those to which --undo returns', async t => {
+  const replaced = { set: 'abcdef012345', at: 1_000, ids: ['V2', 'V1'], last: { id: 'V2', node: 'B', fields: {} } }
+  const [A, B] = [kept(db, { why: 'replaced' }), kept(row('V2', 'db', 'B'), { why: 'replaced' })]
+  t.match(await cluster([row('V3', 'db', 'A', { replaced })], { A, B })('disks', {}), [
+    { id: 'V1', why: /^replaced$/ },
+    { id: 'V2', why: 'replaced at 1970-01-01T00:00:01.000Z, and --undo returns to them' }
+  ])
+})
+
+t.test('shared disks are taken only when their last user is known not to write', async t => {
+  const A = kept(db, { isShared: true, holder: 'B' })
+  const [all, one] = [{ names: ['*'] }, { guest: 'db', name: 'db' }]
+  const away = cluster([], { A, B: null })
+  await t.rejects(away('adopt', all), /b has used the shared disks of db last.*vm fence b/)
+  await t.rejects(away('discard', one), /may still write/)
+  t.match(await away('adopt', { ...all, force: true }), [{ node: 'a' }])
+  const fence = { ...db, id: 'F1', kind: 'fence', parent: '', definition: { node: 'B', isOff: true } }
+  t.match(await cluster([fence], { A, B: null })('discard', one), { on: 'A' })
+  const back = cluster([], { A, B: kept(db, { isShared: true }) })
+  t.match(await back('adopt', all), [{ node: 'b' }])
+  t.match(await back('adopt', { ...all, node: 'a' }), [{ node: 'a' }])
+})
+
+t.test('a guest that is in order goes back to another copy only by its name and node', async t => {
+  const run = cluster([db], { A: kept(db), B: { v1: stopped } })
+  for (const input of [{ names: ['*'] }, { names: ['db'] }, { names: ['*'], node: 'a' }])
+    await t.rejects(run('adopt', input), /db has its disks on b.*vm adopt db --node a/)
+  t.match(await run('adopt', { names: ['db'], node: 'a' }), [{ node: 'a' }])
+})
+
+t.test('a volume is not replaced while a container uses it', async t => {
+  const volume = row('V2', 'volume.rows', 'B', { driver: 'hivemind-volume' })
+  const user = row('V1', 'db', 'B', { wanted: 'running', run: 1, volumes: [{ name: 'rows', path: '/rows' }] })
+  const v1 = { state: 'running', install: 1, run: 1 }
+  for (const there of [{ v2: stopped }, kept(volume, { isMounted: true })]) {
+    const run = cluster([volume, user], { A: kept(volume), B: { v1, ...there } })
+    await t.rejects(run('adopt', { names: ['volume.rows'], node: 'a' }), /db is running; shut it down first/)
+  }
+})

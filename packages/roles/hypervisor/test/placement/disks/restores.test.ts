@@ -1,0 +1,138 @@
+/** `placement` restores volumes and machines that belong to no application, also while their node is away. */
+import { randomUUID } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { BACKUP_RECORD, PROTECTED_VOLUMES } from '@hivemind/contracts'
+import t, { type Test } from 'tap'
+import { RUN_OPTIONS } from '../../../src/shared/run-options.ts'
+import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
+import { Cluster } from '../placement-cluster.ts'
+import { replicaOf } from '../replica-order.ts'
+
+const ADMIN = { asker: { permission: 'admin' } } as const
+
+async function follow (cluster: Cluster, ask: string, input: object): Promise<void> {
+  const timer = setInterval(() => cluster.update(), 10)
+  try {
+    await Readable.from(await cluster.role.ask(ask, input, ADMIN) as AsyncIterable<unknown>).toArray()
+  } finally { clearInterval(timer) }
+}
+
+/** The container `db` with two volumes and the machine `web` run on the node b. */
+async function running (t: Test): Promise<Cluster> {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  for (const { id } of cluster.nodes) cluster.offers[id] = { features: [PROTECTION_FEATURE], keptDisks: 0 }
+  const resources = [['volume', 'volume', 'data'], ['vm', 'machine', 'web']].map(([subject, type, name = '']) => ({
+    id: `R${name}`, kind: BACKUP_RECORD.name, name, parent: '', tags: {}, keys: [], version: 1,
+    definition: {
+      subject: `${subject}/${name}`, at: 1, secret: 'hivemind-backup.a',
+      parts: [{ type, name, snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }]
+    }
+  }))
+  await t.rejects(cluster.role.ask('volume-define', { name: 'data', backup: 'daily' }), /upgrade finish/)
+  cluster.role.apply({ resources, capabilities: [PROTECTED_VOLUMES] })
+  cluster.update()
+  await cluster.role.ask('network-add', { name: 'lan', subnet: '10.20.0.0/24' })
+  await cluster.role.ask('volume-define', { name: 'data', backup: 'daily' })
+  await cluster.run('define', { name: 'db', driver: 'container', volume: ['data:/data', 'logs:/logs'], hint: 'b' })
+  await cluster.run('define', { name: 'web', network: ['lan'], backup: 'daily', hint: 'b' })
+  await cluster.run('start', { names: ['*'] })
+  return cluster
+}
+
+function loseB (cluster: Cluster): void {
+  for (const node of cluster.nodes) node.reachable = node.id !== 'b'
+  cluster.update()
+}
+
+t.test('--backup takes a schedule or none, and is refused for a container', async t => {
+  const cluster = await running(t)
+  await t.rejects(cluster.run('define', { name: 'db', backup: 'daily' }), /only volumes and virtual machines/)
+  await t.rejects(cluster.run('define', { name: 'web', backup: 'often' }), /expected hourly/)
+  t.same(await cluster.run('define', { name: 'web', backup: 'none' }), {
+    name: 'web',
+    state: 'changed',
+    note: '',
+    removed: []
+  })
+  t.equal(cluster.vm('web').backup, undefined)
+})
+
+t.test('a volume is restored on its node, and its container starts again', async t => {
+  const cluster = await running(t)
+  const [old, db] = [cluster.vm('volume.data'), cluster.vm('db')]
+  await follow(cluster, 'volume-restore', { names: ['data'] })
+  t.match(cluster.vm('volume.data'), { parent: 'b', backup: 'daily', secret: undefined, replaced: { ids: [old.id] } })
+  t.match(cluster.vm('db'), { id: db.id, wanted: 'running', run: db.run + 1 })
+  await t.rejects(follow(cluster, 'volume-restore', { names: ['data'], undo: true }), /was discarded/)
+})
+
+t.test('a container whose node is away comes to its volumes, once none of them is left behind', async t => {
+  const cluster = await running(t)
+  loseB(cluster)
+  cluster.offers['a'] = {}
+  cluster.update()
+  await t.rejects(follow(cluster, 'volume-restore', { names: ['data'] }), /db also needs the volume logs/)
+  await follow(cluster, 'volume-restore', { names: ['data'], empty: ['logs'] })
+  t.same(['db', 'volume.data', 'volume.logs'].map(name => cluster.vm(name).parent), ['c', 'c', 'c'])
+  t.equal(cluster.vm('db').wanted, 'running')
+})
+
+t.test('a machine comes back with its addresses, and its copy has none', async t => {
+  const cluster = await running(t)
+  const { networks } = cluster.vm('web')
+  await follow(cluster, 'vm-restore-backup', { name: 'web', as: 'copy' })
+  t.match(cluster.vm('copy'), { wanted: 'stopped', networks: { length: 0 }, backup: undefined })
+  loseB(cluster)
+  await follow(cluster, 'vm-restore-backup', { name: 'web' })
+  t.match(cluster.vm('web'), { parent: /^[ac]$/, wanted: 'running', networks })
+})
+
+t.test('a restore that finds no node changes nothing, takes no other order, and can be cancelled', async t => {
+  const cluster = await running(t)
+  const before = cluster.vm('web')
+  for (const { id } of cluster.nodes) cluster.offers[id] = {}
+  cluster.update()
+  const messages = await cluster.role.ask('vm-restore-backup', { name: 'web' }) as AsyncIterable<{ message: string }>
+  for await (const { message } of messages) if (/no node can take web: .*cannot make or restore/.test(message)) break
+  const name = cluster.rows.find(row => row.name.startsWith('web.new-'))?.name
+  for (const verb of ['start', 'undefine']) await t.rejects(cluster.run(verb, { names: [name] }), /part of a restore/)
+  await follow(cluster, 'vm-restore-backup', { name: 'web', cancel: true })
+  await cluster.role.settled()
+  t.notOk(cluster.rows.some(row => row.name === name))
+  t.match(cluster.vm('web'), { id: before.id, wanted: 'running', run: before.run })
+})
+
+t.test('while a node is away, an import replaces its guest, and after a fence one can be undefined', async t => {
+  const cluster = await running(t)
+  const { networks } = cluster.vm('web')
+  loseB(cluster)
+  const archive = {
+    node: 'c',
+    id: randomUUID(),
+    guest: { name: 'web', tags: {}, definition: { networks }, volumes: [] }
+  }
+  await t.rejects(follow(cluster, 'vm-import', archive), /add --replace/)
+  await follow(cluster, 'vm-import', { ...archive, replace: true })
+  t.match(cluster.vm('web'), { parent: 'c', wanted: 'running', networks, backup: 'daily' })
+  await t.rejects(cluster.run('undefine', { names: ['db'] }), /db is unknown/)
+  await cluster.run('fence', { node: 'b', reason: 'unplugged' })
+  t.match(await cluster.run('undefine', { names: ['db'] }), [{ state: 'undefined', note: /until discarded/ }])
+})
+
+t.test('an archive takes effect only on a node that can run the replicas of its volumes', async t => {
+  const cluster = await running(t)
+  const tags = { 'hivemind-app': 'shop' }
+  const definition = { ...replicaOf({ volumes: [{ name: 'shop_data', path: '/data' }] }), placed: 1 }
+  const replica = { id: 'Rdb', kind: 'vm', name: 'shop.db.1.1', parent: 'b', keys: [], version: 1, tags, definition }
+  cluster.role.apply({ resources: [...cluster.role.resources, replica] })
+  const guest = { name: replica.name, tags, definition: {}, volumes: [{ name: 'shop_data', sizeMiB: 64 }] }
+  const messages = await cluster.role.ask('vm-import', { node: 'c', id: randomUUID(), guest, replace: true }, ADMIN)
+  for await (const { message } of messages as AsyncIterable<{ message: string }>) if (/no node can/.test(message)) break
+  for (const [features, phase] of [[[], 'filling'], [['replicas', RUN_OPTIONS], 'switching']]) {
+    cluster.offers['c'] = { features }
+    cluster.update()
+    await cluster.role.settled()
+    t.match(cluster.rows.find(({ name }) => name.includes('.new-')), { definition: { replaces: { head: { phase } } } })
+  }
+})

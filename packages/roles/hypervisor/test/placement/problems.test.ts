@@ -1,0 +1,77 @@
+/** The problems of guests, as tables. */
+import t from 'tap'
+import { GuestReport, NO_FACT } from '../../src/hypervisor/guests/guest-report.ts'
+import { Restarts } from '../../src/hypervisor/guests/restarts.ts'
+import { placementProblems } from '../../src/placement/problems.ts'
+import type { Host, PlacementView } from '../../src/placement/view.ts'
+import { startAdvice, whereAdvice } from '../../src/shared/advice.ts'
+import { factName, type GuestFact, hypervisorFact } from '../../src/shared/facts.ts'
+import { classify, newVm, type Vm } from '../../src/shared/vm.ts'
+import { Cluster, OFFER } from './placement-cluster.ts'
+
+const NOW = 3_600_000
+const VM: Vm = { ...newVm('web'), id: 'R1', parent: 'a', wanted: 'running', installed: true, install: 1, run: 1 }
+
+const CASES: ReadonlyArray<readonly [string, Partial<Vm>, Partial<GuestFact>, Partial<Host>, RegExp]> = [
+  ['a guest that runs', {}, {}, {}, /^$/],
+  ['one that starts', {}, { state: 'starting', since: NOW - 60_000 }, {}, /^$/],
+  ['one whose image takes long', {}, { state: 'installing' }, {}, /^$/],
+  ['one whose node reports why it fails', {}, { state: 'starting', problem: 'exit code 1' }, {}, /^$/],
+  ['one that fits nowhere', { parent: '', memoryMiB: 1e6 }, {}, {}, /^critical no-node: .*no node can run it/],
+  ['one that never starts', {}, { state: 'starting' }, {}, /^critical not-as-ordered: .*running, and is starting$/],
+  ['one on a lost node', {}, {}, { reachable: false }, /^critical not-as-ordered: .*a is unreachable$/],
+  ['one that cannot leave', {}, {}, { isDraining: true }, /^warning not-as-ordered: .*cannot leave a/]
+]
+for (const [what, vm, fact, over, expected] of CASES) {
+  t.test(what, async t => {
+    const host: Host = {
+      id: 'a', name: 'a', reachable: true, isDraining: false, tags: {}, fence: null, offer: hypervisorFact.parse(OFFER),
+      guests: new Map([[factName(VM.id), { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]]), ...over
+    }
+    const view: PlacementView = {
+      vms: new Map([[VM.id, classify({ ...VM, ...vm })]]),
+      hosts: new Map([['a', host]]), rows: new Map(), members: new Map(),
+      invalid: [], networks: [], nodeAddresses: [], images: [], fences: []
+    }
+    t.match(placementProblems(view, NOW).map(one => `${one.severity} ${one.type}: ${one.cause}`).join('\n'), expected)
+  })
+}
+
+t.test('a guest that keeps crashing has a problem until it is stable, or gets another order', async t => {
+  const restarts = new Restarts()
+  const found = [0, 60_000, 120_000].map(atMs => {
+    restarts.started(VM, atMs)
+    return restarts.problemOf(VM, atMs) !== ''
+  })
+  t.same(found, [false, false, true])
+  t.equal(restarts.problemOf({ ...VM, run: 2 }, 120_000), '')
+  t.equal(restarts.problemOf(VM, 720_000), '')
+})
+
+t.test('progress is no failure', async t => {
+  const report = new GuestReport('R1', { log: () => {}, changed: () => {} })
+  report.publish(NO_FACT)
+  report.show('fetches its image: 20 %')
+  t.equal(report.failure, '')
+  report.complain('no space left')
+  t.equal(report.failure, 'no space left')
+})
+
+t.test('errors about a replica name its application, and those about a guest a vm command', async t => {
+  const replica = classify({ ...VM, driver: 'container', replica: { application: 'shop', service: 'web' } as never })
+  t.same([startAdvice(replica), whereAdvice(replica)],
+    ['see why: hivemind app show shop', 'hivemind app show shop shows where it is'])
+  t.same([startAdvice(VM), whereAdvice(VM)],
+    ['start it with: hivemind vm start web', 'hivemind vm list shows where it is'])
+})
+
+t.test('vm nodes and vm show say where virtual machines are emulated', async t => {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  Object.assign(cluster.offers, { a: { features: ['kvm'] }, b: { features: ['emulated'] } })
+  cluster.update()
+  await cluster.run('define', { name: 'web', hint: 'b' })
+  await cluster.run('start', { names: ['web'] })
+  t.match(await cluster.role.ask('vm-nodes', {}), ['kvm', 'emulated', null].map(virtualization => ({ virtualization })))
+  t.match(await cluster.role.ask('vm-show', { name: 'web' }), { node: 'b', virtualization: 'emulated' })
+})

@@ -1,0 +1,254 @@
+/** Where replicas of applications go, and what users and nodes cannot do with them. */
+import { APPLICATION_TAG, REPLICAS_FEATURE, replicaStatus, startedReplica, volumeDefinition } from '@hivemind/contracts'
+import t from 'tap'
+import { applicationProblem } from '../../src/placement/checks/applications.ts'
+import { savedFacts } from '../../src/shared/kept.ts'
+import { RUN_OPTIONS } from '../../src/shared/run-options.ts'
+import { Cluster } from './placement-cluster.ts'
+import { replicaOf } from './replica-order.ts'
+
+class Replicas extends Cluster {
+  constructor (offer = {}) {
+    super()
+    for (const { id } of this.nodes) this.offers[id] = { features: [REPLICAS_FEATURE, RUN_OPTIONS], ...offer }
+    this.update()
+  }
+
+  async settle (): Promise<void> {
+    for (let round = 0; round < 4; round++) {
+      this.update()
+      await this.role.settled()
+    }
+  }
+
+  async add (name: string, definition: Readonly<Record<string, unknown>>, parent = ''): Promise<void> {
+    const row = { id: name, kind: 'vm', name, parent, tags: {}, keys: [], version: 1, definition }
+    this.role.apply({ resources: [...this.role.resources, row] })
+    await this.settle()
+  }
+
+  async drain (node: string): Promise<void> {
+    for (const one of this.nodes) one.isDraining = one.id === node
+    await this.settle()
+  }
+
+  status (name: string) { return replicaStatus(this.rows.find(row => row.name === name) as never, {}) }
+}
+
+const WEB = startedReplica(replicaOf({}, { secret: 'hivemind-deployer.one' }))
+const STATEFUL = { volumes: [{ name: 'data', path: '/data' }] }
+
+t.test('the replicas of a revision are spread evenly, however full the nodes are', async t => {
+  const cluster = new Replicas()
+  cluster.offers['a'] = { ...cluster.offers['a'], memoryMiB: 100_000, cpus: 64 }
+  for (let number = 0; number < 12; number++) await cluster.add(`web-${number}`, WEB)
+  t.same(cluster.rows.map(({ parent }) => parent).sort().join(''), 'aaaabbbbcccc')
+})
+
+t.test('the log says why a replica gets no node, until it has one', async t => {
+  const cluster = new Replicas({ features: [RUN_OPTIONS] })
+  await cluster.add('web', WEB)
+  t.match(cluster.status('web'), { phase: 'placing', problem: /a, b, c: a replica needs a newer release/ })
+  cluster.offers['b'] = { features: [REPLICAS_FEATURE, RUN_OPTIONS] }
+  await cluster.settle()
+  t.has(cluster.vm('web'), { parent: 'b', problem: '' })
+})
+
+t.test('the next replica of a volume needs no memory beside the one that it replaces', async t => {
+  const cluster = new Replicas({ memoryMiB: 600 })
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.add('db-1', startedReplica(replicaOf(STATEFUL)))
+  await cluster.add('db-2', replicaOf(STATEFUL, { revision: '2' }))
+  t.match(cluster.vm('db-1').parent, /^[abc]$/)
+  t.equal(cluster.vm('db-2').parent, cluster.vm('db-1').parent)
+})
+
+t.test('a drain moves a replica only with its volumes, and after their job', async t => {
+  const cluster = new Replicas()
+  await cluster.add('web', { ...WEB, hint: 'a' })
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.add('db', { ...startedReplica(replicaOf(STATEFUL)), hint: 'a' })
+  await cluster.add('job', startedReplica(replicaOf({ ...STATEFUL, job: true })))
+  await cluster.drain('a')
+  t.same(cluster.rows.map(({ parent }) => parent), ['a', 'a', 'a', 'a'])
+  const exit = { run: 1, code: 0, outcome: 'finished' }
+  cluster.more['a'] = { job: { state: 'stopped', install: 1, ended: 1, exit } }
+  cluster.update()
+  await cluster.role.settled()
+  cluster.more['a'] = {}
+  for (let round = 0; round < 3; round++) await cluster.settle()
+  t.same(cluster.rows.filter(({ parent }) => parent === 'a').map(({ name }) => name), ['web'])
+  t.match(cluster.status('job'), { phase: 'ended', exit }, 'the log has its result')
+})
+
+t.test('replicas that share a network namespace get one node, and leave it together', async t => {
+  const cluster = new Replicas()
+  const member = (service: string, hint: string, application = 'shop') =>
+    ({ ...startedReplica(replicaOf({ runtime: { networkOf: 'vpn' } }, { service, application })), hint })
+  await cluster.add('vpn', member('vpn', 'a'))
+  await cluster.add('client', member('client', 'b'))
+  await cluster.add('stranger', member('vpn', 'c', 'other'))
+  const nodes = (): string => ['vpn', 'client', 'stranger'].map(name => cluster.vm(name).parent).join('')
+  t.equal(nodes(), 'aac')
+  await cluster.drain('a')
+  await cluster.settle()
+  t.equal(nodes(), 'bbc')
+})
+
+t.test('a volume that has grown counts with its real size', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', { ...volumeDefinition(16), grows: true })
+  await cluster.add('db', { ...startedReplica(replicaOf(STATEFUL)), hint: 'a' })
+  cluster.more['a'] = { 'volume.data': { state: 'stopped', install: 1, sizeMiB: 204_800 } }
+  await cluster.drain('a')
+  t.has(cluster.vm('db'), { parent: 'a', move: 0 }, 'no other node has the space')
+  t.match(await cluster.role.ask('volume-list', {}), [{ size: '200.0 GiB', grows: true }])
+  await t.rejects(cluster.role.ask('volume-define', { name: 'data', size: '5G' }), /has 200.0 GiB .* can only grow/)
+})
+
+t.test('a stopped replica does not hold up a drain', async t => {
+  const cluster = new Replicas()
+  await cluster.add('failed', { ...WEB, wanted: 'stopped', hint: 'a' })
+  await cluster.drain('a')
+  t.equal(cluster.vm('failed').installed, false)
+  t.equal(cluster.status('failed').phase, 'lost')
+})
+
+t.test('no command for guests changes a replica', async t => {
+  const cluster = new Replicas()
+  await cluster.add('web', WEB)
+  const before = cluster.rows
+  const message = /web is a replica of the application shop/
+  await t.rejects(cluster.run('define', { name: 'web', memory: '1G' }), { message })
+  for (const command of ['stop', 'shutdown', 'reboot', 'migrate', 'undefine'])
+    await t.rejects(cluster.run(command, { names: ['web'] }), { message }, command)
+  await t.rejects(cluster.run('provision', { names: ['web'], name: ['web'] }), { message })
+  await t.rejects(cluster.run('stop', { names: ['*'] }), { message: /there is no guest/ })
+  t.same(cluster.rows, before)
+})
+
+t.test('a job that hangs can be stopped, and not started again', async t => {
+  const cluster = new Replicas()
+  await cluster.add('job', startedReplica(replicaOf({ job: true })))
+  await cluster.run('stop', { names: ['job'] })
+  t.equal(cluster.vm('job').wanted, 'stopped')
+  await t.rejects(cluster.run('start', { names: ['job'] }), { message: /is a replica/ })
+})
+
+t.test('what a node says about its guests brings it no replica, and so no secret', async t => {
+  const cluster = new Replicas()
+  const kept = {
+    id: 'x', name: 'x', why: '', install: 1, origin: 0, run: null, isShared: false, addresses: [], deleteAt: 0
+  }
+  const saved = savedFacts({ row: { id: 'x', kind: 'vm', name: 'x', definition: WEB, tags: {} }, needs: [] })
+  cluster.more['c'] = {
+    lost: { state: 'running', install: 1 },
+    x: { state: 'stopped', kept },
+    ...Object.fromEntries(saved)
+  }
+  await cluster.add('lost', { ...WEB, placed: 1 })
+  t.equal(cluster.status('lost').phase, 'lost', 'not one whose node has left')
+  await t.rejects(cluster.run('adopt', { names: ['x'] }), { message: /cannot be adopted/ })
+  cluster.more['c'] = { y: { state: 'running', unknown: { id: 'y', name: 'y', definition: WEB, adopt: true } } }
+  await cluster.settle()
+  t.notMatch(JSON.stringify(cluster.vm('y')), /secret|replica/)
+})
+
+t.test('no node gets a guest by its own word, or with volumes of other nodes or parts of an application', async t => {
+  const cluster = new Replicas({ adopts: true })
+  for (const [at, name] of ['shop', 'lan'].entries())
+    await cluster.role.ask('network-add', { name, subnet: `10.2${at}.0.0/24` })
+  const placed = { ...volumeDefinition(16), installed: true, install: 1, placed: 1 }
+  for (const [name, node] of [
+    ['data', 'c'],
+    ['own', 'c'],
+    ['far', 'a']
+  ])
+    await cluster.add(`volume.${name}`, placed, node)
+  await cluster.add('db', replicaOf(STATEFUL, { networks: ['shop'] }), 'c')
+  const isAdopted = async (id: string, more: object): Promise<boolean> => {
+    const unknown = { id, name: id, definition: { driver: 'container', ...more }, adopt: true }
+    cluster.more['c'] = { [id]: { state: 'running', install: 1, unknown } }
+    await cluster.settle()
+    return cluster.rows.some(row => row.id === id)
+  }
+  const mounting = (name: string): object => ({ volumes: [{ name, path: '/in' }] })
+  t.ok(await isAdopted('honest', { ...mounting('own'), networks: [{ network: 'lan' }] }))
+  for (const name of ['data', 'far', 'later']) t.notOk(await isAdopted(name, mounting(name)), `the volume ${name}`)
+  for (const network of ['shop', 'later'])
+    t.notOk(await isAdopted(network, { networks: [{ network }] }), `the network ${network}`)
+  t.notOk(await isAdopted('volume.new', volumeDefinition(16)), 'a volume')
+  cluster.offers['a'] = { ...cluster.offers['a'], adopts: false }
+  t.notOk(await isAdopted('unwanted', {}), 'another node has another setting')
+})
+
+t.test('only an admin gives a guest the volume or the network of a replica', async t => {
+  const cluster = new Replicas()
+  await cluster.role.ask('network-add', { name: 'shop', subnet: '10.20.0.0/24' })
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.add('db', replicaOf(STATEFUL, { networks: ['shop'] }))
+  for (const options of [{ volume: ['data:/data'] }, { network: ['shop'] }]) {
+    const input = { name: 'own', driver: 'container', ...options }
+    await t.rejects(
+      cluster.run('define', input, { asker: { permission: 'operator' } }),
+      /belongs to the application shop/
+    )
+    await t.resolves(cluster.run('define', input, { asker: { permission: 'admin' } }))
+  }
+})
+
+t.test('only an admin ends the backups of a volume that a replica mounts', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', { ...volumeDefinition(16), backup: 'hourly' })
+  await cluster.add('db', replicaOf(STATEFUL))
+  const end = async (permission: 'operator' | 'admin'): Promise<unknown> =>
+    await cluster.role.ask('volume-define', { name: 'data', backup: 'none' }, { asker: { permission } })
+  await t.rejects(end('operator'), /only an admin changes its backup schedule/)
+  await t.resolves(end('admin'))
+})
+
+t.test('the volume of an application stays its own while it has no replica', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.run('define', { name: 'volume.data', tags: [`${APPLICATION_TAG}=shop`] })
+  const [operator, message] = [{ asker: { permission: 'operator' } }, /belongs to the application shop/]
+  await t.rejects(cluster.run('define', { name: 'own', driver: 'container', volume: ['data:/d'] }, operator), message)
+  const untag = { name: 'volume.data', tags: ['free=yes'] }
+  await t.rejects(cluster.run('define', untag, operator), message)
+  const view = { vms: new Map([['volume.data', cluster.vm('volume.data')]]), rows: new Map() }
+  t.match(applicationProblem({ ...cluster.rows[0], name: 'volume.own' } as never, view), message)
+  await t.resolves(cluster.role.ask('volume-define', { name: 'data', size: '1G' }, operator as never))
+  await t.resolves(cluster.run('define', untag, { asker: { permission: 'admin' } }))
+})
+
+t.test('nobody moves a volume away from under a job', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.add('db', startedReplica(replicaOf(STATEFUL)))
+  await cluster.add('job', startedReplica(replicaOf({ ...STATEFUL, job: true })))
+  for (const name of ['db', 'job', 'volume.data'])
+    await t.rejects(cluster.run('migrate', { names: [name] }), { message: /the job job would move/ }, name)
+})
+
+t.test('a replica of a global service gets its own node or none', async t => {
+  const cluster = new Replicas()
+  await cluster.drain('c')
+  for (const hint of ['b', 'c']) await cluster.add(hint, { ...replicaOf({ runtime: { global: true } }), hint })
+  t.same(Object.fromEntries(cluster.rows.map(({ name, parent }) => [name, parent])), { b: 'b', c: '' })
+})
+
+t.test('the forecast of a drain names the guests for which the others have left no room', async t => {
+  const cluster = new Replicas({ memoryMiB: 600 })
+  for (const name of ['one', 'two', 'three']) await cluster.add(name, WEB, 'a')
+  await cluster.add('global', startedReplica(replicaOf({ runtime: { global: true } })), 'a')
+  t.match(await cluster.role.ask('drain-forecast', { node: 'a' }, true),
+    { stranded: { length: 1, 0: { reason: /^b, c: 88.* of memory are free/ } }, interrupted: { length: 0 } })
+})
+
+t.test('the forecast of a drain names the replicas that stop while their volumes move', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', volumeDefinition(16), 'a')
+  await cluster.add('db', startedReplica(replicaOf(STATEFUL)), 'a')
+  await cluster.add('web', WEB, 'a')
+  t.same(await cluster.role.ask('drain-forecast', { node: 'a' }, true), { stranded: [], interrupted: ['db'] })
+})

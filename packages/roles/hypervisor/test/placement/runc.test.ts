@@ -1,0 +1,45 @@
+/** What is known against a runc, and for whom that is a problem. */
+import { chmodSync } from 'node:fs'
+import t from 'tap'
+import { escapesOf } from '../../src/hypervisor/drivers/container/runc/escapes.ts'
+import { RuncProgram } from '../../src/hypervisor/drivers/container/runc/program.ts'
+import { runcProblems, runcWarnings } from '../../src/placement/security-warnings.ts'
+import type { PlacementView } from '../../src/placement/view.ts'
+
+t.test('each line of releases has a fix from its own version on', async t => {
+  const counts = {
+    '1.0.0~rc93+ds1': 4, '1.1.5+ds1': 4, '1.1.12': 3, '1.1.15+ds1': 3, '1.2.7': 3, '1.2.8': 0, '1.2.10': 0, '1.3.0': 3,
+    '1.3.3-0ubuntu1~24.04.2': 0, '1.4.0-rc.2': 3, '1.4.0-rc.3': 0, '1.4.0': 0, '1.10.0': 0, '2.0.0': 0
+  }
+  t.same(Object.fromEntries(Object.keys(counts).map(version => [version, escapesOf(version).length])), counts)
+})
+
+t.test('a fix that a distribution has taken over counts', async t => {
+  t.same(escapesOf('1.1.5+ds1', '* Fixes CVE-2024-21626, CVE-2025-31133 and CVE-2025-52565.'), ['CVE-2025-52881'])
+})
+
+t.test('it is a problem while a person, a valid token or a group of single sign-on is an operator', async t => {
+  const hosts = new Map([['N1', { name: 'a', offer: { runc: { version: '1.1.5', escapes: ['CVE-2025-31133'] } } }]])
+  const isProblem = (kind: string, definition: object): boolean =>
+    runcProblems({ hosts, rows: new Map([['R1', { kind, definition }]]) } as unknown as PlacementView, 100).length === 1
+  t.ok(isProblem('person', { permission: 'operator' }))
+  t.ok(isProblem('access-token', { permission: 'operator', expiresAt: 101 }))
+  t.ok(isProblem('access-token', { groups: { ops: 'admin', dev: 'operator' } }))
+  t.notOk(isProblem('access-token', { permission: 'operator', expiresAt: 100 }))
+  t.notOk(isProblem('person', { permission: 'admin' }))
+  t.notOk(isProblem('person', { permission: 'viewer' }))
+})
+
+t.test('a runc that does not tell its version is a warning', async t => {
+  const [directory, before, path] = [t.testdir({ runc: '#!/bin/sh\nexit 1\n' }), process.cwd(), process.env['PATH']]
+  const program = new RuncProgram()
+  process.chdir(directory)
+  process.env['PATH'] = `${directory}:${path}`
+  chmodSync('runc', 0o755)
+  await program.check(undefined).finally(() => {
+    process.chdir(before)
+    process.env['PATH'] = path
+  })
+  const hosts = new Map([['N1', { name: 'a', offer: { runc: program.fact } }]])
+  t.match(runcWarnings({ hosts } as unknown as PlacementView), [{ cause: /gives no version.*root on a$/ }])
+})

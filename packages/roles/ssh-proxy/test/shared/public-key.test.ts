@@ -1,0 +1,54 @@
+/** Public keys, as people paste them, and what they paste instead. The keys come from ssh-keygen. */
+import fc from 'fast-check'
+import t from 'tap'
+import { parsePublicKeys } from '../../src/shared/public-key.ts'
+import { ADA, ECDSA, FIDO, RSA } from '../keys.ts'
+
+const [type = '', blob = ''] = ADA.split(' ')
+
+t.test('a key is read in every form that people paste', t => {
+  const [key] = parsePublicKeys(ADA)
+  t.same(key, { type, blob, comment: 'ada@laptop', fingerprint: 'SHA256:jHq31hTA1ZVu5ebTpIVBVF6YC4yXeuiAN1Tx2oxeaII' })
+  const forms = [
+    `${ADA}\n`, `\ufeff  ${ADA}\r\n`, `"${ADA}"`, `# ada\n\n${ADA}`, `${type}\n${blob} ada@laptop`,
+    `${type} ${blob.slice(0, 30)}\n${blob.slice(30)} ada@laptop`, `${type}\t${blob}  ada@laptop`, `${blob} ada@laptop`
+  ]
+  for (const text of forms) t.same(parsePublicKeys(text), [key], text)
+  t.same(parsePublicKeys([ADA, ECDSA, RSA, FIDO].join('\n')).map(one => one.type),
+    ['ssh-ed25519', 'ecdsa-sha2-nistp256', 'ssh-rsa', 'sk-ssh-ed25519@openssh.com'])
+  t.end()
+})
+
+t.test('what is no public key is refused with the reason', t => {
+  const cases: ReadonlyArray<readonly [string, RegExp]> = [
+    ['', /there is no public key/],
+    ['-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', /private key, which nobody else may see/],
+    ['---- BEGIN SSH2 PUBLIC KEY ----\nAAAA', /ssh-keygen -i -f/],
+    ['ssh-dss AAAAB3NzaC1kc3M= old', /no DSA keys/],
+    [ADA.slice(0, 50), /incomplete/],
+    [`from="10.0.0.0/8",restrict ${ADA}`, /begins with options/],
+    [`from="*.example.org" ${ADA}`, /do not look up the names/],
+    [`ssh-rsa ${blob}`, /says that it is ssh-rsa, but contains ssh-ed25519/],
+    [`${type} ${blob}AAAA`, /followed by other text/],
+    ['ada', /"ada" is no public key/]
+  ]
+  for (const [text, reason] of cases) t.throws(() => parsePublicKeys(text), { message: reason }, text)
+  t.end()
+})
+
+t.test('any damage to a key gives a reason or another valid key, and no text is too strange', t => {
+  const damaged = fc.tuple(fc.constantFrom(ADA, ECDSA, RSA, FIDO), fc.nat(800), fc.string({ maxLength: 3 }))
+    .map(([key, at, text]) => key.slice(0, at) + text + key.slice(at + text.length))
+  fc.assert(fc.property(fc.oneof(damaged, fc.string(), fc.string().map(text => `AAAA${text}`)), text => {
+    try {
+      for (const key of parsePublicKeys(text)) {
+        const { type, blob, comment } = key
+        t.same(parsePublicKeys(`${type} ${blob} ${comment}`), [{ ...key, comment: comment.trim() }])
+      }
+    } catch (error) {
+      if (error instanceof Error && error.constructor === Error && error.message.length > 10) return
+      throw error
+    }
+  }), { seed: 34, numRuns: 500 })
+  t.end()
+})

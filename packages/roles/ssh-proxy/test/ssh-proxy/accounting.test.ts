@@ -1,0 +1,102 @@
+/** Bytes of users: whatever is measured twice, late or after a crash, every byte is counted once. */
+import { NAMES } from '@hivemind/role'
+import fc from 'fast-check'
+import t from 'tap'
+import {
+  countUsage, EMPTY_LEDGER, forgetUsers, type Ledger, publishedUsage, usageFact, usageFacts
+} from '../../src/shared/accounting.ts'
+import { Accounting } from '../../src/ssh-proxy/accounting/journal.ts'
+import { parseSockets } from '../../src/ssh-proxy/accounting/socket-counters.ts'
+
+const NOW = Date.parse('2030-01-15T12:00:00Z') // A Tuesday.
+const DAY_MS = 86_400_000
+
+t.test('bytes and sessions are counted once, also when the ledger falls back to what was saved', t => {
+  const action = fc.constantFrom('open', 'move', 'end', 'count', 'save', 'crash')
+  const user = fc.constantFrom('ada', 'bob', '__proto__')
+  const step = fc.record({ action, at: fc.nat(9), user, bytes: fc.nat(1e9) })
+  fc.assert(fc.property(fc.array(step, { maxLength: 60 }), steps => {
+    interface Session { readonly id: string, readonly user: string, bytes: number, hasEnded: boolean }
+    const all: Session[] = []
+    let [measurable, ledger, saved]: [Session[], Ledger, Ledger] = [[], EMPTY_LEDGER, EMPTY_LEDGER]
+    for (const { action, at, user, bytes } of [...steps, { action: 'count', at: 0, user: '', bytes: 0 }]) {
+      const session = all[at]
+      if (action === 'open') {
+        const opened = { id: String(all.length), user, bytes, hasEnded: false }
+        for (const list of [all, measurable]) list.push(opened)
+      }
+      if (action === 'move' && session?.hasEnded === false) session.bytes += bytes
+      if (action === 'end' && session !== undefined) session.hasEnded = true
+      if (action === 'crash') ledger = JSON.parse(JSON.stringify(saved)) as Ledger
+      if (action === 'count' || action === 'save') ledger = countUsage(ledger, measurable, NOW)
+      if (action !== 'save') continue
+      saved = ledger
+      measurable = measurable.filter(({ hasEnded }) => !hasEnded)
+    }
+    for (const user of new Set(all.map(({ user }) => user))) {
+      const own = all.filter(one => one.user === user)
+      const { sessions, bytes } = new Map(Object.entries(ledger.users)).get(user) ?? {}
+      t.same([sessions, bytes], [own.length, own.reduce((sum, one) => sum + one.bytes, 0)])
+    }
+  }), { seed: 34, numRuns: 300 })
+  t.end()
+})
+
+t.test('days are kept for 35 days, and a removed user is forgotten after them', t => {
+  const one = (bytes: number): Parameters<typeof countUsage>[1] => [{ id: '1', user: 'ada', bytes }]
+  const first = countUsage(EMPTY_LEDGER, one(5), NOW)
+  const second = countUsage(first, one(12), NOW + 34 * DAY_MS)
+  t.same(second.users['ada'], { days: { '2030-01-15': 5, '2030-02-18': 7 }, sessions: 1, bytes: 12 })
+  const third = countUsage(second, one(12), NOW + 35 * DAY_MS)
+  t.same(third.users['ada']?.days, { '2030-02-18': 7 })
+  t.ok('ada' in forgetUsers(third, new Set()).users)
+  const last = countUsage(third, [], NOW + 70 * DAY_MS)
+  t.same(Object.keys(forgetUsers(last, new Set()).users), [])
+  t.same(Object.keys(forgetUsers(last, new Set(['ada'])).users), ['ada'])
+  t.end()
+})
+
+t.test('a node with too many users publishes fewer days, with the same sums for today, this week and month', t => {
+  const days = { '2029-12-31': 1, '2030-01-02': 2, '2030-01-13': 4, '2030-01-14': 8, '2030-01-15': 16 }
+  const users = { ada: { days, sessions: 1, bytes: 31 } }
+  t.equal(publishedUsage(users, NOW), users)
+  t.same(publishedUsage(users, NOW, 10)['ada']?.days, { '2030-01-01': 6, '2030-01-14': 8, '2030-01-15': 16 })
+  const newYear = Date.parse('2030-01-01T01:00:00Z')
+  t.same(publishedUsage(users, newYear, 10)['ada']?.days, { '2029-12-31': 1, '2030-01-01': 30 })
+  t.end()
+})
+
+t.test('a node publishes the usage of any user, and something without users', t => {
+  t.same(usageFacts(EMPTY_LEDGER, NOW), { 'node/bytes': 0 })
+  const measured = ['_ada', 'bob'].map(user => ({ id: user, user, bytes: 5 }))
+  const ledger = countUsage(EMPTY_LEDGER, measured, NOW)
+  const facts = usageFacts(ledger, NOW)
+  t.same(Object.keys(facts), ['node/bytes', usageFact('_ada'), usageFact('bob')])
+  t.ok(Object.keys(facts).every(name => NAMES.fact.pattern.test(name)))
+  t.end()
+})
+
+t.test('a damaged file of a session stops no counting, and is reported once', async t => {
+  process.chdir(t.testdir({
+    accounting: { 1: '{"user":"ada"}\n\0\0\0\n{"bytes":5}\n', 2: '{"user":"bob"}\n{"bytes":7}\n', 3: '5\n{"by' }
+  }))
+  const messages: string[] = []
+  const accounting = new Accounting()
+  for (let times = 0; times < 2; times++) {
+    const { users } = await accounting.count(new Set(), NOW, (_level, message) => { messages.push(message) })
+    t.match(users, { ada: { bytes: 5 }, bob: { bytes: 7 } })
+  }
+  t.match(messages, [/^accounting\/1 is damaged, .* of ada/, /^accounting\/3 is damaged/])
+})
+
+t.test('the output of ss is read for every form of address', t => {
+  const output = `ESTAB 0 0 [::ffff:127.0.0.1]:2222 [::ffff:10.0.0.9]:40002 cubic bytes_acked:7 bytes_received:30
+ESTAB 0 0 [fe80::1]%eth0:2222 [fe80::2]%eth0:40003 cubic rto:204 segs_in:2
+CLOSE-WAIT 1 0 127.0.0.1:2222 127.0.0.1:40004 cubic bytes_received:5
+`
+  t.same([...parseSockets(output)], [
+    ['127.0.0.1 2222 > 10.0.0.9 40002', 37], ['fe80::1 2222 > fe80::2 40003', 0],
+    ['127.0.0.1 2222 > 127.0.0.1 40004', 5]
+  ])
+  t.end()
+})
