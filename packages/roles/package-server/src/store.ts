@@ -1,15 +1,14 @@
 /** Packages on the disk of this node, by their SHA-256: copied from a file, or fetched from other nodes. */
 
-import { createHash, randomUUID } from 'node:crypto'
-import {
-  createReadStream, createWriteStream, existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync
-} from 'node:fs'
+import { randomUUID } from 'node:crypto'
+import { createWriteStream, existsSync, mkdirSync, readdirSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { copyFile, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { PACKAGE_BYTES_MAX } from '@hivemind/contracts'
 import type { PackageFile } from './server.ts'
 import type { WantedPackage } from './view.ts'
+import { fetchFromAny, fileSize, hashFile, limitBytes, PartialFile } from '@hivemind/system/transfer'
 
 /**
  * Other packages are removed when they are older: one may just have been added, and not be known yet, or be wanted by
@@ -19,11 +18,7 @@ const KEEP_MS = 3_600_000
 /** A fetch that takes longer is continued by the next one. */
 const FETCH_MS = 600_000
 
-export async function readPackage (path: string): Promise<PackageFile> {
-  const hash = createHash('sha256')
-  await pipeline(createReadStream(path), hash)
-  return { path, sha256: hash.digest('hex'), bytes: (await stat(path)).size }
-}
+export const readPackage = async (path: string): Promise<PackageFile> => ({ path, ...await hashFile(path) })
 
 export class PackageStore {
   readonly #directory: string
@@ -35,7 +30,7 @@ export class PackageStore {
   /** A package that is complete. */
   find (sha256: string): PackageFile | null {
     const path = this.pathOf(sha256)
-    const bytes = sizeOf(path)
+    const bytes = fileSize(path)
     return bytes === 0 ? null : { path, sha256, bytes }
   }
 
@@ -66,22 +61,20 @@ export class PackageStore {
    */
   async fetch (wanted: WantedPackage, urls: readonly string[], signal: AbortSignal): Promise<void> {
     mkdirSync(this.#directory, { recursive: true })
-    const path = this.pathOf(wanted.sha256)
-    const part = `${path}.part`
-    const problems: string[] = []
-    for (const url of urls) {
-      try {
-        if (sizeOf(part) < wanted.bytes) await download(url, part, wanted.bytes, signal)
-        const { sha256 } = await readPackage(part)
-        if (sha256 === wanted.sha256) return await rename(part, path)
-        rmSync(part)
-        problems.push(`${url}: it sent something else, with the SHA-256 ${sha256}`)
-      } catch (error) {
+    const part = new PartialFile(this.pathOf(wanted.sha256))
+    await fetchFromAny(urls, {
+      async fetchFrom (url) {
+        if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal)
+        const { isIntact, sha256 } = await part.verify(wanted.sha256)
+        if (!isIntact) throw new Error(`it sent something else, with the SHA-256 ${sha256}`)
+        await part.commit({ durable: false })
+      },
+      describeFailure (url, error) {
         signal.throwIfAborted()
-        problems.push(`${url}: ${messageOf(error as Error)}`)
-      }
-    }
-    throw new Error(`cannot fetch the package: ${problems.join('; ') || 'no other node serves it'}`)
+        return `${url}: ${messageOf(error)}`
+      },
+      giveUp: failures => new Error(`cannot fetch the package: ${failures.join('; ') || 'no other node serves it'}`)
+    })
   }
 
   prune (sha256: string | undefined, now: number): void {
@@ -93,8 +86,8 @@ export class PackageStore {
   }
 }
 
-async function download (url: string, part: string, bytes: number, signal: AbortSignal): Promise<void> {
-  const present = sizeOf(part)
+async function download (url: string, part: PartialFile, bytes: number, signal: AbortSignal): Promise<void> {
+  const present = part.receivedBytes
   const response = await fetch(url, {
     redirect: 'error', headers: { range: `bytes=${present}-` },
     signal: AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS)])
@@ -102,19 +95,10 @@ async function download (url: string, part: string, bytes: number, signal: Abort
   if (!response.ok || response.body === null) throw new Error(`HTTP status ${response.status}`)
   const isContinued = response.status === 206
   const left = bytes - (isContinued ? present : 0)
-  const file = createWriteStream(part, { flags: isContinued ? 'a' : 'w' })
-  await pipeline(response.body, chunks => atMost(chunks, left), file)
-  if (sizeOf(part) < bytes) throw new Error(`it sent ${sizeOf(part)} of ${bytes} bytes`)
+  const file = createWriteStream(part.path, { flags: isContinued ? 'a' : 'w' })
+  const tooLong = (): Error => new Error(`it sends more than ${left} bytes`)
+  await pipeline(response.body, chunks => limitBytes(chunks, left, tooLong), file)
+  if (part.receivedBytes < bytes) throw new Error(`it sent ${part.receivedBytes} of ${bytes} bytes`)
 }
 
-async function * atMost (chunks: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Uint8Array, void, void> {
-  let left = bytes
-  for await (const chunk of chunks) {
-    left -= chunk.length
-    if (left < 0) throw new Error(`it sends more than ${bytes} bytes`)
-    yield chunk
-  }
-}
-
-const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
 const messageOf = ({ cause, message }: Error): string => cause instanceof Error ? cause.message : message

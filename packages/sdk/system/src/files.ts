@@ -54,9 +54,13 @@ async function replace (
     await rm(temporary, { force: true })
     throw error
   }
-  if (!durable) return
-  const directory = await open(dirname(path), 'r')
-  try { await directory.sync() } finally { await directory.close() }
+  if (durable) await syncFile(dirname(path))
+}
+
+/** Put the content of a file, or the names in a directory, on the disk without blocking the event loop. */
+export async function syncFile (path: string): Promise<void> {
+  const file = await open(path, 'r')
+  try { await file.sync() } finally { await file.close() }
 }
 
 /** Put the names in a directory on the disk: a file that was created or renamed is not there before (fsync(2)). */

@@ -6,7 +6,7 @@
  */
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
 export { ConnectProbes, type Endpoint } from './connect-probes.ts'
-export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory } from './files.ts'
+export { type ReplaceOptions, readIfAny, replaceFile, replaceFileSync, syncDirectory, syncFile } from './files.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export { parseMoment } from './moment.ts'
 export {

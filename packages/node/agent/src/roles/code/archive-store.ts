@@ -4,17 +4,15 @@
  *
  * Nothing is used before its hash was checked. A file or directory gets its final name when it is complete.
  */
-import { createHash } from 'node:crypto'
 import {
-  closeSync, createReadStream, fsyncSync, mkdirSync, openSync, readdirSync, readFileSync, readSync, renameSync, rmSync,
-  statSync, writeFileSync, writeSync
+  closeSync, mkdirSync, openSync, readdirSync, readFileSync, readSync, renameSync, rmSync, writeFileSync, writeSync
 } from 'node:fs'
 import { join } from 'node:path'
+import { fileSize, hashFile, PARTIAL_SUFFIX, PartialFile } from '@hivemind/system/transfer'
 
 export interface StoredArchive { readonly sha256: string, readonly bytes: number }
 
 const ARCHIVE = /^([0-9a-f]{64})\.tgz$/
-const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
 
 export class ArchiveStore {
   readonly #directory: string
@@ -23,20 +21,23 @@ export class ArchiveStore {
   constructor (directory: string) { this.#directory = directory }
 
   #archive (sha256: string): string { return join(this.#directory, `${sha256}.tgz`) }
-  #part (sha256: string): string { return join(this.#directory, `${sha256}.part`) }
+  #part (sha256: string): PartialFile {
+    return new PartialFile(this.#archive(sha256), join(this.#directory, `${sha256}${PARTIAL_SUFFIX}`))
+  }
+
   /** Where the unpacked copy is, if there is one. */
   codeOf (sha256: string): string { return join(this.#directory, sha256) }
 
   /** Size of a complete archive; 0 without one. */
-  bytesOf (sha256: string): number { return sizeOf(this.#archive(sha256)) }
+  bytesOf (sha256: string): number { return fileSize(this.#archive(sha256)) }
 
   /** Whether a complete archive is here and has its hash. */
   async isIntact (sha256: string): Promise<boolean> {
-    return await hashOf(this.#archive(sha256)).catch(() => '') === sha256
+    return await hashFile(this.#archive(sha256)).then(found => found.sha256 === sha256, () => false)
   }
 
   /** How much of an archive is here. */
-  received (sha256: string): number { return this.bytesOf(sha256) || sizeOf(this.#part(sha256)) }
+  received (sha256: string): number { return this.bytesOf(sha256) || this.#part(sha256).receivedBytes }
 
   list (): readonly StoredArchive[] {
     let names: readonly string[] = []
@@ -49,10 +50,10 @@ export class ArchiveStore {
 
   /** Add bytes that follow those already received; others are ignored. @returns how much is here now */
   append (sha256: string, from: number, bytes: Uint8Array): number {
-    if (this.bytesOf(sha256) > 0 || sizeOf(this.#part(sha256)) !== from) return this.received(sha256)
+    if (this.bytesOf(sha256) > 0 || this.#part(sha256).receivedBytes !== from) return this.received(sha256)
     // Accounts that run roles may enter, and cannot list the names.
     mkdirSync(this.#directory, { recursive: true, mode: 0o711 })
-    const file = openSync(this.#part(sha256), 'a', 0o600)
+    const file = openSync(this.#part(sha256).path, 'a', 0o600)
     try {
       for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written)
     } finally { closeSync(file) }
@@ -63,13 +64,9 @@ export class ArchiveStore {
   async complete (sha256: string): Promise<boolean> {
     if (this.bytesOf(sha256) > 0) return true
     const part = this.#part(sha256)
-    const isRight = await hashOf(part) === sha256
-    if (isRight) {
-      flush(part)
-      renameSync(part, this.#archive(sha256))
-      flush(this.#directory)
-    } else rmSync(part, { force: true })
-    return isRight
+    const { isIntact } = await part.verify(sha256)
+    if (isIntact) part.commitSync()
+    return isIntact
   }
 
   read (sha256: string, from: number, length: number): Buffer {
@@ -111,18 +108,7 @@ export class ArchiveStore {
   /** Delete an archive with its unpacked copy, or what has arrived of it. */
   remove (sha256: string): void {
     const path = this.codeOf(sha256)
-    for (const one of [this.#archive(sha256), this.#part(sha256), `${path}.fingerprint`, path])
+    for (const one of [this.#archive(sha256), this.#part(sha256).path, `${path}.fingerprint`, path])
       rmSync(one, { recursive: true, force: true })
   }
-}
-
-async function hashOf (path: string): Promise<string> {
-  const sha256 = createHash('sha256')
-  for await (const bytes of createReadStream(path)) sha256.update(bytes as Buffer)
-  return sha256.digest('hex')
-}
-
-function flush (path: string): void {
-  const file = openSync(path, 'r')
-  try { fsyncSync(file) } finally { closeSync(file) }
 }

@@ -9,6 +9,7 @@ import type { Control } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { CallHandler, PeerCalls } from '../../calls/peer-calls.ts'
 import type { ArchiveStore } from './archive-store.ts'
+import { fetchFromAny } from '@hivemind/system/transfer'
 
 /** Transfers that a node sends at once. Others ask the next node. */
 const SENT_MAX = 16
@@ -57,17 +58,16 @@ export class CodeTransfer {
   }
 
   async #fetchFromAny (sha256: string, first?: NodeId): Promise<void> {
-    const problems: string[] = []
-    for (const member of this.#sources(first)) {
-      try {
-        return await this.#fetchFrom(member, sha256)
-      } catch (error) {
+    await fetchFromAny(this.#sources(first), {
+      fetchFrom: async member => await this.#fetchFrom(member, sha256),
+      describeFailure: (member, error) => {
         if (this.#needs.stopped.aborted) throw error
         const { name = member } = this.#needs.control().members.get(member) ?? {}
-        problems.push(`${name}: ${(error as Error).message}`)
-      }
-    }
-    throw codeError(`no node can send the code ${shortHash(sha256)}; ${problems.slice(0, 3).join('; ') || 'none is known'}`)
+        return `${name}: ${error.message}`
+      },
+      giveUp: failures =>
+        codeError(`no node can send the code ${shortHash(sha256)}; ${failures.slice(0, 3).join('; ') || 'none is known'}`)
+    })
   }
 
   /** Voters have every archive that is needed. Random order spreads the load. */

@@ -17,7 +17,6 @@ import { resourceNameOf, sizeOf } from '../../shared/volume.ts'
 import { instanceOf } from '../drivers/qemu/cloud-init.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
 import type { NodeServices } from '../guests/services.ts'
-import { syncFile } from '../images/copy-file.ts'
 import type { ImageStore } from '../images/image-store.ts'
 import type { ImageFacts } from '../images/import-image.ts'
 import type { GuestLookup } from '../lookup.ts'
@@ -30,6 +29,7 @@ import { notArchive, packArchive, unpackArchive } from './archive-file.ts'
 import { copyContainer, makeImage } from './containers.ts'
 import { checkDisks, copyMachine } from './machines.ts'
 import { archivesIn, importOf } from './restore.ts'
+import { syncFile } from '@hivemind/system'
 
 /** Time for `placement` to define the guest of an archive that was unpacked. */
 const UNCLAIMED_MS = 600_000

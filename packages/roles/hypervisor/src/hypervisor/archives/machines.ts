@@ -10,10 +10,11 @@ import { diskPath, VARIABLES } from '../drivers/qemu/command-line.ts'
 import { attachImage } from '../drivers/qemu/disks.ts'
 import { originOf } from '../drivers/qemu/foreign-disks.ts'
 import { snapshotPath } from '../drivers/qemu/snapshots.ts'
-import { checkSpace, syncFile } from '../images/copy-file.ts'
+import { checkSpace } from '../images/copy-file.ts'
 import { examine } from '../images/examine.ts'
 import { runTool } from '../images/tools.ts'
 import { notArchive } from './archive-file.ts'
+import { syncFile } from '@hivemind/system'
 
 /** What a crash has left of it is removed by the next export. */
 const SNAPSHOT = 'hivemind-export'

@@ -3,7 +3,8 @@ import type { Readable } from 'node:stream'
 import { type BackupPart, type RepositoryAccess, repositoryAccess } from '@hivemind/contracts'
 import { restic, resticMessages, resticStream } from '@hivemind/system/restic'
 import * as z from 'zod'
-import { type Copied, copyToFile, limited } from '../images/copy-file.ts'
+import { copyToFile } from '../images/copy-file.ts'
+import { type Digest, limitBytes } from '@hivemind/system/transfer'
 
 const count = z.number().min(0).default(0)
 const status = z.object({ bytes_done: count, files_done: count })
@@ -79,11 +80,11 @@ export class Repository {
   }
 
   /** The same into a plain file, whatever the snapshot has under that name. */
-  async download (snapshot: string, path: string, target: string, bytesMax = Infinity): Promise<Copied> {
+  async download (snapshot: string, path: string, target: string, bytesMax = Infinity): Promise<Digest> {
     let done = 0
     const tooLarge = (): Error => new Error(`${path} in the backup has more than ${bytesMax} bytes`)
     return await this.read(snapshot, path, async content =>
-      await copyToFile(limited(content, bytesMax, tooLarge), target, bytes => {
+      await copyToFile(limitBytes(content, bytesMax, tooLarge), target, bytes => {
         this.use.advance(bytes - done)
         done = bytes
       }))

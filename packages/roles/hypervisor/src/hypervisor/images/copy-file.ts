@@ -3,15 +3,14 @@ import { createHash } from 'node:crypto'
 import { createReadStream, existsSync, type ReadStream } from 'node:fs'
 import { chmod, open, rename, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { run } from '@hivemind/system'
+import { run, syncFile } from '@hivemind/system'
+import { type Digest } from '@hivemind/system/transfer'
 
 const MIB = 1_048_576
 const ZEROS = Buffer.alloc(MIB)
 /** Guests need space too: an image, or what a small compressed file becomes, must not fill the disk. */
 const FREE_MIN_BYTES = 1_024 * MIB
 const CHECK_BYTES = 64 * MIB
-
-export interface Copied { readonly sha256: string, readonly bytes: number }
 
 export type Count = (bytes: number) => void
 
@@ -26,7 +25,7 @@ export async function checkSpace (path: string, bytes = 0): Promise<void> {
 /** Zeros take no space. The file is on the disk when this resolves. */
 export async function copyToFile (
   chunks: AsyncIterable<Buffer>, path: string, count: Count = () => {}
-): Promise<Copied> {
+): Promise<Digest> {
   const hash = createHash('sha256')
   const file = await open(path, 'w', 0o600)
   let bytes = 0
@@ -51,12 +50,6 @@ export async function copyToFile (
   return { sha256: hash.digest('hex'), bytes }
 }
 
-/** A file, or the names in a directory, are on the disk when this resolves. */
-export async function syncFile (path: string): Promise<void> {
-  const file = await open(path)
-  try { await file.sync() } finally { await file.close() }
-}
-
 /** Under its name, a file counts as complete: all of it must be on the disk before. */
 export async function keepFile (path: string, to: string): Promise<void> {
   await chmod(path, 0o400)
@@ -70,32 +63,9 @@ export async function removeTree (path: string): Promise<void> {
   if (existsSync(path)) await run('rm', ['--recursive', '--force', '--one-file-system', '--', path])
 }
 
-/** @param excess - makes the error for more bytes than that */
-export async function * limited (
-  chunks: AsyncIterable<Buffer>, bytesMax: number, excess: () => Error
-): AsyncGenerator<Buffer, void, void> {
-  let bytes = 0
-  for await (const chunk of chunks) {
-    bytes += chunk.length
-    if (bytes > bytesMax) throw excess()
-    yield chunk
-  }
-}
-
 async function writeAll (file: Awaited<ReturnType<typeof open>>, part: Buffer, position: number): Promise<void> {
   let done = 0
   while (done < part.length) done += (await file.write(part, done, part.length - done, position + done)).bytesWritten
-}
-
-export async function hashFile (path: string, signal: AbortSignal, count: Count = () => {}): Promise<Copied> {
-  const hash = createHash('sha256')
-  let bytes = 0
-  for await (const chunk of readFrom(path, signal)) {
-    hash.update(chunk)
-    bytes += chunk.length
-    count(bytes)
-  }
-  return { sha256: hash.digest('hex'), bytes }
 }
 
 export const readFrom = (path: string, signal: AbortSignal, start = 0): ReadStream =>

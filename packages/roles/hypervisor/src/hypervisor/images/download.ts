@@ -5,7 +5,8 @@
 import { once } from 'node:events'
 import { get as getPlain, type IncomingMessage } from 'node:http'
 import { get as getEncrypted, type RequestOptions } from 'node:https'
-import { type Copied, type Count, checkSpace, copyToFile } from './copy-file.ts'
+import { checkSpace, copyToFile, type Count } from './copy-file.ts'
+import { type Digest } from '@hivemind/system/transfer'
 
 const REDIRECTS_MAX = 10
 /** A server that sends nothing for so long has stopped. */
@@ -24,7 +25,7 @@ export interface Download {
 
 export async function download (
   { url, isKnown, count }: Download, path: string, signal: AbortSignal
-): Promise<Copied> {
+): Promise<Digest> {
   const { from, response } = await follow(url, isKnown, signal)
   try {
     if (response.statusCode !== 200)

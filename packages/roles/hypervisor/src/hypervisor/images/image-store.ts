@@ -10,7 +10,6 @@ import { coversImage, type Image, layerId, receiptOf } from '../../shared/image.
 import type { ImageFile } from '../drivers/driver.ts'
 import type { Images } from '../guests/services.ts'
 import type { ImageRequest } from '../transfer/peer-transfer.ts'
-import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import { checkSpace, keepFile } from './copy-file.ts'
 import { examine } from './examine.ts'
 import { type ImageFacts, type Imported, type ImportRequest, importImage } from './import-image.ts'
@@ -20,6 +19,7 @@ import type { LayerTools } from './layers/assemble.ts'
 import { LayerStore, manifestIn } from './layers/layer-store.ts'
 import type { Layer, Manifest } from './layers/manifest.ts'
 import { usedImages } from './used-images.ts'
+import { PartialFile } from '@hivemind/system/transfer'
 
 const HASH = /^[0-9a-f]{64}$/
 const WORK = 'import-'
@@ -240,7 +240,7 @@ export class ImageStore implements Images {
     // Not under its name before it was examined.
     const path = join(this.#directory, `${sha256}.new`)
     const { bytes = 0, layers } = this.#node.images().find(one => one.sha256 === sha256) ?? {}
-    const begun = statSync(`${path}${PARTIAL_SUFFIX}`, { throwIfNoEntry: false })?.size ?? 0
+    const begun = new PartialFile(path).receivedBytes
     if (layers === undefined) await checkSpace(path, Math.max(0, bytes - begun))
     await fetch({ sha256, path, signal, ...layers === undefined && { progress } })
     let manifest: Manifest | null

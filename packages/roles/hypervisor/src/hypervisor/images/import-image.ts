@@ -2,13 +2,14 @@
 import { mkdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Image } from '../../shared/image.ts'
-import { type Copied, checkSpace, copyToFile, hashFile, readFrom } from './copy-file.ts'
+import { checkSpace, copyToFile, readFrom } from './copy-file.ts'
 import { makeDemoGuest } from './demo-guest.ts'
 import { examine } from './examine.ts'
 import { packKernel } from './kernel-image.ts'
 import type { Found } from './recognize.ts'
 import { copySource, counter, decompress, isFile } from './source.ts'
 import { runTool } from './tools.ts'
+import { type Digest, hashStream } from '@hivemind/system/transfer'
 
 export type ImageFacts = Omit<Image, 'id' | 'name'>
 
@@ -59,7 +60,7 @@ export async function importImage (request: ImportRequest, tools: ImportTools): 
 }
 
 async function finish (
-  path: string, found: Found, copied: Copied, { initrd, parameters }: ImportRequest, tools: ImportTools
+  path: string, found: Found, copied: Digest, { initrd, parameters }: ImportRequest, tools: ImportTools
 ): Promise<Imported> {
   const { work, signal, say } = tools
   if (found.type === 'compressed') throw new Error('it is compressed twice; decompress it first')
@@ -105,7 +106,7 @@ async function convert (
     throw error
   })
   const made = await examine(converted)
-  const hashed = await hashFile(converted, signal, counter('computing its hash', null, say))
+  const hashed = await hashStream(readFrom(converted, signal), counter('computing its hash', null, say))
   return {
     path: converted,
     facts: { ...hashed, format: 'qcow2', sizeMiB: made.type === 'qcow2' ? made.sizeMiB : 0, parameters: '' }
@@ -123,5 +124,5 @@ async function packed (
 ): Promise<Imported> {
   const path = join(work, 'kernel.tar')
   await packKernel(files, path, signal)
-  return { path, facts: { ...await hashFile(path, signal), format: 'kernel', sizeMiB: 0, parameters } }
+  return { path, facts: { ...await hashStream(readFrom(path, signal)), format: 'kernel', sizeMiB: 0, parameters } }
 }

@@ -6,10 +6,11 @@ import { open, stat } from 'node:fs/promises'
 import { pipeline } from 'node:stream'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { formatSize } from '@hivemind/system'
-import { type Copied, type Count, copyToFile, readFrom } from './copy-file.ts'
+import { copyToFile, type Count, readFrom } from './copy-file.ts'
 import { download } from './download.ts'
 import type { Compression } from './recognize.ts'
 import { missingProgram } from './tools.ts'
+import { type Digest } from '@hivemind/system/transfer'
 
 type Say = (text: string) => void
 
@@ -22,7 +23,7 @@ export const isFile = (source: string): boolean => !/^https?:\/\//i.test(source)
 /** @throws when it cannot be read, or has another hash than it must have */
 export async function copySource (
   { source, sha256 }: { readonly source: string, readonly sha256: string }, path: string, signal: AbortSignal, say: Say
-): Promise<Copied> {
+): Promise<Digest> {
   const copied = isFile(source)
     ? await copyToFile(await openSource(source, signal), path, counter('copying', (await stat(source)).size, say))
     : await download({

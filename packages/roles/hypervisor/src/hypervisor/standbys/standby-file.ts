@@ -17,7 +17,6 @@ import { protectedFileMiB, SIZE_MIN_MIB, sizeOf } from '../../shared/volume.ts'
 import type { GuestPlace } from '../drivers/driver.ts'
 import { changedDisk, exists, ownEntries } from '../own-paths.ts'
 import { MIB } from '../storages.ts'
-import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import { UnpackError } from '../transfer/tree.ts'
 import { contentOf, volumeFile, volumePlaceOf } from '../volumes/driver.ts'
 import { growFileSystem, reserve } from '../volumes/file-system.ts'
@@ -27,6 +26,7 @@ import { parentName } from '../volumes/protected/parents.ts'
 import { receiveAt } from '../volumes/protected/streams.ts'
 import { STALL_MS } from './protocol.ts'
 import { type Renames, readStandby, recordFile } from './record.ts'
+import { limitBytes, PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 const INCOMING = 'incoming'
 const SUBVOLUME_INODE = 256
@@ -109,17 +109,15 @@ async function receiveWithinLimits (
 ): Promise<void> {
   const stalled = new AbortController()
   const timer = setTimeout(() => stalled.abort(new Error('the transfer makes no progress')), STALL_MS)
-  async function * limited (): AsyncGenerator<Buffer, void, void> {
-    let bytes = 0
-    for await (const chunk of stream as AsyncIterable<Buffer>) {
-      bytes += chunk.length
-      if (bytes > bytesMax) throw new UnpackError('the stream is much longer than the volume')
+  const tooLong = (): Error => new UnpackError('the stream is much longer than the volume')
+  async function * watched (): AsyncGenerator<Buffer, void, void> {
+    for await (const chunk of limitBytes<Buffer>(stream, bytesMax, tooLong)) {
       timer.refresh()
       yield chunk
     }
   }
   try {
-    await receiveAt(Readable.from(limited()), point, AbortSignal.any([signal, stalled.signal]))
+    await receiveAt(Readable.from(watched()), point, AbortSignal.any([signal, stalled.signal]))
   } finally { clearTimeout(timer) }
 }
 

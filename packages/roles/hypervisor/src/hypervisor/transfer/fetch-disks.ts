@@ -4,11 +4,13 @@ import { join } from 'node:path'
 import { MoveRefusedError } from '../drivers/driver.ts'
 import type { DiskTarget } from '../guests/services.ts'
 import { removeTree } from '../images/copy-file.ts'
-import { fetchFile, syncDirectory } from './fetch-file.ts'
+import { fetchFile } from './fetch-file.ts'
 import type { FileClient } from './file-client.ts'
 import { fetchFileSystem, fetchWholeFileSystem, uncheckedName } from './file-systems.ts'
-import { type DiskList, diskList, PARTIAL_SUFFIX } from './protocol.ts'
+import { type DiskList, diskList } from './protocol.ts'
 import { syncTree, unpackTree } from './tree.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
+import { syncFile } from '@hivemind/system'
 
 /**
  * @param source - path of the disks on the other node
@@ -39,7 +41,7 @@ export async function fetchDisks (
     }
   }
   await removeOthers(directory, disks.map(({ name }) => name))
-  await syncDirectory(directory)
+  await syncFile(directory)
 }
 
 /** The other node may have been upgraded since the last attempt, and a part of its whole file is of no use then. */

@@ -1,12 +1,9 @@
 /** Fetches a large file in parts. An interrupted fetch goes on where it was, also after a power cut. */
-import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { type FileHandle, open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
-import { pipeline } from 'node:stream/promises'
+import { type FileHandle, open } from 'node:fs/promises'
 import type { DataRange } from './data-ranges.ts'
 import { CONNECTIONS, type FileClient } from './file-client.ts'
-import { fileMap, PARTIAL_SUFFIX } from './protocol.ts'
+import { fileMap } from './protocol.ts'
+import { PartialFile } from '@hivemind/system/transfer'
 
 const MIB = 1_048_576
 const PART = 4 * MIB
@@ -31,10 +28,10 @@ export async function fetchFile (
   client: FileClient, source: string, { path, sha256, progress }: FileTarget
 ): Promise<void> {
   const { size, ranges } = await client.json(`${source}?ranges`, fileMap)
-  const partial = `${path}${PARTIAL_SUFFIX}`
-  const file = await open(partial, 'a', 0o600).then(async created => {
+  const partial = new PartialFile(path)
+  const file = await open(partial.path, 'a', 0o600).then(async created => {
     await created.close()
-    return await open(partial, 'r+')
+    return await open(partial.path, 'r+')
   })
   try {
     const safe = Math.max(0, Math.ceil((await file.stat()).size / SYNC) - 1) * SYNC
@@ -52,12 +49,9 @@ export async function fetchFile (
     await file.truncate(size)
     await file.sync()
   } finally { await file.close() }
-  if (sha256 !== undefined && await hashOf(partial) !== sha256) {
-    await rm(partial)
+  if (sha256 !== undefined && !(await partial.verify(sha256)).isIntact)
     throw new Error(`what the other node sent is not the file ${sha256}`)
-  }
-  await rename(partial, path)
-  await syncDirectory(dirname(path))
+  await partial.commit({ durable: true })
   progress?.(size, size)
 }
 
@@ -106,16 +100,4 @@ async function writeSparse (file: FileHandle, bytes: Buffer, position: number): 
     from = end
   }
   await write(bytes.length)
-}
-
-async function hashOf (path: string): Promise<string> {
-  const hash = createHash('sha256')
-  await pipeline(createReadStream(path), hash)
-  return hash.digest('hex')
-}
-
-/** New names in a directory are on the disk when this resolves. */
-export async function syncDirectory (path: string): Promise<void> {
-  const directory = await open(path)
-  try { await directory.sync() } finally { await directory.close() }
 }

@@ -14,9 +14,10 @@ import { isProtected } from '../volumes/protected/btrfs.ts'
 import { dataRanges } from './data-ranges.ts'
 import { sendFileSystem } from './file-systems.ts'
 import type { OfferedDisks, SendStream, TransferNeeds } from './peer-transfer.ts'
-import { type DiskList, HASH_TRAILER, IDLE_MS, PARTIAL_SUFFIX, readPath } from './protocol.ts'
+import { type DiskList, HASH_TRAILER, IDLE_MS, readPath } from './protocol.ts'
 import { serverOptions } from './secure-channel.ts'
 import { packTree } from './tree.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 const CONNECTIONS_MAX = 256
 const OFFER_MS = 1_000

@@ -13,6 +13,7 @@ import { FileClient } from './file-client.ts'
 import { makeFileServer } from './file-server.ts'
 import { diskPath, imagePath } from './protocol.ts'
 import { deriveKey } from './secure-channel.ts'
+import { fetchFromAny } from '@hivemind/system/transfer'
 
 /** A hypervisor that serves files. */
 export interface Source { readonly name: string, readonly host: string, readonly port: number }
@@ -123,19 +124,17 @@ export class PeerTransfer implements Transfer {
    * @throws when no other node has it, or all of them fail
    */
   async fetchImage ({ sha256, partOf = [sha256], path, signal, progress }: ImageRequest): Promise<void> {
-    const problems: string[] = []
     const sources = new Map(partOf.flatMap(image => this.#needs.imageSources(image)).map(one => [one.name, one]))
     // In any order, so that not all nodes ask the same one.
-    for (const source of [...sources.values()].sort(() => Math.random() - 0.5)) {
-      try {
-        return await this.#fetch(source, signal, async client =>
-          await fetchFile(client, imagePath(sha256), { path, sha256, progress }))
-      } catch (error) {
+    await fetchFromAny([...sources.values()].sort(() => Math.random() - 0.5), {
+      fetchFrom: async source => await this.#fetch(source, signal, async client =>
+        await fetchFile(client, imagePath(sha256), { path, sha256, progress })),
+      describeFailure ({ name }, { message }) {
         signal.throwIfAborted()
-        problems.push(`${source.name}: ${(error as Error).message}`)
-      }
-    }
-    throw new Error(problems.length === 0 ? 'no other node has it' : problems.join('; '))
+        return `${name}: ${message}`
+      },
+      giveUp: failures => new Error(failures.join('; ') || 'no other node has it')
+    })
   }
 
   async fetchDisks (vm: Vm, host: string, port: number, target: DiskTarget, signal: AbortSignal): Promise<void> {

@@ -30,8 +30,6 @@ const isEntry = (name: string): boolean => !/^\.{1,2}$|\/|\0/.test(name)
 export const HASH_TRAILER = 'x-content-sha256'
 /** A connection on which nothing moves for so long is closed. */
 export const IDLE_MS = 15_000
-/** Ends the names of files that are not complete. */
-export const PARTIAL_SUFFIX = '.part'
 
 export const fileMap = z.object({
   size: z.int().min(0),

@@ -2,12 +2,11 @@
 
 import { constants, copyFile, type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncDirectory } from '@hivemind/system'
-import { syncFile } from '../images/copy-file.ts'
+import { syncDirectory, syncFile } from '@hivemind/system'
 import { dataRanges } from '../transfer/data-ranges.ts'
-import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import { reserveFor } from './file-system.ts'
 import { isProtected } from './protected/btrfs.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 const CHUNK_BYTES = 4 * 1_048_576
 const ZEROS = Buffer.alloc(CHUNK_BYTES)

@@ -16,7 +16,6 @@ import { basename, dirname, join } from 'node:path'
 import { findProgram, formatSize, type ProgramError, run, syncDirectory } from '@hivemind/system'
 import { protectedFileMiB, protectedSizeMiB, SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { exists } from '../own-paths.ts'
-import { PARTIAL_SUFFIX } from '../transfer/protocol.ts'
 import {
   BTRFS_MOUNT,
   btrfsFill,
@@ -26,6 +25,7 @@ import {
   runMounted,
   SUBVOLUME
 } from './protected/btrfs.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 const MIB = 1_048_576
 const BLOCK_BYTES = 4_096

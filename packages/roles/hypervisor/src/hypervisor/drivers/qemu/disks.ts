@@ -6,9 +6,8 @@
 
 import { existsSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import { replaceFileSync, run, syncDirectory } from '@hivemind/system'
+import { replaceFileSync, run, syncDirectory, syncFile } from '@hivemind/system'
 import * as z from 'zod'
-import { syncFile } from '../../images/copy-file.ts'
 import { changedDisk } from '../../own-paths.ts'
 import type { Guest, GuestPlace, ImageFile } from '../driver.ts'
 import { architecture } from './architecture.ts'

@@ -5,12 +5,13 @@ import { join } from 'node:path'
 import * as z from 'zod'
 import { LAYERS_MAX, layerId, VOLUME } from '../../../shared/image.ts'
 import { readImageConfig } from '../../drivers/container/images/image-config.ts'
-import { copyToFile, limited } from '../copy-file.ts'
+import { copyToFile } from '../copy-file.ts'
 import { compressionOf } from '../examine.ts'
 import type { Imported, ImportTools } from '../import-image.ts'
 import { counter, decompress } from '../source.ts'
 import { type Layer, writeManifest } from './manifest.ts'
 import { JSON_BYTES_MAX } from './oci.ts'
+import { limitBytes } from '@hivemind/system/transfer'
 
 export interface LayerTools extends ImportTools {
   /** A layer that this node has, or gets from another one; null if none has it. */
@@ -78,10 +79,10 @@ async function readLayer (
   { work, signal, say, addLayer }: LayerTools
 ): Promise<Layer> {
   const [received, plain] = [join(work, 'received'), join(work, 'plain')]
-  let layer = await copyToFile(limited(chunks, bytesMax, tooLarge), received, counter('receiving', null, say))
+  let layer = await copyToFile(limitBytes(chunks, bytesMax, tooLarge), received, counter('receiving', null, say))
   const by = await compressionOf(received)
   if (by !== null) {
-    const unpacked = limited(decompress(by, received, signal), bytesMax, tooLarge)
+    const unpacked = limitBytes(decompress(by, received, signal), bytesMax, tooLarge)
     layer = await copyToFile(unpacked, plain, counter('decompressing', null, say))
     await rm(received)
     // The driver would decompress it once more, beyond the limit.

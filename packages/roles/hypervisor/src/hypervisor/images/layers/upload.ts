@@ -1,7 +1,7 @@
 /** Makes an image of what a client has: an archive, an OCI layout, or any other file that can be imported. */
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { copyToFile, limited } from '../copy-file.ts'
+import { copyToFile } from '../copy-file.ts'
 import { examine } from '../examine.ts'
 import { type Imported, type ImportTools, importImage } from '../import-image.ts'
 import { counter } from '../source.ts'
@@ -9,6 +9,7 @@ import { chunksOf, MissingFileError, type ReadPart } from '../uploads.ts'
 import { assemble, type LayerTools, tooLarge } from './assemble.ts'
 import { checkPlatform, findImage, JSON_BYTES_MAX } from './oci.ts'
 import { indexTar, normalName } from './tar-index.ts'
+import { limitBytes } from '@hivemind/system/transfer'
 
 /** What the client calls them. The files of a layout are below the first one. */
 const [FILE, INITRD] = ['file', 'initrd']
@@ -42,7 +43,7 @@ export async function uploadImage (request: UploadRequest, read: ReadPart, tools
   if (content === 'layout')
     throw new Error('this directory is no OCI layout; for the files of a system, import a tar archive of them')
   const path = join(tools.work, FILE)
-  const chunks = limited(chunksOf(read, FILE), bytesMax, tooLarge)
+  const chunks = limitBytes(chunksOf(read, FILE), bytesMax, tooLarge)
   const copied = await copyToFile(chunks, path, counter('receiving', null, tools.say))
   if ((await examine(path)).type !== 'rootfs') throw new Error('this is no tar archive')
   return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
@@ -74,7 +75,7 @@ async function openArchive (read: ReadPart): Promise<Open | null> {
 /** The files of a system can have the same names, and any content. */
 async function readJson (open: Open, name: string): Promise<unknown> {
   try {
-    const chunks = limited(open(name), JSON_BYTES_MAX, () => new SyntaxError('too large'))
+    const chunks = limitBytes(open(name), JSON_BYTES_MAX, () => new SyntaxError('too large'))
     return JSON.parse((await buffer(chunks)).toString())
   } catch (error) {
     if (error instanceof MissingFileError || error instanceof SyntaxError) return null

@@ -6,11 +6,11 @@
 import type { IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
 import * as z from 'zod'
-import { limited } from '../copy-file.ts'
 import { request } from '../download.ts'
 import { JSON_BYTES_MAX } from '../layers/oci.ts'
 import { REGISTRY_SECRET } from './credentials.ts'
 import { DOCKER_HUB, formatReference, type Reference } from './reference.ts'
+import { limitBytes } from '@hivemind/system/transfer'
 
 const REDIRECTS_MAX = 10
 const MANIFEST_TYPES = [
@@ -129,7 +129,7 @@ export class RegistryClient {
 }
 
 const readSmall = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> =>
-  await buffer(limited(chunks, JSON_BYTES_MAX, () => new Error('a manifest or a configuration has more than 4 MiB')))
+  await buffer(limitBytes(chunks, JSON_BYTES_MAX, () => new Error('a manifest or a configuration has more than 4 MiB')))
 
 async function jsonIn (response: IncomingMessage): Promise<unknown> {
   try { return JSON.parse((await readSmall(response)).toString()) } catch { return null }

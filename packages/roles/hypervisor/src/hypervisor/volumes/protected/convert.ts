@@ -8,7 +8,6 @@ import { Readable } from 'node:stream'
 import { protectedFileMiB } from '../../../shared/volume.ts'
 import type { VolumeFile } from '../../drivers/driver.ts'
 import { MIB } from '../../storages.ts'
-import { PARTIAL_SUFFIX } from '../../transfer/protocol.ts'
 import { packExactly, unpackExactly } from '../../transfer/tree.ts'
 import {
   deviceOf,
@@ -20,6 +19,7 @@ import {
   withOwnMount
 } from '../file-system.ts'
 import { expectProtection, isProtected, type VolumePlace } from './btrfs.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 /** It is mounted and unmounted only `inTurn`, so that the files cannot end up in the bare directory. */
 const pointOf = ({ directory }: VolumePlace): string => join(directory, 'converted')

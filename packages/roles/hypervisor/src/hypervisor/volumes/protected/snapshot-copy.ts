@@ -3,11 +3,11 @@ import { statSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import type { GuestPlace } from '../../drivers/driver.ts'
-import { PARTIAL_SUFFIX } from '../../transfer/protocol.ts'
 import { pointOf, volumeFile } from '../driver.ts'
 import { makeFileSystem, reserveFor, sizeMiBOf } from '../file-system.ts'
 import type { VolumeSnapshot } from './snapshots.ts'
 import { receiveSnapshot, sendSnapshot } from './streams.ts'
+import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 
 /** The copy appears when it is complete. */
 export class SnapshotCopy {
