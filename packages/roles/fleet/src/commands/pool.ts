@@ -27,6 +27,7 @@ import { budgetWarnings, targetWarnings } from './pool-warnings.ts'
 import { refreshText } from './refresh.ts'
 import { statusInput, statusOf } from './scale.ts'
 import { type CommandContext, type FleetAsks, longestBaselineMs, poolName, unknownPool } from './shared.ts'
+import { LOCAL_ORDER, NEW_POOL_FIELDS } from '../pool-defaults.ts'
 
 /** People type amounts as the provider lists them; the log has cents. */
 const amount = (mostCents: number, about: string) => z.number().min(0).max(mostCents / 100)
@@ -44,10 +45,6 @@ const addInput = z.strictObject({ name: poolName, ...options })
 const changeInput = z.strictObject({ name: poolName, ...z.object(withoutDefaults(options)).partial().shape })
 const nameInput = z.strictObject({ name: poolName })
 
-/** The provider `local` has no regions, sizes or images, but the kind requires them. */
-const LOCAL = { region: 'here', size: 'process', image: 'installed' }
-/** No default of the kind, which would also hold for pools of 0.1.1. */
-const CHECKED = { portCheck: 'on' } as const
 /** Fields that say what to order. */
 const ORDERED = ['provider', 'region', 'size', 'image', 'sshKeys', 'firewall', 'network', 'ports'] as const
 
@@ -178,8 +175,8 @@ function orderAt (
     throw new Error(`the settings of the role have no provider ${provider}; ` +
       `add it: hivemind role update fleet --set providers.${provider}.${setting}`)
   }
-  if (provider === 'local') return LOCAL
-  const missing = Object.keys(LOCAL).filter(field => input[field] === undefined)
+  if (provider === 'local') return LOCAL_ORDER
+  const missing = Object.keys(LOCAL_ORDER).filter(field => input[field] === undefined)
   if (missing.length === 0) return {}
   throw new Error(`machines at ${provider} need ${missing.map(optionOf).join(', ')}, in the words of that provider`)
 }
@@ -189,11 +186,11 @@ async function addPool (
 ): Promise<object> {
   const pool = checkPool(name, { ...orderAt(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
-  if (present !== undefined && differences(present, { ...present.portCheck && CHECKED, ...pool }).length > 0)
+  if (present !== undefined && differences(present, { ...present.portCheck && NEW_POOL_FIELDS, ...pool }).length > 0)
     throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
   if (present !== undefined) return { ...describe(present, context), notes: [] }
   const notes = await review(pool, needs, context)
-  const written = await withNewFields(CHECKED, async fields => {
+  const written = await withNewFields(NEW_POOL_FIELDS, async fields => {
     const definition = { ...fields, ...pool }
     await context.resources.create(POOLS.name, name, { definition })
     return definition

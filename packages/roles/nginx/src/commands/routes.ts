@@ -25,6 +25,7 @@ import { historyAsks, lastHours, recentStatistics } from './history.ts'
 import { liftAsks, liftCommands } from './lift-limits.ts'
 import { findRow, type RouteAsks, readInput, routeOption as route } from './lookup.ts'
 import { purgeAsks, purgeCommands } from './purge.ts'
+import { TURNED_OFF } from '../routes/defaults.ts'
 
 const match = z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/api; tcp:PORT; udp:PORT.')
 
@@ -56,11 +57,6 @@ function fieldsFrom ({ streaming, spread, weights, directives, ...rest }: z.outp
   }
 }
 
-/** Fields without a default, as they are turned off. */
-const TURNED_OFF: Definition = {
-  protocol: 'http', allow: [], auth: '', hsts: '', requestHeaders: [], responseHeaders: [], spread: false,
-  slowPaths: 'apart', clusters: [], groups: undefined, capacity: 0
-}
 const withoutTurnedOff = (definition: Definition): Definition =>
   Object.fromEntries(Object.entries(definition).filter(([name, value]) => !isDeepStrictEqual(value, TURNED_OFF[name])))
 
